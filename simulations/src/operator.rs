@@ -248,7 +248,7 @@ impl World {
         let Some(replica) = server.replica.as_mut().filter(|_| !is_paused) else { return };
         match replica.change_roster(now, &command.change) {
             Progress::Working(_) => {}
-            Progress::Refused(why) => command.outcome = Some(Err(why)),
+            Progress::Refused(reason) => command.outcome = Some(Err(reason)),
             Progress::Done => {
                 command.outcome = Some(Ok(()));
                 let cause = command.cause;
@@ -305,7 +305,7 @@ impl World {
             return;
         };
         let is_healthy =
-            |disk| self.insiders().any(|it| it.id == disk && it.disk.standing() == Standing::Sound);
+            |disk| self.insiders().any(|it| it.id == disk && it.disk.health() == Standing::Sound);
         let era = roster.id.era.counter;
         let is_running = self.operator.running().any(
             |command| matches!(command.change, RosterChange::Recover { era: of, .. } if of == era),

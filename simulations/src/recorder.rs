@@ -36,23 +36,33 @@ pub(crate) fn seen_message(event: &Event, key: Key) -> Option<SeenMessage> {
 }
 
 /// The operation for a received timeline entry.
-pub(crate) fn line(line: &Line, late: bool) -> Option<ClientOp> {
-    let (room, key) = (line.event.room, line.key());
-    match line.event.body() {
+pub(crate) fn line(message: &Line, late: bool) -> Option<ClientOp> {
+    let (room, key) = (message.event.room, message.key());
+    match message.event.body() {
         Some(Body::Msg(_)) => {
-            Some(ClientOp::Saw { room, line: seen_message(&line.event, key)?, late })
+            Some(ClientOp::Saw { room, line: seen_message(&message.event, key)?, late })
         }
-        Some(Body::Join(_)) => Some(ClientOp::Joined { room, account: line.event.actor, key }),
+        Some(Body::Join(_)) => Some(ClientOp::Joined { room, account: message.event.actor, key }),
         Some(Body::Kick(kick)) => Some(ClientOp::Kicked { room, account: kick.account, key }),
         _ => None,
     }
 }
 
 /// The operation for a page that was read.
-pub(crate) fn page(room: RoomId, asked: Time, page: &Page) -> ClientOp {
-    let lines =
-        page.lines.iter().filter_map(|line| seen_message(&line.event, line.key())).collect();
-    ClientOp::Read { room, asked, before: None, lines, more: page.more, complete: page.complete }
+pub(crate) fn page(room: RoomId, requested_at: Time, page: &Page) -> ClientOp {
+    let messages = page
+        .lines
+        .iter()
+        .filter_map(|message| seen_message(&message.event, message.key()))
+        .collect();
+    ClientOp::Read {
+        room,
+        asked: requested_at,
+        before: None,
+        lines: messages,
+        more: page.more,
+        complete: page.complete,
+    }
 }
 
 /// The operation for an attach.
@@ -71,11 +81,11 @@ pub(crate) fn answered(state: &MessageState) -> ClientOp {
 
 /// The operation for a message that failed, definitely or not.
 pub(crate) fn failed(ticket: Ticket, failure: &Failure) -> ClientOp {
-    let (ticket, why) = (ticket.0, failure.to_string());
+    let (ticket, reason) = (ticket.0, failure.to_string());
     match failure {
-        Failure::Refused(..) => ClientOp::Refused { ticket, why },
+        Failure::Refused(..) => ClientOp::Refused { ticket, why: reason },
         Failure::Unsure(..) | Failure::TimedOut | Failure::Ended => {
-            ClientOp::Indeterminate { ticket, why }
+            ClientOp::Indeterminate { ticket, why: reason }
         }
     }
 }
@@ -182,10 +192,11 @@ impl World {
         let rooms: Vec<(RoomId, String)> = self.public_rooms().collect();
         for n in 0..self.swarm.servers {
             for (room, _) in &rooms {
-                let lines = self.servers[n].disk.timeline(*room);
-                let lines =
-                    lines.iter().filter_map(|e| seen_message(&e.event, e.event.key(e.log.origin)));
-                self.record_op(OpKind::Final(n, *room, lines.collect()));
+                let messages = self.servers[n].disk.timeline(*room);
+                let messages = messages
+                    .iter()
+                    .filter_map(|e| seen_message(&e.event, e.event.key(e.log.origin)));
+                self.record_op(OpKind::Final(n, *room, messages.collect()));
             }
         }
         self.history.deleted = self.deleted_messages();
@@ -199,9 +210,9 @@ impl World {
         // A retention cutoff hides older messages immediately. If its disk is lost before it
         // replicates, the next cutoff may be lower, and the hidden messages reappear.
         let highest = |room| self.servers.iter().map(|server| server.highest_cutoff_ms(room)).max();
-        let floors = rooms.iter().map(|(room, _)| (*room, highest(*room).unwrap_or_default()));
-        let floors = floors.collect();
-        self.history.forget_below(&floors);
+        let cutoffs = rooms.iter().map(|(room, _)| (*room, highest(*room).unwrap_or_default()));
+        let cutoffs = cutoffs.collect();
+        self.history.forget_below(&cutoffs);
         let twins = self.forked_messages();
         if !twins.is_empty() {
             self.history.forget(|room, mid| twins.get(&(*room, mid)) != Some(&ForkOutcome::Wiped));
@@ -210,12 +221,11 @@ impl World {
             self.history.may_be_undelivered = twins.into_keys().collect();
         }
         self.history.forked_runs = self.cloned().collect();
-        let history::Verdict { violations: broken, exercised: judged } =
-            history::evaluate(&self.history);
-        self.exercised = judged;
-        match broken.first() {
+        let history::Verdict { violations, exercised } = history::evaluate(&self.history);
+        self.exercised = exercised;
+        match violations.first() {
             Some(violation) => {
-                let more = broken.len() - 1;
+                let more = violations.len() - 1;
                 let rest = if more > 0 { format!(" (and {more} more)") } else { String::new() };
                 Err(world::Failure { what: format!("{violation}{rest}"), at: violation.at })
             }

@@ -35,7 +35,7 @@ pub(crate) struct Server {
     pub(crate) id: ServerId,
     pub(crate) origin: Origin,
     /// The health of its disk when its run started.
-    pub(crate) standing: Standing,
+    pub(crate) disk_health: Standing,
     /// How many times it started.
     pub(crate) run: u64,
     pub(crate) disk: Disk,
@@ -116,7 +116,7 @@ impl Server {
             generation: 1,
             id: ServerId::new(rng.bits128()),
             origin: Origin::new(0),
-            standing: Standing::Sound,
+            disk_health: Standing::Sound,
             run: 0,
             disk: Disk::default(),
             lost_disks: Vec::new(),
@@ -167,7 +167,7 @@ impl Server {
     pub(crate) fn clone_of(original: &Self) -> Option<Self> {
         let mut clone = Self::copy_of(original);
         clone.replica = Some(original.replica.clone()?);
-        (clone.origin, clone.standing) = (original.origin, original.standing);
+        (clone.origin, clone.disk_health) = (original.origin, original.disk_health);
         (clone.run, clone.inbox) = (original.run, original.inbox.clone());
         (clone.tick_at, clone.saving) = (original.tick_at, original.saving.clone());
         (clone.unsynced, clone.drift_ms) = (original.unsynced.clone(), original.drift_ms);
@@ -300,14 +300,14 @@ impl Server {
     /// Damages some logs at random positions. The intact prefixes are kept, everything else is
     /// rebuilt from them, and the disk is marked as lossy.
     pub(crate) fn salvage_random_damage(&mut self, rng: &mut Rng) {
-        let kept = self.disk.salvage_random_damage(rng);
-        self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
+        let salvaged = self.disk.salvage_random_damage(rng);
+        self.lost_disks.push(std::mem::replace(&mut self.disk, salvaged));
     }
 
     /// Damages one event and truncates its log there. Returns the events that followed it.
     pub(crate) fn salvage_before(&mut self, damaged: EventId) -> Vec<Entry> {
-        let (kept, behind) = self.disk.salvage_before(damaged);
-        self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
+        let (salvaged, behind) = self.disk.salvage_before(damaged);
+        self.lost_disks.push(std::mem::replace(&mut self.disk, salvaged));
         behind
     }
 
@@ -319,13 +319,13 @@ impl Server {
 
     /// Truncates the logs at their corrupted events, as for damage.
     pub(crate) fn salvage_rot(&mut self) {
-        let kept = self.disk.salvage_rot();
-        self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
+        let salvaged = self.disk.salvage_rot();
+        self.lost_disks.push(std::mem::replace(&mut self.disk, salvaged));
     }
 
     /// Restores an older state of the disk.
-    pub(crate) fn roll_back(&mut self, kept: Disk) {
+    pub(crate) fn roll_back(&mut self, snapshot: Disk) {
         self.was_rolled_back = true;
-        self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
+        self.lost_disks.push(std::mem::replace(&mut self.disk, snapshot));
     }
 }

@@ -59,8 +59,8 @@ pub struct Mark {
 }
 
 /// The first word of the debug output: the name of the variant.
-fn kind(words: &str) -> String {
-    words.chars().take_while(char::is_ascii_alphanumeric).collect()
+fn kind(text: &str) -> String {
+    text.chars().take_while(char::is_ascii_alphanumeric).collect()
 }
 
 impl World {
@@ -71,14 +71,14 @@ impl World {
         sent: Time,
         what: impl FnOnce() -> String,
     ) {
-        let came = self.time;
+        let arrived = self.time;
         let Some(tape) = &mut self.trace else { return };
         if tape.arrows.len() >= ARROWS_MAX {
             tape.arrows.drain(..ARROWS_MAX / 4);
             tape.left_out += ARROWS_MAX / 4;
         }
         let what = what();
-        tape.arrows.push(Arrow { from, to, sent, arrived: came, kind: kind(&what), what });
+        tape.arrows.push(Arrow { from, to, sent, arrived, kind: kind(&what), what });
     }
 
     fn trace_mark(&mut self, who: Participant, what: impl FnOnce() -> String) {
@@ -88,8 +88,8 @@ impl World {
         }
     }
 
-    pub(crate) fn trace_payload(&mut self, from: usize, to: usize, sent: Time, said: &Payload) {
-        let what = || match said {
+    pub(crate) fn trace_payload(&mut self, from: usize, to: usize, sent: Time, payload: &Payload) {
+        let what = || match payload {
             Payload::Frame(frame) => format!("{frame:?}"),
             Payload::Unknown(kind, body, _) => format!("Unknown({kind}, {body:?})"),
         };
@@ -98,24 +98,24 @@ impl World {
 
     pub(crate) fn trace_request(
         &mut self,
-        person: usize,
+        user: usize,
         server: usize,
         sent: Time,
         request: &Request,
     ) {
         let what = || format!("{request:?}");
-        self.trace_arrow(Participant::Client(person), Participant::Server(server), sent, what);
+        self.trace_arrow(Participant::Client(user), Participant::Server(server), sent, what);
     }
 
-    pub(crate) fn trace_item(&mut self, person: usize, server: usize, sent: Time, item: &Item) {
+    pub(crate) fn trace_item(&mut self, user: usize, server: usize, sent: Time, item: &Item) {
         let what = || format!("{item:?}");
-        self.trace_arrow(Participant::Server(server), Participant::Client(person), sent, what);
+        self.trace_arrow(Participant::Server(server), Participant::Client(user), sent, what);
     }
 
-    pub(crate) fn trace_client_op(&mut self, person: usize, did: &ClientOp) {
+    pub(crate) fn trace_client_op(&mut self, user: usize, op: &ClientOp) {
         if self.trace.is_some() {
-            let words = self.history.describe(did);
-            self.trace_mark(Participant::Client(person), || words);
+            let description = self.history.describe(op);
+            self.trace_mark(Participant::Client(user), || description);
         }
     }
 

@@ -72,7 +72,7 @@ struct SentMessage {
     was_kicked: bool,
     /// What is known about it since its client crashed.
     after_crash: CrashOutcome,
-    words: TextOrigin,
+    text_origin: TextOrigin,
 }
 
 /// Whether a message's text is unique.
@@ -127,7 +127,7 @@ pub(crate) struct SimUser {
     pub(crate) only_server: Option<usize>,
     rooms: BTreeSet<String>,
     opened: BTreeSet<String>,
-    asked: bool,
+    has_requested_rooms: bool,
     last_ticket: u64,
     opens: BTreeMap<Ticket, String>,
     reads: BTreeMap<Ticket, (RoomId, Time)>,
@@ -210,7 +210,7 @@ impl SimUser {
             cut: Vec::new(),
             rooms,
             opened: BTreeSet::new(),
-            asked: false,
+            has_requested_rooms: false,
             last_ticket: 0,
             opens: BTreeMap::new(),
             reads: BTreeMap::new(),
@@ -265,21 +265,23 @@ impl SimUser {
 
     /// Restarts the front end with its saved state.
     fn restart_front_end(&mut self, seed: u64) {
-        let (client, kept) = (self.config.clone(), self.ui_state.saved());
+        let (client, saved) = (self.config.clone(), self.ui_state.saved());
         let has_view = self.front_end.view().is_some();
-        self.front_end = FrontEnd::new(has_view, client, seed, default_room(&self.rooms), kept);
+        self.front_end = FrontEnd::new(has_view, client, seed, default_room(&self.rooms), saved);
         self.program = self.program.is_some().then(Program::default);
         self.deletions = KnownDeletions::default();
     }
 
     /// Whether all its rooms are open.
     pub(crate) fn is_ready(&self) -> bool {
-        self.asked && self.opened == self.rooms && self.ui_state.has_opened_initial_rooms()
+        self.has_requested_rooms
+            && self.opened == self.rooms
+            && self.ui_state.has_opened_initial_rooms()
     }
 
     pub(crate) fn sent(&self) -> u64 {
         let all = self.sent.values().chain(&self.sent_before_crash);
-        all.filter(|said| said.refused.is_none()).count() as u64
+        all.filter(|message| message.refused.is_none()).count() as u64
     }
 
     /// Whether all its messages are replicated.
@@ -298,13 +300,13 @@ impl SimUser {
         ticket: Ticket,
         text: String,
         room: Option<RoomId>,
-        words: TextOrigin,
+        text_origin: TextOrigin,
     ) {
         let room = room.filter(|room| *room != RoomId::public(PRIVATE_ROOM));
         if let Some(room) = room {
             self.recorded_ops.push(ClientOp::Sent { ticket: ticket.0, room });
         }
-        let said = SentMessage {
+        let message = SentMessage {
             text,
             direct: room.is_none(),
             account: None,
@@ -314,9 +316,9 @@ impl SimUser {
             refused: None,
             was_kicked: false,
             after_crash: CrashOutcome::NoCrash,
-            words,
+            text_origin,
         };
-        self.sent.insert(ticket, said);
+        self.sent.insert(ticket, message);
     }
 }
 

@@ -130,8 +130,8 @@ impl World {
 
     /// Creates a world from a schedule.
     pub fn of(schedule: &Schedule) -> Self {
-        let luck = Randomness::per_stream(schedule.seed);
-        let mut world = Self::build(schedule.swarm.clone(), luck, Edition::Current);
+        let seed = Randomness::per_stream(schedule.seed);
+        let mut world = Self::build(schedule.swarm.clone(), seed, Edition::Current);
         world.entries.clone_from(&schedule.entries);
         world.seed = schedule.seed;
         world.redraws = schedule.redraws;
@@ -155,22 +155,23 @@ impl World {
         Self::build(swarm, Randomness::Shared(rng), Edition::First)
     }
 
-    fn build(swarm: Swarm, mut luck: Randomness, edition: Edition) -> Self {
+    fn build(swarm: Swarm, mut randomness: Randomness, edition: Edition) -> Self {
         let mut servers: Vec<Server> = (0..swarm.servers)
-            .map(|n| Server::new(n, swarm.founders(), luck.of(RandomStream::Server(n))))
+            .map(|n| Server::new(n, swarm.founders(), randomness.of(RandomStream::Server(n))))
             .collect();
-        let people: Vec<SimUser> = (0..swarm.clients)
-            .map(|n| SimUser::new(n, &swarm, luck.of(RandomStream::Client(n)), edition))
+        let users: Vec<SimUser> = (0..swarm.clients)
+            .map(|n| SimUser::new(n, &swarm, randomness.of(RandomStream::Client(n)), edition))
             .collect();
-        let mut times = BTreeMap::new();
+        let mut delay_factors = BTreeMap::new();
         if edition == Edition::Current {
             for a in 0..swarm.servers {
-                let off = luck.of(RandomStream::Server(a)).below(2 * swarm.clocks_ms + 1);
+                let off = randomness.of(RandomStream::Server(a)).below(2 * swarm.clocks_ms + 1);
                 servers[a].drift_ms = off.cast_signed() - swarm.clocks_ms.cast_signed();
                 for b in 0..swarm.servers {
-                    let factor =
-                        1 + luck.of(RandomStream::Route(a, b)).below(u64::from(swarm.delay_spread));
-                    times.insert((a, b), factor);
+                    let factor = 1 + randomness
+                        .of(RandomStream::Route(a, b))
+                        .below(u64::from(swarm.delay_spread));
+                    delay_factors.insert((a, b), factor);
                 }
             }
         }
@@ -180,7 +181,7 @@ impl World {
             order: 0,
             queue: BTreeMap::new(),
             seed: 0,
-            randomness: luck,
+            randomness,
             swarm,
             entries: Vec::new(),
             redraws: Redraws::Never,
@@ -189,14 +190,14 @@ impl World {
             completed_scenarios: BTreeMap::new(),
             visitors: Visitors::default(),
             servers,
-            users: people,
+            users,
             links: BTreeMap::new(),
             connections: BTreeMap::new(),
             last_id: 0,
             blocked: BTreeMap::new(),
             routes: BTreeMap::new(),
             stalls: Stalls::default(),
-            delay_factors: times,
+            delay_factors,
             injections: Vec::new(),
             causes: BTreeMap::new(),
             injected: Vec::new(),
@@ -228,8 +229,8 @@ impl World {
             world.later(0, Action::Start { server });
         }
         world.later(1000, Action::Redial);
-        for person in 0..world.users.len() {
-            world.later(1_300_000, Action::Timer { user: person });
+        for user in 0..world.users.len() {
+            world.later(1_300_000, Action::Timer { user });
         }
         world
     }

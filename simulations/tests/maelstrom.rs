@@ -109,11 +109,11 @@ fn malformed_input_is_rejected_and_changes_nothing() {
         (r#""type":"init","node_id":"n9","node_ids":["n0"]"#, 12),
         (r#""type":"init","node_id":"n0","node_ids":["n0","n0"]"#, 12),
     ] {
-        let said = feed_line(&mut node, &request(body));
+        let output = feed_line(&mut node, &request(body));
         let code = format!(r#""code":{code}"#);
         assert!(
-            matches!(&said[..], [NodeOutput::Line(line)] if line.contains(&code)),
-            "{body}: {said:?}"
+            matches!(&output[..], [NodeOutput::Line(line)] if line.contains(&code)),
+            "{body}: {output:?}"
         );
     }
     for line in [
@@ -123,8 +123,8 @@ fn malformed_input_is_rejected_and_changes_nothing() {
         r#"{"src":"n7","dest":"n0","body":{"type":"frames","frames":[]}}"#,
         r#"{"src":"n1","dest":"n0","body":{"type":"broadcast"}}"#,
     ] {
-        let said = feed_line(&mut node, line);
-        assert!(matches!(&said[..], [NodeOutput::Diagnostic(_)]), "{line}: {said:?}");
+        let output = feed_line(&mut node, line);
+        assert!(matches!(&output[..], [NodeOutput::Diagnostic(_)]), "{line}: {output:?}");
     }
     assert_eq!(node.values().len(), 0);
     assert_eq!(feed_line(&mut node, &request(r#""type":"broadcast","message":5"#)).len(), 2);

@@ -20,7 +20,7 @@ fn receive(
     log: u128,
     mid: Mid,
     body: &Body,
-    floors: &RetentionCutoffs,
+    cutoffs: &RetentionCutoffs,
 ) -> (Outcome, u64) {
     let log = Log::of(Origin::new(log));
     let seq = disk.upto(log) + 1;
@@ -34,7 +34,7 @@ fn receive(
         kind: body.kind(),
         body: body.encode(),
     };
-    let batch = Batch { floors: floors.clone(), ..disk.batch(&[(log, event)]) };
+    let batch = Batch { floors: cutoffs.clone(), ..disk.batch(&[(log, event)]) };
     (disk.commit(&batch).outcomes[0], seq)
 }
 
@@ -42,9 +42,9 @@ fn receive_message(
     disk: &mut Disk,
     log: u128,
     mid: Mid,
-    floors: &RetentionCutoffs,
+    cutoffs: &RetentionCutoffs,
 ) -> (Outcome, u64) {
-    receive(disk, log, mid, &Msg { nick: "ann".into(), text: "secret".into() }.into(), floors)
+    receive(disk, log, mid, &Msg { nick: "ann".into(), text: "secret".into() }.into(), cutoffs)
 }
 
 fn is_erased(disk: &Disk, log: u128, seq: u64) -> bool {
@@ -54,11 +54,11 @@ fn is_erased(disk: &Disk, log: u128, seq: u64) -> bool {
 #[test]
 fn message_arriving_below_unreplicated_cutoff_is_erased_later() {
     let mut disk = Disk::default();
-    let (none, floors): (RetentionCutoffs, RetentionCutoffs) =
+    let (none, cutoffs): (RetentionCutoffs, RetentionCutoffs) =
         (RetentionCutoffs::default(), Arc::new([(room(), CUTOFF_MS)].into()));
-    let (old, alone, kept) = (Mid::at(50, 1), Mid::at(60, 2), Mid::at(200, 3));
+    let (old, alone, retained) = (Mid::at(50, 1), Mid::at(60, 2), Mid::at(200, 3));
     assert_eq!(receive_message(&mut disk, 1, old, &none).0, Outcome::New);
-    assert_eq!(receive_message(&mut disk, 1, kept, &none).0, Outcome::New);
+    assert_eq!(receive_message(&mut disk, 1, retained, &none).0, Outcome::New);
     let nobody = Mid::new(0);
     receive(&mut disk, 1, nobody, &Floor { ms: CUTOFF_MS }.into(), &none);
 
@@ -71,7 +71,7 @@ fn message_arriving_below_unreplicated_cutoff_is_erased_later() {
     assert_eq!(before[&room()].messages, 2);
 
     // A majority has the cutoff.
-    let sweep = Batch { floors: floors.clone(), sweep: Some(None), ..Batch::default() };
+    let sweep = Batch { floors: cutoffs.clone(), sweep: Some(None), ..Batch::default() };
     assert_eq!(disk.commit(&sweep).swept, Some(Swept::All));
     assert!(is_erased(&disk, 1, 1), "what had a place");
     assert!(is_erased(&disk, 0, 1) && is_erased(&disk, 2, 1), "what had none");
@@ -80,7 +80,7 @@ fn message_arriving_below_unreplicated_cutoff_is_erased_later() {
     assert_eq!(disk.sums()[&room()].messages, 1);
     assert_eq!(disk.timeline(room()).len(), 1);
     assert_eq!(
-        receive_message(&mut disk, 2, alone, &floors).0,
+        receive_message(&mut disk, 2, alone, &cutoffs).0,
         Outcome::Expired,
         "and it does not come back"
     );

@@ -8,13 +8,13 @@ const LIMIT: Duration = Duration::from_secs(120);
 
 /// Explores the small scopes that `is_wanted` selects by name.
 fn explore(is_wanted: fn(&str) -> bool) {
-    let mut scopes = Scope::parse_all(SCOPES).unwrap_or_else(|why| panic!("{why}"));
+    let mut scopes = Scope::parse_all(SCOPES).unwrap_or_else(|error| panic!("{error}"));
     scopes.retain(|scope| !scope.large && is_wanted(&scope.name));
     assert!(!scopes.is_empty());
     for scope in scopes {
         let (report, _) = check(&scope, LIMIT);
-        let why = report.broken.as_deref().unwrap_or("out of time or memory");
-        assert!(report.is_exhaustive, "{}: {why}", scope.name);
+        let error = report.broken.as_deref().unwrap_or("out of time or memory");
+        assert!(report.is_exhaustive, "{}: {error}", scope.name);
     }
 }
 

@@ -45,9 +45,9 @@ fn five_hundred_seeds_pass_under_every_kind_of_fault() {
 
 #[test]
 fn regression_seeds_pass() {
-    for (seed, why) in REGRESSION_SEEDS {
+    for (seed, reason) in REGRESSION_SEEDS {
         if let Err(failure) = run_world(&mut World::first_edition(*seed)) {
-            panic!("seed {seed} ({why}): {} at {:?}", failure.what, failure.at);
+            panic!("seed {seed} ({reason}): {} at {:?}", failure.what, failure.at);
         }
     }
 }
@@ -95,9 +95,9 @@ fn realized_schedule_reproduces_the_run() {
     for seed in 1..=20 {
         let mut world = World::new(seed);
         let report = run_world(&mut world).expect("a good seed");
-        let lived = world.realized_schedule();
-        assert_eq!(lived.redraws, Redraws::Never);
-        let written = ScheduleFile { schedule: lived, why: String::new(), fails: None };
+        let schedule = world.realized_schedule();
+        assert_eq!(schedule.redraws, Redraws::Never);
+        let written = ScheduleFile { schedule, why: String::new(), fails: None };
         let read = ScheduleFile::parse(&written.write()).expect("a file of our own").schedule;
         let again = run_world(&mut World::of(&read)).expect("the same run");
         assert_eq!(again.faults, report.faults, "seed {seed}");
@@ -132,16 +132,15 @@ fn every_injection_is_accounted_for() {
 }
 
 /// Users chat for 4 seconds, with no fault but this one.
-fn with_single_fault(fault: Fault, hard: u8, long: Duration) -> Schedule {
+fn with_single_fault(fault: Fault, strength: u8, duration: Duration) -> Schedule {
     let mut schedule = Schedule::draw(1);
     schedule.redraws = Redraws::Never;
     schedule.swarm.fault_period = Duration::from_secs(4);
     schedule.entries.retain(|entry| matches!(entry.what, Planned::Act(_)));
-    let (server, other, client, luck) = (0, 1, 0, 1);
-    let strike =
-        Injection { fault, server, other, client, duration: long, strength: hard, seed: luck };
+    let (server, other, client, seed) = (0, 1, 0, 1);
+    let injection = Injection { fault, server, other, client, duration, strength, seed };
     let at = Duration::from_millis(500);
-    schedule.entries.push(Entry { at, what: Planned::Injection(strike) });
+    schedule.entries.push(Entry { at, what: Planned::Injection(injection) });
     schedule
 }
 
@@ -187,8 +186,8 @@ fn ineffective_fault_is_counted_separately() {
 #[test]
 fn later_fault_kinds_happen_without_changing_other_draws() {
     let later = |entry: &Entry| match &entry.what {
-        Planned::Injection(strike) => {
-            Fault::ALL[Fault::SECOND..Fault::THIRD].contains(&strike.fault)
+        Planned::Injection(injection) => {
+            Fault::ALL[Fault::SECOND..Fault::THIRD].contains(&injection.fault)
         }
         Planned::Act(_) => false,
     };
@@ -215,19 +214,19 @@ fn two_of_five_disks_lost_at_once_lose_nothing_that_was_replicated() {
         schedule.entries.retain(|entry| matches!(entry.what, Planned::Act(_)));
         for nth in 1..=7 {
             let (server, other, client) = (2 * nth % 5, (2 * nth + 1) % 5, 0);
-            let (hard, luck) = (100, seed * 100 + nth as u64);
-            let long = Duration::from_millis(200);
-            let strike = Injection {
+            let (strength, random_seed) = (100, seed * 100 + nth as u64);
+            let duration = Duration::from_millis(200);
+            let injection = Injection {
                 fault: Fault::Wipe,
                 server,
                 other,
                 client,
-                duration: long,
-                strength: hard,
-                seed: luck,
+                duration,
+                strength,
+                seed: random_seed,
             };
             let at = Duration::from_secs(nth as u64);
-            schedule.entries.push(Entry { at, what: Planned::Injection(strike) });
+            schedule.entries.push(Entry { at, what: Planned::Injection(injection) });
         }
         schedule.entries.sort_by_key(|entry| entry.at);
         let mut world = World::of(&schedule);

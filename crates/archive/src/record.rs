@@ -176,7 +176,7 @@ impl<'de> Deserialize<'de> for Timestamp {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         let time = Cow::<str>::deserialize(from)?.parse::<jiff::Timestamp>().ok();
         let ms = time.and_then(|time| u64::try_from(time.as_millisecond()).ok());
-        let why = "a time must be after 1970 and look like 2026-01-31T12:00:00Z";
-        ms.map(Self).ok_or_else(|| serde::de::Error::custom(why))
+        let reason = "a time must be after 1970 and look like 2026-01-31T12:00:00Z";
+        ms.map(Self).ok_or_else(|| serde::de::Error::custom(reason))
     }
 }

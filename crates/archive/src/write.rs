@@ -100,8 +100,8 @@ impl Writer {
     pub fn create(folder: &Path, cluster: ClusterId) -> io::Result<Self> {
         DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
         if fs::read_dir(folder)?.next().is_some() {
-            let why = "the folder is not empty; choose a new one";
-            return Err(io::Error::new(io::ErrorKind::DirectoryNotEmpty, why));
+            let reason = "the folder is not empty; choose a new one";
+            return Err(io::Error::new(io::ErrorKind::DirectoryNotEmpty, reason));
         }
         let mut writer = Self {
             folder: folder.to_owned(),

@@ -36,8 +36,8 @@ fn room_of(user: usize) -> String {
 async fn connect(cluster: &str) -> Outcome<Vec<Chat>> {
     let (cluster, mut users) = (Cluster::open(cluster)?, Vec::new());
     for user in 0..USERS {
-        let (nick, patience) = (Some(format!("user-{user}")), Duration::from_mins(1));
-        let options = Options { nick, patience, ..Options::default() };
+        let (nick, timeout) = (Some(format!("user-{user}")), Duration::from_mins(1));
+        let options = Options { nick, patience: timeout, ..Options::default() };
         let (chat, mut events) = Chat::connect(&cluster, options).await?;
         tokio::spawn(async move { while events.next().await.is_some() {} });
         chat.join(&room_of(user), 0).await?;

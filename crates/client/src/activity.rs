@@ -67,16 +67,16 @@ pub struct DetailedMessage {
 
 impl DetailedMessage {
     /// Decodes a timeline entry, like [`Message::of`].
-    pub fn of(line: &Line, late: bool, room: Option<&str>, me: AccountId) -> Option<Self> {
-        let message = Message::of(line, late, room, me)?;
+    pub fn of(entry: &Line, late: bool, room: Option<&str>, me: AccountId) -> Option<Self> {
+        let message = Message::of(entry, late, room, me)?;
         let conversation = match &message.to {
             None => Target::Room(by_id(message.room_id, &message.room)),
-            Some(_) => match line.event.body()? {
+            Some(_) => match entry.event.body()? {
                 Body::Direct(direct) if message.account == me => Target::Account(direct.to),
                 _ => Target::Account(message.account),
             },
         };
-        let details = line.event.details();
+        let details = entry.event.details();
         let annotations = details.annotations.unwrap_or_default();
         Some(Self {
             message,

@@ -126,13 +126,13 @@ pub struct State {
 impl State {
     /// A description of each entry of `troubles`, with its server.
     pub fn reasons(&self) -> Vec<String> {
-        self.troubles.iter().map(|(server, why)| reason(server, why)).collect()
+        self.troubles.iter().map(|(server, cause)| reason(server, cause)).collect()
     }
 
     /// Records the latest error of a server, identified by name or address.
-    fn record_error(&mut self, server: &str, why: &LostWhy) {
+    fn record_error(&mut self, server: &str, reason: &LostWhy) {
         self.troubles.retain(|(other, _)| other != server);
-        self.troubles.push((server.to_owned(), why.clone()));
+        self.troubles.push((server.to_owned(), reason.clone()));
     }
 }
 
@@ -225,7 +225,8 @@ impl Chat {
             // The previously stored account is not used, even if the password is rejected.
             (config.token, config.nick) = (Vec::new(), None);
         }
-        let left: Vec<Left> = config.journal.iter().flat_map(Journal::messages).map(left).collect();
+        let waiting = config.journal.iter().flat_map(Journal::messages);
+        let left: Vec<Left> = waiting.map(|(nth, message)| left(*nth, message)).collect();
         let drafts = config.journal.as_ref().map(drafts).unwrap_or_default();
         let keeps = outbox.is_some();
         let mut driver = Driver::new(Sockets::Own, trust, config, seed()?)
@@ -253,16 +254,16 @@ impl Chat {
             SignIn::Invited(secret) => driver = driver.invited(secret),
         }
         let (calls, called) = mpsc::channel(64);
-        let (events, told) = mpsc::channel(256);
+        let (events, receiver) = mpsc::channel(256);
         let (state, watched) = watch::channel(State::default());
         let (refused, refusals) = watch::channel(Refusals::default());
         let window = if keeps { DRAFTS_MAX } else { WINDOW_MAX };
         let window = Arc::new(Semaphore::new(window.saturating_sub(drafts.len())));
-        let task = Task::new(driver, account, (state, refused), window.clone(), drafts);
+        let task = Task::new(driver, account, state, refused, window.clone(), drafts);
         let removals = task.removals();
         tokio::spawn(task.run(called, events));
         let tickets = Arc::new(AtomicU64::new(0));
-        let patience = options.patience;
+        let timeout = options.patience;
         let left = Arc::new(left);
         let state = watched;
         let chat = Self {
@@ -272,12 +273,12 @@ impl Chat {
             state,
             refusals,
             removals,
-            patience,
+            patience: timeout,
             left,
             keeps,
             identity,
         };
-        Ok((chat, Events(told)))
+        Ok((chat, Events(receiver)))
     }
 
     /// The messages that an earlier process left in the outbox, in the order they were sent.
@@ -350,22 +351,22 @@ impl Chat {
         Ticket(self.tickets.fetch_add(1, Ordering::Relaxed) + 1)
     }
 
-    async fn ask(&self, ask: Ask) -> Result<Answer, Failure> {
+    async fn request(&self, request: Ask) -> Result<Answer, Failure> {
         let (reply, answer) = oneshot::channel();
-        let call = Call::Ask { ticket: self.ticket(), ask, reply };
+        let call = Call::Ask { ticket: self.ticket(), ask: request, reply };
         self.calls.send(call).await.map_err(|_| Failure::Ended)?;
         answer.await.unwrap_or(Err(Failure::Ended))
     }
 
     /// Sends the request of a feature that was added after the first release.
-    async fn ask_feature<F: Feature + Send + 'static>(
+    async fn request_feature<F: Feature + Send + 'static>(
         &self,
         feature: F,
     ) -> Result<Answer, Failure> {
         let (reply, answer) = oneshot::channel();
         let ticket = self.ticket();
-        let ask = Box::new(move |driver: &mut Driver| driver.ask(ticket, &feature));
-        let call = Call::Feature { ticket, ask, reply };
+        let request = Box::new(move |driver: &mut Driver| driver.ask(ticket, &feature));
+        let call = Call::Feature { ticket, ask: request, reply };
         self.calls.send(call).await.map_err(|_| Failure::Ended)?;
         answer.await.unwrap_or(Err(Failure::Ended))
     }
@@ -380,9 +381,9 @@ impl Chat {
     }
 }
 
-fn left((nth, message): (&u64, &Waiting)) -> Left {
+fn left(nth: u64, message: &Waiting) -> Left {
     let (to, text) = (message.to.clone(), message.text.clone());
-    Left { ticket: Ticket::restored(*nth), to, text }
+    Left { ticket: Ticket::restored(nth), to, text }
 }
 
 /// The restored messages that have no ID yet. They count against the limit on new messages, which
@@ -410,12 +411,12 @@ mod tests {
 
     #[test]
     fn restored_messages_with_id_do_not_count_against_window() {
-        let said = |nth| {
+        let message = |nth| {
             let (to, text) = (Target::Nick("bob".into()), "hello".into());
             Note::Said { nth, to, text, level: Level::Stored }
         };
         let named = Note::Named { nth: 1, mid: Mid::new(1) };
-        let journal: Journal = [said(1), named, said(2)].into_iter().collect();
+        let journal: Journal = [message(1), named, message(2)].into_iter().collect();
         assert_eq!(drafts(&journal), BTreeSet::from([Ticket::restored(2)]));
     }
 }

@@ -73,7 +73,7 @@ pub struct Driver<M = Client> {
     sockets: Sockets,
     trust: Trust,
     /// A custom transport that replaces the built-in ones.
-    door: Option<Door>,
+    custom_transport: Option<Door>,
     /// The endpoint of the last connection, kept until its close frame has been sent.
     closed_endpoint: Option<Endpoint>,
     started: Instant,
@@ -143,9 +143,9 @@ impl Driver {
     /// Like [`Self::take_told`], but leaves the updates that don't match.
     pub(crate) fn take_matching<T: Tell>(&mut self, matches: impl Fn(&T) -> bool) -> Vec<T> {
         let mut taken = Vec::new();
-        self.updates.retain(|fact| match T::read(fact).filter(&matches) {
-            Some(told) => {
-                taken.push(told);
+        self.updates.retain(|update| match T::read(update).filter(&matches) {
+            Some(output) => {
+                taken.push(output);
                 false
             }
             None => true,
@@ -189,7 +189,7 @@ impl<M: Machine> Driver<M> {
             machine,
             sockets,
             trust,
-            door: None,
+            custom_transport: None,
             closed_endpoint: None,
             started: Instant::now(),
             timer: None,
@@ -234,8 +234,8 @@ impl<M: Machine> Driver<M> {
 
     /// Connects only through this custom transport, ignoring the sockets.
     #[must_use]
-    pub fn through(mut self, door: Door) -> Self {
-        self.door = Some(door);
+    pub fn through(mut self, transport: Door) -> Self {
+        self.custom_transport = Some(transport);
         self
     }
 
@@ -258,8 +258,8 @@ impl<M: Machine> Driver<M> {
     /// [`Ended`](chatty_core::client::ClientEvent::Ended) it never returns.
     pub async fn next(&mut self) -> M::Told {
         loop {
-            if let Some(told) = self.next_ready() {
-                return told;
+            if let Some(output) = self.next_ready() {
+                return output;
             }
             self.advance().await;
         }
@@ -310,7 +310,7 @@ impl<M: Machine> Driver<M> {
     pub fn next_ready(&mut self) -> Option<M::Told> {
         loop {
             match self.machine.poll()? {
-                Step::Tell(told) => return Some(told),
+                Step::Tell(ready) => return Some(ready),
                 Step::Do(output) => self.perform(output),
             }
         }
@@ -334,15 +334,17 @@ impl<M: Machine> Driver<M> {
         match output {
             // Handled by the caller.
             Output::Emit(_) => {}
-            Output::Tell(fact) => {
+            Output::Tell(update) => {
                 if self.updates.len() >= UPDATES_MAX {
                     self.updates.pop_front();
                 }
-                self.updates.push_back(fact);
+                self.updates.push_back(update);
             }
             Output::Dial(conn, addr) => {
-                let dial: Dial = match (&self.door, self.quic_upgrade.take(&addr)) {
-                    (Some(door), _) => Box::pin(dial::dial_custom(conn, door(addr.clone()))),
+                let dial: Dial = match (&self.custom_transport, self.quic_upgrade.take(&addr)) {
+                    (Some(transport), _) => {
+                        Box::pin(dial::dial_custom(conn, transport(addr.clone())))
+                    }
                     (None, Some(quic)) => Box::pin(dial::open(conn, quic)),
                     (None, None) => {
                         Box::pin(dial::dial(self.dial_target(addr.clone()), conn, self.head_start))
@@ -395,11 +397,11 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    fn disconnect(&mut self, conn: Conn, why: String) {
+    fn disconnect(&mut self, conn: Conn, reason: String) {
         if let Some(link) = self.link.take_if(|link| link.conn == conn) {
-            link.close(&why);
+            link.close(&reason);
         }
-        self.machine.handle(self.now(), Input::Disconnected(conn, why));
+        self.machine.handle(self.now(), Input::Disconnected(conn, reason));
     }
 
     async fn wait(&mut self) -> Wakeup {
@@ -423,13 +425,13 @@ impl<M: Machine> Driver<M> {
         let Some(link) = &mut self.link else {
             return tokio::select! {
                 dialed = dialing => dialed,
-                kept = written => Wakeup::Kept(kept),
+                result = written => Wakeup::Kept(result),
                 () = until(&mut self.timer, deadline) => Wakeup::Timer,
             };
         };
         let found = self.quic_upgrade.wait_ready();
-        let ServerConnection { reader, writer, transport: way, .. } = &mut **link;
-        let canary_at = way.canary_at();
+        let ServerConnection { reader, writer, transport, .. } = &mut **link;
+        let canary_at = transport.canary_at();
         let flush = async {
             if writer.waiting() == 0 {
                 std::future::pending::<()>().await;
@@ -440,16 +442,16 @@ impl<M: Machine> Driver<M> {
         let canary = canary_at.is_some() && wake == canary_at;
         tokio::select! { biased;
             flushed = flush => Wakeup::Flushed(flushed),
-            kept = written => Wakeup::Kept(kept),
+            result = written => Wakeup::Kept(result),
             frame = reader.next() => Wakeup::Frame(frame),
-            () = way.hint() => Wakeup::Hint,
+            () = transport.hint() => Wakeup::Hint,
             () = found => Wakeup::QuicReady,
             () = until(&mut self.timer, wake) => if canary { Wakeup::Canary } else { Wakeup::Timer },
         }
     }
 
-    fn handle_wakeup(&mut self, happened: Wakeup) {
-        match happened {
+    fn handle_wakeup(&mut self, wakeup: Wakeup) {
+        match wakeup {
             Wakeup::Dialed(conn, dialed) => {
                 let done = self.dials.extract_if(.., |(dialing, ..)| *dialing == conn).next();
                 let input = match dialed {
@@ -458,9 +460,9 @@ impl<M: Machine> Driver<M> {
                         self.on_connected(link);
                         Input::Connected(conn)
                     }
-                    Err(DialFailure::WrongCluster(why)) => Input::Stranger(conn, why),
-                    Err(DialFailure::Refused(why) | DialFailure::NoAnswer(why)) => {
-                        Input::Disconnected(conn, why)
+                    Err(DialFailure::WrongCluster(reason)) => Input::Stranger(conn, reason),
+                    Err(DialFailure::Refused(reason) | DialFailure::NoAnswer(reason)) => {
+                        Input::Disconnected(conn, reason)
                     }
                 };
                 self.machine.handle(self.now(), input);
@@ -473,15 +475,15 @@ impl<M: Machine> Driver<M> {
             }
             Wakeup::Frame(none) => {
                 let Some(link) = &self.link else { return };
-                let (conn, why) = (link.conn, link.describe_close(none));
-                self.disconnect(conn, why);
+                let (conn, reason) = (link.conn, link.describe_close(none));
+                self.disconnect(conn, reason);
             }
             Wakeup::Flushed(flushed) => {
                 let Some(link) = &mut self.link else { return };
                 link.transport.postpone_canary();
                 let conn = link.conn;
-                if let Err(why) = flushed {
-                    self.disconnect(conn, why);
+                if let Err(reason) = flushed {
+                    self.disconnect(conn, reason);
                 }
             }
             Wakeup::Hint => {
@@ -496,12 +498,12 @@ impl<M: Machine> Driver<M> {
                 self.check_liveness();
             }
             Wakeup::Timer | Wakeup::QuicReady => {}
-            Wakeup::Kept(kept) => {
-                let input = match kept {
+            Wakeup::Kept(result) => {
+                let input = match result {
                     Ok(upto) => Input::Kept(upto),
-                    Err(why) => {
+                    Err(reason) => {
                         self.outbox_writer = None;
-                        Input::Unkept(why)
+                        Input::Unkept(reason)
                     }
                 };
                 self.machine.handle(self.now(), input);
@@ -515,8 +517,8 @@ impl<M: Machine> Driver<M> {
     fn on_connected(&mut self, link: Box<ServerConnection>) {
         self.head_start = match &link.transport {
             LinkTransport::Tcp(Tcp { addr: Some(addr), .. }) => {
-                let whom = self.dial_target(addr.clone());
-                self.quic_upgrade.start(whom);
+                let target = self.dial_target(addr.clone());
+                self.quic_upgrade.start(target);
                 HEAD_START_OVER_TCP
             }
             LinkTransport::Quic(_) | LinkTransport::Tcp(_) => HEAD_START,

@@ -101,8 +101,8 @@ impl Message {
 
     /// Decodes a timeline entry. Returns `None` if it is not a message. `room` is the room's name,
     /// if known.
-    pub fn of(line: &Line, late: bool, room: Option<&str>, me: AccountId) -> Option<Self> {
-        let event = &line.event;
+    pub fn of(message: &Line, late: bool, room: Option<&str>, me: AccountId) -> Option<Self> {
+        let event = &message.event;
         let (nick, text, to, room) = match event.body()? {
             Body::Msg(body) => {
                 let room = room.map_or_else(|| event.room.to_string(), str::to_owned);
@@ -119,7 +119,7 @@ impl Message {
             room,
             room_id: event.room,
             mid: event.mid,
-            key: line.key(),
+            key: message.key(),
             account: event.actor,
             nick,
             to,
@@ -186,8 +186,8 @@ pub enum What {
 }
 
 impl Happening {
-    fn of(line: &Line, late: bool, room: Option<&str>) -> Option<Self> {
-        let event = &line.event;
+    fn of(message: &Line, late: bool, room: Option<&str>) -> Option<Self> {
+        let event = &message.event;
         let (nick, what) = match event.body()? {
             Body::Join(body) => (body.nick, What::Joined),
             Body::Leave(body) => (body.nick, What::Left),
@@ -208,7 +208,7 @@ impl Happening {
         };
         Some(Self {
             room: room.map(str::to_owned),
-            key: line.key(),
+            key: message.key(),
             account: event.actor,
             nick,
             time_ms: event.wall_ms,
@@ -225,26 +225,30 @@ impl Event {
         let me = client.account().unwrap_or_default();
         Some(match event {
             ClientEvent::Attached(attached) => Self::Attached(attached),
-            ClientEvent::Lost { server, why } => Self::Lost { server, why },
-            ClientEvent::Unreachable { addr, why } => Self::Unreachable { addr, why },
-            ClientEvent::Held { server, why } => Self::Held { server, why },
-            ClientEvent::Line { line, late } => {
+            ClientEvent::Lost { server, why: reason } => Self::Lost { server, why: reason },
+            ClientEvent::Unreachable { addr, why: reason } => {
+                Self::Unreachable { addr, why: reason }
+            }
+            ClientEvent::Held { server, why: reason } => Self::Held { server, why: reason },
+            ClientEvent::Line { line: entry, late } => {
                 // The event that removes the user from a room arrives after the room is closed.
-                let room = client.known_room_name(line.event.room);
-                match Message::of(&line, late, room, me) {
+                let room = client.known_room_name(entry.event.room);
+                match Message::of(&entry, late, room, me) {
                     Some(message) => Self::Message(message),
-                    None => Self::Happened(Happening::of(&line, late, room)?),
+                    None => Self::Happened(Happening::of(&entry, late, room)?),
                 }
             }
-            ClientEvent::Direct { line, late } => Self::Direct(Message::of(&line, late, None, me)?),
+            ClientEvent::Direct { line: entry, late } => {
+                Self::Direct(Message::of(&entry, late, None, me)?)
+            }
             ClientEvent::Message(state) => Self::State(state),
             ClientEvent::Failed { ticket, failure } => Self::Failed { ticket, failure },
             ClientEvent::RoomClosed(closed) => Self::RoomClosed(closed),
             ClientEvent::Named { nick, taken } => Self::Named { nick, taken },
             ClientEvent::Notice(text) => Self::Notice(text),
             ClientEvent::Kept(tickets) => Self::Kept(tickets),
-            ClientEvent::Unkept(why) => Self::Unkept(why),
-            ClientEvent::Ended(why) => Self::Ended(why),
+            ClientEvent::Unkept(reason) => Self::Unkept(reason),
+            ClientEvent::Ended(reason) => Self::Ended(reason),
             ClientEvent::Answered { .. } => return None,
         })
     }

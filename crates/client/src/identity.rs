@@ -49,7 +49,7 @@ impl Kept {
 
     /// Parses an account's file. Returns `None` if it is invalid.
     pub fn parse(text: &str) -> Option<Self> {
-        serde_json::from_str(text).ok().filter(|kept: &Self| hex::decode(&kept.token).is_some())
+        serde_json::from_str(text).ok().filter(|stored: &Self| hex::decode(&stored.token).is_some())
     }
 
     /// The token.
@@ -162,16 +162,16 @@ impl IdentityFile {
     ///
     /// # Errors
     /// See [`IdentityError`].
-    pub async fn find(&self, patience: Duration) -> Result<Found, IdentityError> {
+    pub async fn find(&self, timeout: Duration) -> Result<Found, IdentityError> {
         let began = Instant::now();
         loop {
-            if let Some(kept) = self.load()? {
-                return Ok(Found::Account(kept));
+            if let Some(stored) = self.load()? {
+                return Ok(Found::Account(stored));
             }
             if let Some(lock) = self.try_lock()? {
                 // The account may have been created between the check and the lock.
                 return Ok(match self.load()? {
-                    Some(kept) => Found::Account(kept),
+                    Some(stored) => Found::Account(stored),
                     None => {
                         let minting = Minting { _lock: lock, reserved_file: self.beside("room") };
                         self.reserve_space(&minting.reserved_file)?;
@@ -179,7 +179,7 @@ impl IdentityFile {
                     }
                 });
             }
-            if began.elapsed() >= patience {
+            if began.elapsed() >= timeout {
                 return Err(IdentityError::Busy { file: self.0.clone() });
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -208,9 +208,9 @@ impl IdentityFile {
     ///
     /// # Errors
     /// See [`IdentityError`].
-    pub fn save(&self, kept: &Kept) -> Result<(), IdentityError> {
+    pub fn save(&self, stored: &Kept) -> Result<(), IdentityError> {
         // Serializing plain strings cannot fail.
-        let text = serde_json::to_string(kept).unwrap_or_default();
+        let text = serde_json::to_string(stored).unwrap_or_default();
         // The reservation exists only before the first save.
         let _ = std::fs::remove_file(self.beside("room"));
         private_files::write(&self.0, format!("{text}\n").as_bytes())
@@ -219,9 +219,9 @@ impl IdentityFile {
 
     /// Copies the account to another nick's file, unless that file exists.
     pub fn copy_to(&self, other: &Self) {
-        if let (Ok(Some(kept)), false) = (self.load(), other.0.exists()) {
+        if let (Ok(Some(stored)), false) = (self.load(), other.0.exists()) {
             // Failure is ignored: the new nick just starts as a new guest.
-            let _ = other.save(&kept);
+            let _ = other.save(&stored);
         }
     }
 
@@ -233,31 +233,35 @@ impl IdentityFile {
     /// The backup file for this account: the first one that holds no other account.
     pub fn before_for(&self, account: AccountId) -> Self {
         let others = (2..u32::MAX).map(|nth| Self(self.beside(&format!("before{nth}"))));
-        let mut places = std::iter::once(self.before()).chain(others);
-        places.find(|place| !place.stores_other_account(account)).unwrap_or_else(|| self.before())
+        let mut candidates = std::iter::once(self.before()).chain(others);
+        candidates
+            .find(|candidate| !candidate.stores_other_account(account))
+            .unwrap_or_else(|| self.before())
     }
 
     /// Backs up the stored account, unless it is `next`, which is about to be stored here. A guest
     /// account is lost with its file. Returns the backup's path.
     pub(crate) fn back_up(&self, next: AccountId) -> Result<Option<PathBuf>, IdentityError> {
-        let Some(kept) = self.load()?.filter(|kept| kept.account != next) else { return Ok(None) };
-        let before = self.before_for(kept.account);
-        before.save(&kept)?;
+        let Some(stored) = self.load()?.filter(|stored| stored.account != next) else {
+            return Ok(None);
+        };
+        let before = self.before_for(stored.account);
+        before.save(&stored)?;
         Ok(Some(before.0))
     }
 
     /// Writes this file's token to the neighbouring files that store the same account under other
     /// names.
     pub(crate) fn renew_copies(&self) {
-        let (Ok(Some(kept)), Some(folder)) = (self.load(), self.0.parent()) else { return };
+        let (Ok(Some(stored)), Some(folder)) = (self.load(), self.0.parent()) else { return };
         let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
         for file in files.map(|file| Self(file.path())).filter(|file| file != self) {
-            let is_kept = file.0.extension().is_some_and(|end| end == "id");
-            if is_kept
-                && file.load().is_ok_and(|held| held.is_some_and(|h| h.account == kept.account))
+            let is_stored = file.0.extension().is_some_and(|end| end == "id");
+            if is_stored
+                && file.load().is_ok_and(|held| held.is_some_and(|h| h.account == stored.account))
             {
                 // A copy that can't be written keeps its old token.
-                let _ = file.save(&kept);
+                let _ = file.save(&stored);
             }
         }
     }
@@ -282,7 +286,7 @@ impl IdentityFile {
 
     /// Whether the file stores a different account than this one.
     pub(crate) fn stores_other_account(&self, account: AccountId) -> bool {
-        self.load().is_ok_and(|kept| kept.is_some_and(|kept| kept.account != account))
+        self.load().is_ok_and(|stored| stored.is_some_and(|stored| stored.account != account))
     }
 }
 
@@ -383,13 +387,13 @@ mod tests {
     #[tokio::test]
     async fn account_round_trips_and_file_is_private() {
         let file = file("again");
-        let patience = Duration::from_secs(1);
-        let Found::None(minting) = file.find(patience).await.unwrap() else { panic!() };
-        let kept = Kept::new(AccountId::new(5), &[0, 1, 254, 255]);
-        file.save(&kept).unwrap();
+        let timeout = Duration::from_secs(1);
+        let Found::None(minting) = file.find(timeout).await.unwrap() else { panic!() };
+        let stored = Kept::new(AccountId::new(5), &[0, 1, 254, 255]);
+        file.save(&stored).unwrap();
         drop(minting);
-        let Found::Account(found) = file.find(patience).await.unwrap() else { panic!() };
-        assert_eq!((&found, found.token()), (&kept, vec![0, 1, 254, 255]));
+        let Found::Account(found) = file.find(timeout).await.unwrap() else { panic!() };
+        assert_eq!((&found, found.token()), (&stored, vec![0, 1, 254, 255]));
         assert_eq!(file.path().metadata().unwrap().permissions().mode() & 0o777, 0o600);
     }
 
@@ -406,8 +410,8 @@ mod tests {
         tokio::task::yield_now().await;
         file.save(&Kept::new(AccountId::new(5), b"first")).unwrap();
         drop(minting);
-        let Ok(Found::Account(kept)) = waiting.await.unwrap() else { panic!() };
-        assert_eq!(kept.account, AccountId::new(5));
+        let Ok(Found::Account(stored)) = waiting.await.unwrap() else { panic!() };
+        assert_eq!(stored.account, AccountId::new(5));
     }
 
     #[test]

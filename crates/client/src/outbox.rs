@@ -305,8 +305,8 @@ fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, Outbo
         return Err(OutboxError::Foreign { file: file() });
     }
     if head != header(cluster) {
-        let (said, told) = head.split_at(HEADER_BYTES - CHECKSUM_BYTES);
-        if checksum(&[said]) == told {
+        let (fields, stored_checksum) = head.split_at(HEADER_BYTES - CHECKSUM_BYTES);
+        if checksum(&[fields]) == stored_checksum {
             return Err(OutboxError::OtherCluster { file: file() });
         }
         return Err(OutboxError::Damaged { file: file(), at: 0, count: 0 });
@@ -335,9 +335,9 @@ fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, Outbo
 fn frame_at(bytes: &[u8], at: usize) -> Option<(Vec<Note>, usize)> {
     let rest = bytes.get(at..)?.strip_prefix(MARKER)?;
     let (length, rest) = rest.split_first_chunk::<4>()?;
-    let (told, rest) = rest.split_first_chunk::<CHECKSUM_BYTES>()?;
+    let (stored_checksum, rest) = rest.split_first_chunk::<CHECKSUM_BYTES>()?;
     let body = rest.get(..usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
-    if checksum(&[&(at as u64).to_le_bytes(), length, body]) != *told {
+    if checksum(&[&(at as u64).to_le_bytes(), length, body]) != *stored_checksum {
         return None;
     }
     Some((Note::decode(body)?, at + FRAME_HEAD_BYTES + body.len()))

@@ -41,9 +41,9 @@ pub async fn status_with_files(
 ) -> Result<(Status, Option<FileStatus>), String> {
     let (mut whole, mut files): (Option<Status>, _) = (None, None);
     let request = Request::Status(Plain { request: RequestId(1) });
-    ask(cluster, addr, limit, &[request], |item| {
-        if let Item::Fact(fact) = &item {
-            files = FileStatus::read(fact).or(files);
+    send_request(cluster, addr, limit, &[request], |item| {
+        if let Item::Fact(update) = &item {
+            files = FileStatus::read(update).or(files);
         }
         let Item::Status(mut part) = item else { return None };
         let more = part.more;
@@ -68,9 +68,9 @@ pub async fn health(
     addr: &str,
     limit: Duration,
 ) -> Result<HealthReport, String> {
-    ask(cluster, addr, limit, &[GetHealth {}.before_attach(RequestId(1))], |item| {
-        let Item::Fact(fact) = item else { return None };
-        HealthReport::read(&fact)
+    send_request(cluster, addr, limit, &[GetHealth {}.before_attach(RequestId(1))], |item| {
+        let Item::Fact(update) = item else { return None };
+        HealthReport::read(&update)
     })
     .await
 }
@@ -89,7 +89,7 @@ pub async fn verify(
     mut progress: impl FnMut(u64),
 ) -> Result<Verified, String> {
     let request = Request::Verify(Plain { request: RequestId(1) });
-    ask(cluster, addr, limit, &[request], |item| {
+    send_request(cluster, addr, limit, &[request], |item| {
         let Item::Verified(verified) = item else { return None };
         if verified.done {
             return Some(verified);
@@ -111,7 +111,7 @@ pub(crate) async fn is_name_taken(cluster: &Cluster, name: &str, link: Option<&S
         let (cluster, addr, requests) = (cluster.clone(), addr.clone(), requests.clone());
         answers.spawn(async move {
             let done = |item| matches!(item, Item::Done(_)).then_some(());
-            ask(&cluster, &addr, NAME_CHECK_LIMIT, &requests, done).await
+            send_request(&cluster, &addr, NAME_CHECK_LIMIT, &requests, done).await
         });
     }
     while let Some(answer) = answers.join_next().await {
@@ -124,7 +124,7 @@ pub(crate) async fn is_name_taken(cluster: &Cluster, name: &str, link: Option<&S
     false
 }
 
-async fn ask<T>(
+async fn send_request<T>(
     cluster: &Cluster,
     addr: &str,
     limit: Duration,

@@ -65,7 +65,7 @@ impl Machine for View {
                 Step::Tell(view::Output::Net(output))
             }
             view::Output::Net(output) => Step::Do(output),
-            told => Step::Tell(told),
+            ready => Step::Tell(ready),
         })
     }
 }
@@ -132,10 +132,10 @@ impl ViewSession {
             prepare(cluster, &options).await?;
         let file = account.drafts_path();
         // An unreadable file is treated as missing. Losing drafts is not fatal.
-        let kept = file.as_ref().and_then(|file| std::fs::read(file).ok()).unwrap_or_default();
+        let saved = file.as_ref().and_then(|file| std::fs::read(file).ok()).unwrap_or_default();
         let drafts = file.map(|file| Drafts { file, writing: None, next: None });
         let landing = DEFAULT_ROOM.to_owned();
-        let view = View::new(view::Config { client: config, seed: seed()?, landing, kept });
+        let view = View::new(view::Config { client: config, seed: seed()?, landing, kept: saved });
         let mut view = view.on_device(device_name(account.file().as_ref()));
         let has_outbox = outbox.is_some();
         if !has_outbox {
@@ -280,8 +280,8 @@ impl ViewSession {
                 }
             };
             tokio::select! {
-                told = self.driver.next() => {
-                    if let Some(news) = self.update(told) {
+                output = self.driver.next() => {
+                    if let Some(news) = self.update(output) {
                         return news;
                     }
                 }
@@ -297,19 +297,19 @@ impl ViewSession {
     /// The next update, if one is ready.
     pub fn next_ready(&mut self) -> Option<Update> {
         loop {
-            let told = self.driver.next_ready()?;
-            if let Some(news) = self.update(told) {
+            let output = self.driver.next_ready()?;
+            if let Some(news) = self.update(output) {
                 return Some(news);
             }
         }
     }
 
-    fn update(&mut self, told: view::Output) -> Option<Update> {
-        let news = match told {
+    fn update(&mut self, output: view::Output) -> Option<Update> {
+        let news = match output {
             view::Output::Changed => Update::Changed,
             view::Output::Notify(call) => Update::Notification(call),
-            view::Output::Keep(kept) => {
-                self.save_drafts(kept);
+            view::Output::Keep(saved) => {
+                self.save_drafts(saved);
                 return None;
             }
             view::Output::Net(Output::Emit(event)) => return self.handle_event(event),
@@ -336,18 +336,18 @@ impl ViewSession {
                 self.account.renamed(&named.nick);
             }
             ClientEvent::Unkept(_) => self.has_outbox = false,
-            ClientEvent::Ended(why) => {
+            ClientEvent::Ended(reason) => {
                 self.save();
-                return Some(Update::Ended(why.map(|why| why.to_string())));
+                return Some(Update::Ended(reason.map(|reason| reason.to_string())));
             }
             _ => {}
         }
         None
     }
 
-    fn save_drafts(&mut self, kept: Vec<u8>) {
+    fn save_drafts(&mut self, saved: Vec<u8>) {
         if let Some(drafts) = &mut self.drafts {
-            drafts.next = Some(kept);
+            drafts.next = Some(saved);
             drafts.start_write();
         }
     }

@@ -41,8 +41,8 @@ impl FileServers {
     /// Sets how long a transfer keeps trying without progress. It always tries each server once.
     /// With [`Duration::MAX`], it waits for servers indefinitely.
     #[must_use]
-    pub fn with_patience(self, patience: Duration) -> Self {
-        Self { patience, ..self }
+    pub fn with_patience(self, timeout: Duration) -> Self {
+        Self { patience: timeout, ..self }
     }
 }
 

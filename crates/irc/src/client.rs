@@ -122,18 +122,19 @@ impl Client {
 
     /// Starts a line about something that a user has just done.
     pub(crate) fn user_line(&self, by: &User, command: &str) -> Message {
-        self.line_from((by.account, &by.nick), by.login.as_deref(), command)
+        self.line_from(by.account, &by.nick, by.login.as_deref(), command)
     }
 
     /// Starts a line about something that the client's own user has just done.
     pub(crate) fn own_line(&self, command: &str) -> Message {
-        self.line_from((self.account, &self.name), self.login.as_deref(), command)
+        self.line_from(self.account, &self.name, self.login.as_deref(), command)
     }
 
     /// Starts a line from a user with this name and this registered name.
     pub(crate) fn line_from(
         &self,
-        (account, name): (AccountId, &str),
+        account: AccountId,
+        name: &str,
         login: Option<&str>,
         command: &str,
     ) -> Message {

@@ -41,7 +41,7 @@ pub(crate) struct Connection<H> {
     pub(crate) messages: Messages,
     reader: LineReader,
     /// When the client last sent anything.
-    heard_at: Duration,
+    received_at: Duration,
     /// Whether it was sent a `PING` since.
     is_pinged: bool,
 }
@@ -56,7 +56,7 @@ pub async fn serve<H: Host>(host: H, settings: Arc<Settings>) {
         parts: DeferredParts::default(),
         messages: Messages::default(),
         reader: LineReader::default(),
-        heard_at: Duration::ZERO,
+        received_at: Duration::ZERO,
         is_pinged: false,
     };
     let reason = loop {
@@ -90,7 +90,7 @@ impl<H: Host> Connection<H> {
         let deadline = deadlines.into_iter().flatten().fold(self.keep_alive_deadline(), Ord::min);
         match self.wait(true, deadline).await? {
             Some(Input::Bytes(bytes)) => {
-                (self.heard_at, self.is_pinged) = (self.host.elapsed(), false);
+                (self.received_at, self.is_pinged) = (self.host.elapsed(), false);
                 self.reader.push(&bytes);
             }
             Some(Input::Disconnected) => return Box::pin(self.close("Connection closed")).await,
@@ -137,8 +137,8 @@ impl<H: Host> Connection<H> {
     fn keep_alive_deadline(&self) -> Duration {
         match (self.client.is_welcomed(), self.is_pinged) {
             (false, _) => REGISTRATION_LIMIT,
-            (true, false) => self.heard_at + PING_AFTER,
-            (true, true) => self.heard_at + PING_AFTER + PONG_LIMIT,
+            (true, false) => self.received_at + PING_AFTER,
+            (true, true) => self.received_at + PING_AFTER + PONG_LIMIT,
         }
     }
 

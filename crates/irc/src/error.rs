@@ -39,7 +39,7 @@ impl Error {
     }
 
     /// The reason, if the server rejected a request.
-    pub(crate) const fn why(&self) -> Option<Why> {
+    pub(crate) const fn reason(&self) -> Option<Why> {
         match self {
             Self::Rejected(rejection) => Some(rejection.why),
             _ => None,

@@ -49,9 +49,9 @@ impl Delivery {
         let account = match &item {
             Item::Event(shown) if posts.is_empty() => Some(shown.line.event.actor),
             Item::Sent(sent) => sent.to,
-            Item::Fact(fact) => (ModeChanged::read(fact).map(|changed| changed.by.0))
-                .or_else(|| Some(UserInvited::read(fact)?.by.0))
-                .or_else(|| ReadTimeChanged::read(fact)?.peer),
+            Item::Fact(update) => (ModeChanged::read(update).map(|changed| changed.by.0))
+                .or_else(|| Some(UserInvited::read(update)?.by.0))
+                .or_else(|| ReadTimeChanged::read(update)?.peer),
             _ => None,
         };
         Self { item, posts, user: account.map(user) }

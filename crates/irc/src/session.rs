@@ -62,16 +62,16 @@ impl Response {
     }
 
     /// Its updates of one type.
-    pub(crate) fn facts<T: Tell>(&self) -> impl Iterator<Item = T> {
+    pub(crate) fn updates<T: Tell>(&self) -> impl Iterator<Item = T> {
         self.items().filter_map(|item| match item {
-            Item::Fact(fact) => T::read(fact),
+            Item::Fact(update) => T::read(update),
             _ => None,
         })
     }
 
     /// The update that the request is answered by.
-    pub(crate) fn fact<T: Tell>(&self) -> Outcome<T> {
-        self.facts()
+    pub(crate) fn update<T: Tell>(&self) -> Outcome<T> {
+        self.updates()
             .next()
             .ok_or_else(|| Error::Closing("The server's response is incomplete".into()))
     }
@@ -92,13 +92,13 @@ impl SessionState {
     /// Converts a refusal, using the more specific reason that preceded it.
     pub(crate) fn rejection(&mut self, refused: &Refused) -> Rejection {
         let detail = self.detail.take().filter(|detail| detail.request == refused.request);
-        let why = detail.map_or_else(|| refused.code.into(), |detail| detail.why);
-        Rejection { why, reason: refused.reason.clone(), retry_ms: refused.retry_ms }
+        let code = detail.map_or_else(|| refused.code.into(), |detail| detail.why);
+        Rejection { why: code, reason: refused.reason.clone(), retry_ms: refused.retry_ms }
     }
 
     /// Remembers an update if it is the reason for the next refusal.
-    fn note_detail(&mut self, fact: &Fact) {
-        self.detail = RefusalDetail::read(fact).or(self.detail);
+    fn note_detail(&mut self, update: &Fact) {
+        self.detail = RefusalDetail::read(update).or(self.detail);
     }
 }
 
@@ -175,10 +175,10 @@ impl<H: Host> Connection<H> {
                     "This server is stopping. Connect to another one.".into(),
                 ));
             }
-            Item::Fact(fact) => self.session.note_detail(fact),
+            Item::Fact(update) => self.session.note_detail(update),
             _ => {}
         }
-        Ok(self.on_message_item(delivery) || self.client.on_update(delivery))
+        Ok(self.on_message_item(delivery) || self.client.on_delivery(delivery))
     }
 
     /// Waits for the next item, until the deadline.
@@ -207,8 +207,8 @@ impl<H: Host> Connection<H> {
     /// Handles or holds an item that arrived while a request was waiting. Returns it if it may be a
     /// part of the response.
     fn route(&mut self, received: Received) -> Outcome<Option<Received>> {
-        if let Item::Fact(fact) = &received.item {
-            self.session.note_detail(fact);
+        if let Item::Fact(update) = &received.item {
+            self.session.note_detail(update);
         }
         if let Some(held) = &mut self.session.held {
             held.push_back(received.clone());

@@ -17,9 +17,9 @@ use crate::names;
 
 impl Client {
     /// Handles an item if it is such an update, and returns whether it was.
-    pub(crate) fn on_update(&mut self, delivery: &Delivery) -> bool {
+    pub(crate) fn on_delivery(&mut self, delivery: &Delivery) -> bool {
         match &delivery.item {
-            Item::Fact(fact) => return self.on_fact(fact, delivery),
+            Item::Fact(update) => return self.on_update(update, delivery),
             Item::Event(shown) => self.on_event(&shown.line.event, delivery),
             Item::RoomClosed(closed) => self.on_room_closed(closed),
             Item::Named(named) => self.rename(&named.nick),
@@ -29,18 +29,18 @@ impl Client {
         true
     }
 
-    fn on_fact(&mut self, fact: &Fact, delivery: &Delivery) -> bool {
+    fn on_update(&mut self, update: &Fact, delivery: &Delivery) -> bool {
         let login = |account| delivery.user(account).and_then(|user| user.login.as_deref());
-        if let Some(changed) = UserChanged::read(fact) {
+        if let Some(changed) = UserChanged::read(update) {
             self.on_user_changed(&changed);
-        } else if let Some(entered) = RoomEntered::read(fact) {
+        } else if let Some(entered) = RoomEntered::read(update) {
             self.on_room_entered(&entered);
-        } else if let Some(ModeChanged { room, by, mode }) = ModeChanged::read(fact) {
+        } else if let Some(ModeChanged { room, by, mode }) = ModeChanged::read(update) {
             match &mut self.own_modes {
                 Some(changes) if by.0 == self.account => changes.push((room, mode)),
-                _ => self.show_modes((by.0, &by.1), login(by.0), room, &[mode]),
+                _ => self.show_modes(by.0, &by.1, login(by.0), room, &[mode]),
             }
-        } else if let Some(invited) = UserInvited::read(fact) {
+        } else if let Some(invited) = UserInvited::read(update) {
             self.on_invited(&invited, login(invited.by.0));
         } else {
             return false;
@@ -133,7 +133,7 @@ impl Client {
 
     fn on_invited(&mut self, UserInvited { room, by, invited }: &UserInvited, login: Option<&str>) {
         if invited.0 == self.account || (self.has(Cap::InviteNotify) && by.0 != self.account) {
-            let line = self.line_from((by.0, &by.1), login, "INVITE");
+            let line = self.line_from(by.0, &by.1, login, "INVITE");
             self.out.send(&line.param(names::nick(&invited.1)).param(names::channel(room)));
         }
     }
@@ -166,7 +166,7 @@ impl Client {
                 Some(self.user_line(user, "QUIT").text(reason))
             }
             UserChange::Renamed(before) if *is_neighbor => {
-                let line = self.line_from((user.account, before), user.login.as_deref(), "NICK");
+                let line = self.line_from(user.account, before, user.login.as_deref(), "NICK");
                 Some(line.param(names::nick(&user.nick)))
             }
             UserChange::Online | UserChange::Offline if *is_neighbor => self.away_line(user),

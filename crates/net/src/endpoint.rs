@@ -113,12 +113,12 @@ impl Endpoint {
         )
         .map_err(|source| BindError::Socket { address: listen, source })?;
         let tls = Arc::new(RwLock::new(Arc::new(tls)));
-        let slots = HandshakeLimiter::default();
+        let limiter = HandshakeLimiter::default();
         let transfers = Arc::<OnceLock<Handle>>::default();
         let (acceptor, accepted) =
-            accept::spawn(quinn.clone(), tls.clone(), slots.clone(), transfers.clone());
+            accept::spawn(quinn.clone(), tls.clone(), limiter.clone(), transfers.clone());
         let accepted = Mutex::new(accepted);
-        let server = Server { tls, accepted, acceptor, slots, transfers };
+        let server = Server { tls, accepted, acceptor, slots: limiter, transfers };
         let role = Role::Server(Box::new(server));
         Ok(Self::new(quinn, socket, role))
     }
@@ -449,7 +449,7 @@ async fn await_admission(address: SocketAddr, connection: &Connection) -> Result
     let lost = |error| DialError::from_connection(address, error);
     let mut stream = connection.accept_uni().await.map_err(lost)?;
     match stream.read_to_end(ADMITTED.len()).await {
-        Ok(word) if word == ADMITTED => Ok(()),
+        Ok(signal) if signal == ADMITTED => Ok(()),
         Err(quinn::ReadToEndError::Read(quinn::ReadError::ConnectionLost(error))) => {
             Err(lost(error))
         }

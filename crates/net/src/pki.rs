@@ -133,8 +133,8 @@ impl Validity {
     }
 
     #[cfg(test)]
-    pub(crate) const fn new(begins: SystemTime, ends: SystemTime) -> Self {
-        Self { not_before: begins, not_after: ends }
+    pub(crate) const fn new(not_before: SystemTime, not_after: SystemTime) -> Self {
+        Self { not_before, not_after }
     }
 
     fn in_certificate(certificate: &X509Certificate<'_>) -> Self {
@@ -363,8 +363,8 @@ impl Authority {
         validity: Duration,
     ) -> Result<String, PkiError> {
         if identity.cluster != self.cluster {
-            let (authority, asked) = (self.cluster, identity.cluster);
-            return Err(PkiError::OtherCluster { authority, asked });
+            let (authority, requested) = (self.cluster, identity.cluster);
+            return Err(PkiError::OtherCluster { authority, asked: requested });
         }
         let mut params = params(&format!("chatty server {}", identity.slot), validity);
         params.subject_alt_names =

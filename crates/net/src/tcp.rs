@@ -138,7 +138,7 @@ async fn connect(address: SocketAddr, trust: &Trust) -> Result<TlsStream<TcpStre
 fn from_tls(address: SocketAddr, error: &io::Error) -> DialError {
     let reason = error.to_string();
     match error.get_ref().and_then(|error| error.downcast_ref::<Error>()) {
-        Some(Error::InvalidCertificate(why)) => match AlertDescription::from(why.clone()) {
+        Some(Error::InvalidCertificate(cause)) => match AlertDescription::from(cause.clone()) {
             AlertDescription::CertificateExpired => DialError::OutOfTime { address, reason },
             _ => DialError::WrongCluster { address, reason },
         },

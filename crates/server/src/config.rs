@@ -340,38 +340,38 @@ fn parse_with(
     let irc = irc::irc(&mut top, &name, &web)?;
 
     let mut given = top.section("limits", &LIMITS)?;
-    let usual = Limits::default();
+    let defaults = Limits::default();
     let limits = Limits {
-        sessions: given.number("sessions", 1, usual.sessions)?,
-        attach_lag: given.number("attach_lag", 1, usual.attach_lag)?,
-        session_rate: given.number("session_rate", 1, usual.session_rate)?,
-        room_rate: given.number("room_rate", 1, usual.room_rate)?,
-        guest_rate: given.number("guest_rate", 1, usual.guest_rate)?,
-        guest_burst: given.number("guest_burst", 1, usual.guest_burst)?,
-        accounts: given.number("accounts", 1, usual.accounts)?,
-        password_chars: given.number("password_length", 1, usual.password_chars)?,
-        rooms: given.number("rooms", 1, usual.rooms)?,
-        rooms_founded: given.number("rooms_founded", 1, usual.rooms_founded)?,
-        conversations: given.number("conversations", 1, usual.conversations)?,
-        conversations_each: given.number("conversations_each", 1, usual.conversations_each)?,
-        list_rate: given.number("list_rate", 1, usual.list_rate)?,
-        file_bytes: size(&mut given, "file_size", FILE_BYTES_MAX, usual.file_bytes)?,
+        sessions: given.number("sessions", 1, defaults.sessions)?,
+        attach_lag: given.number("attach_lag", 1, defaults.attach_lag)?,
+        session_rate: given.number("session_rate", 1, defaults.session_rate)?,
+        room_rate: given.number("room_rate", 1, defaults.room_rate)?,
+        guest_rate: given.number("guest_rate", 1, defaults.guest_rate)?,
+        guest_burst: given.number("guest_burst", 1, defaults.guest_burst)?,
+        accounts: given.number("accounts", 1, defaults.accounts)?,
+        password_chars: given.number("password_length", 1, defaults.password_chars)?,
+        rooms: given.number("rooms", 1, defaults.rooms)?,
+        rooms_founded: given.number("rooms_founded", 1, defaults.rooms_founded)?,
+        conversations: given.number("conversations", 1, defaults.conversations)?,
+        conversations_each: given.number("conversations_each", 1, defaults.conversations_each)?,
+        list_rate: given.number("list_rate", 1, defaults.list_rate)?,
+        file_bytes: size(&mut given, "file_size", FILE_BYTES_MAX, defaults.file_bytes)?,
         account_file_bytes: size(
             &mut given,
             "account_files_size",
             u64::MAX,
-            usual.account_file_bytes,
+            defaults.account_file_bytes,
         )?,
         cluster_file_bytes: size(
             &mut given,
             "cluster_files_size",
             u64::MAX,
-            usual.cluster_file_bytes,
+            defaults.cluster_file_bytes,
         )?,
-        session_queue_bytes: queue(&mut given, "session_queue_kib", usual.session_queue_bytes)?,
-        live_queue_bytes: queue(&mut given, "live_queue_kib", usual.live_queue_bytes)?,
-        unsaved_bytes: queue(&mut given, "unsaved_kib", usual.unsaved_bytes)?,
-        ..usual
+        session_queue_bytes: queue(&mut given, "session_queue_kib", defaults.session_queue_bytes)?,
+        live_queue_bytes: queue(&mut given, "live_queue_kib", defaults.live_queue_bytes)?,
+        unsaved_bytes: queue(&mut given, "unsaved_kib", defaults.unsaved_bytes)?,
+        ..defaults
     };
     let address_sessions = given.number("address_sessions", 1, ADDRESS_SESSIONS)?;
     let disk_reserve = given.number("disk_reserve_mib", 0, DISK_RESERVE_MIB)?;
@@ -385,7 +385,7 @@ fn parse_with(
         age_ms: given.number("days", 0, 0_u64)?.saturating_mul(86_400_000),
         messages: given.number("messages", 0, 0_u64)?,
     };
-    let floor_period = Duration::from_secs(given.number("check_seconds", 1, CHECK_SECONDS)?);
+    let retention_period = Duration::from_secs(given.number("check_seconds", 1, CHECK_SECONDS)?);
     let purge_delay = Duration::from_secs(given.number("purge_seconds", 1, PURGE_SECONDS)?);
     let log = log(&mut top)?;
     Ok(Config {
@@ -405,7 +405,7 @@ fn parse_with(
         limits,
         address_sessions,
         retention,
-        retention_period: floor_period,
+        retention_period,
         purge_delay,
         settled,
         disk_reserve: disk_reserve.saturating_mul(1 << 20),
@@ -417,18 +417,18 @@ fn parse_with(
     })
 }
 
-fn queue(given: &mut Section<'_>, key: &str, usual: usize) -> Result<usize, ConfigError> {
-    Ok(given.number(key, QUEUE_KIB_MIN, usual / 1024)?.saturating_mul(1024))
+fn queue(section: &mut Section<'_>, key: &str, usual: usize) -> Result<usize, ConfigError> {
+    Ok(section.number(key, QUEUE_KIB_MIN, usual / 1024)?.saturating_mul(1024))
 }
 
 fn seconds(
-    given: &mut Section<'_>,
+    section: &mut Section<'_>,
     key: &str,
     least: u64,
     usual: Duration,
 ) -> Result<Duration, ConfigError> {
     let usual = u32::try_from(usual.as_secs()).unwrap_or(u32::MAX);
-    Ok(Duration::from_secs(given.number(key, least, usual)?.into()))
+    Ok(Duration::from_secs(section.number(key, least, usual)?.into()))
 }
 
 fn feeds(top: &mut Section<'_>) -> Result<Feeds, ConfigError> {
@@ -498,7 +498,7 @@ fn servers_of(
 ) -> Result<(Vec<ServerAddr>, Vec<ListedServer>), ConfigError> {
     let example = "servers = [{ name = \"s1\", addr = \"10.0.0.1:7400\" }]";
     let sections = top.sections("servers", &["name", "addr", "page"], example)?;
-    let (mut raw, mut places, mut listed) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut raw, mut positions, mut listed) = (Vec::new(), Vec::new(), Vec::new());
     for mut section in sections {
         let (name, _) = section.text("name", "s1")?;
         let (addr, _) = section.text("addr", "10.0.0.1:7400")?;
@@ -508,10 +508,10 @@ fn servers_of(
         };
         listed.push(ListedServer { is_me: name == me.as_str(), addr: addr.clone(), page });
         raw.push(RawServer { name, addr });
-        places.push(section.location());
+        positions.push(section.location());
     }
-    let wrong = |at: Option<usize>, what: String| match at.and_then(|at| places.get(at)) {
-        Some(place) => place.error(what),
+    let wrong = |at: Option<usize>, what: String| match at.and_then(|at| positions.get(at)) {
+        Some(position) => position.error(what),
         None => {
             let (file, key) = (top.file().to_owned(), "servers".to_owned());
             ConfigError::Value { file, line: None, key, what }

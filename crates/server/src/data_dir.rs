@@ -171,7 +171,9 @@ impl DataDir {
         let state = roster_file::read(&self.dir)?;
         match &state {
             // A full disk must not keep the server from starting.
-            Some(state) => self.save_roster(state).unwrap_or_else(|why| tracing::warn!("{why}")),
+            Some(state) => {
+                self.save_roster(state).unwrap_or_else(|error| tracing::warn!("{error}"))
+            }
             None if IdentityFile::read(&self.dir)?.format == FORMAT => {
                 return Err(DataDirError::NoRoster { dir: self.dir.clone() });
             }
@@ -216,13 +218,14 @@ impl<S: Store> Store for RosterStore<S> {
     type Reader = S::Reader;
 
     fn load(&mut self) -> Result<LoadedState, StoreError> {
-        let roster = roster_file::read(&self.dir).map_err(|why| StoreError::Io(why.to_string()))?;
+        let roster =
+            roster_file::read(&self.dir).map_err(|error| StoreError::Io(error.to_string()))?;
         Ok(LoadedState { roster: roster.map(Arc::new), ..self.database.load()? })
     }
 
     fn commit(&mut self, batch: &Batch) -> Result<Committed, StoreError> {
         if let Some(state) = &batch.roster {
-            save_roster(&self.dir, state).map_err(|why| StoreError::Io(why.to_string()))?;
+            save_roster(&self.dir, state).map_err(|error| StoreError::Io(error.to_string()))?;
         }
         self.database.commit(batch)
     }
@@ -397,10 +400,10 @@ mod tests {
         let folder = TempDir::new().unwrap();
         drop(DataDir::open(folder.path(), &former).unwrap());
 
-        let told = check(folder.path(), &new).unwrap_err().to_string();
+        let error = check(folder.path(), &new).unwrap_err().to_string();
 
-        let kept = "as servers/s2/server.N.pem and server.N.key, where N is 0 for the first";
+        let location = "as servers/s2/server.N.pem and server.N.key, where N is 0 for the first";
         let both = format!("to server {}, but the certificate to {};", former.server, new.server);
-        assert!(told.contains(kept) && told.contains(&both), "{told}");
+        assert!(error.contains(location) && error.contains(&both), "{error}");
     }
 }

@@ -48,12 +48,12 @@ pub(crate) async fn answer(
     reader: FjallReader,
 ) -> Result<Vec<u8>, String> {
     let stopping = || "the server is stopping".to_owned();
-    if inbox.ask(|replica, _| replica.state()).await == Some(ServerState::CatchingUp) {
+    if inbox.request(|replica, _| replica.state()).await == Some(ServerState::CatchingUp) {
         return Err("the server is catching up; wait, or export from another one".into());
     }
     match query {
         ExportQuery::Step { after } => {
-            let step = inbox.ask(move |replica, _| replica.export_step(after)).await;
+            let step = inbox.request(move |replica, _| replica.export_step(after)).await;
             step.map(|step| to_bytes(&step)).ok_or_else(stopping)
         }
         ExportQuery::Page { room, after } => {
@@ -67,24 +67,27 @@ fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, Store
     let selection = Selection::After { key, limit: PAGE_LINES_MAX };
     let query = Query::Select { room, selection, within: reader.durable().borrow().clone().into() };
     reader.with_view(|view| {
-        let Rows::Page(lines, more) = store::answer(view, &query)? else {
+        let Rows::Page(messages, more) = store::answer(view, &query)? else {
             return Err(StoreError::Corrupt("a selection did not yield a page".into()));
         };
-        let with_reactors = |line: Line| {
-            let reactions = line.event.details().annotations.unwrap_or_default().reactions;
+        let with_reactors = |entry: Line| {
+            let reactions = entry.event.details().annotations.unwrap_or_default().reactions;
             let message =
-                line.identity().filter(|_| reactions.iter().any(|it| it.count() > it.users.len()));
+                entry.identity().filter(|_| reactions.iter().any(|it| it.count() > it.users.len()));
             let record = message.map(|message| view.annotations(&message)).transpose()?.flatten();
             let reactors = record.unwrap_or_default().reactions.into_iter();
-            Ok((line, reactors.map(|reaction| (reaction.account, reaction.nick)).collect()))
+            Ok((entry, reactors.map(|reaction| (reaction.account, reaction.nick)).collect()))
         };
-        Ok(Page { messages: lines.into_iter().map(with_reactors).collect::<Result<_, _>>()?, more })
+        Ok(Page {
+            messages: messages.into_iter().map(with_reactors).collect::<Result<_, _>>()?,
+            more,
+        })
     })
 }
 
 /// Writes all conversations of a running server to a new folder.
 pub(crate) fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportError> {
-    let mut step: ExportStep = ask(config, ExportQuery::Step { after: None })?;
+    let mut step: ExportStep = request(config, ExportQuery::Step { after: None })?;
     let mut writer = Writer::create(folder, step.cluster)?;
     let files = FileFolder::in_data_folder(&config.data);
     let spinner = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);
@@ -92,9 +95,9 @@ pub(crate) fn export(config: &Config, folder: &Path) -> Result<ExportSummary, Ex
         writer.room(&room, &step.members)?;
         let mut next = Some(Key::MIN);
         while let Some(after) = next {
-            let page: Page = ask(config, ExportQuery::Page { room: room.id, after })?;
-            for (line, reactors) in &page.messages {
-                if let Some((message, file)) = line.identity().zip(line.event.details().file)
+            let page: Page = request(config, ExportQuery::Page { room: room.id, after })?;
+            for (entry, reactors) in &page.messages {
+                if let Some((message, file)) = entry.identity().zip(entry.event.details().file)
                     && let Err(error) = copy_file(&writer, &files, &message, &file)?
                 {
                     let mid = message.mid;
@@ -102,7 +105,7 @@ pub(crate) fn export(config: &Config, folder: &Path) -> Result<ExportSummary, Ex
                         print_err(format!("left out the file of message {mid}: {error}"))
                     });
                 }
-                writer.message(&line.event, reactors)?;
+                writer.message(&entry.event, reactors)?;
             }
             spinner.set_message(writer.summary().to_string());
             next = page.messages.last().map(|(last, _)| last.key()).filter(|_| page.more);
@@ -110,12 +113,12 @@ pub(crate) fn export(config: &Config, folder: &Path) -> Result<ExportSummary, Ex
                 return Err(ControlError::Refused(STILL_ERASING.into()).into());
             }
         }
-        step = ask(config, ExportQuery::Step { after: Some(room.id) })?;
+        step = request(config, ExportQuery::Step { after: Some(room.id) })?;
     }
     Ok(writer.finish()?)
 }
 
-fn ask<T: DeserializeOwned>(config: &Config, query: ExportQuery) -> Result<T, ControlError> {
+fn request<T: DeserializeOwned>(config: &Config, query: ExportQuery) -> Result<T, ControlError> {
     let bytes = control::export(config, query)?;
     postcard::from_bytes(&bytes).map_err(|error| io::Error::other(error).into())
 }

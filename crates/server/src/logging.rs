@@ -222,11 +222,11 @@ mod tests {
 
     #[test]
     fn direct_message_is_one_json_object_with_the_log_fields() {
-        let said = "it \"failed\"\nand has two lines";
-        let line = line(&Slot::new("s1").unwrap(), "ERROR", said).unwrap();
+        let text = "it \"failed\"\nand has two lines";
+        let line = line(&Slot::new("s1").unwrap(), "ERROR", text).unwrap();
         assert!(line.starts_with("{\"server\":\"s1\",\"timestamp\":\"2"), "{line}");
         assert!(!line.contains('\n'), "{line}");
         let object: serde_json::Value = serde_json::from_str(&line).unwrap();
-        assert_eq!((&object["level"], &object["message"]), (&"ERROR".into(), &said.into()));
+        assert_eq!((&object["level"], &object["message"]), (&"ERROR".into(), &text.into()));
     }
 }

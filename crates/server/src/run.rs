@@ -21,7 +21,7 @@ use crate::commands::check::{self, CheckError};
 use crate::config::{self, Config};
 use crate::control::Socket;
 use crate::data_dir::{self, DataDir};
-use crate::driver::{Clock, Disk, Driver, DriverError};
+use crate::driver::{Clock, Disk, Driver, DriverError, DriverServices};
 use crate::enrolment::Enrolments;
 use crate::files::folder::FileFolder;
 use crate::files::{FileServices, FileThreads, Files};
@@ -144,8 +144,8 @@ pub fn run(config: Config) -> Result<(), RunError> {
 
 /// Ends the life of a server that was removed from its cluster.
 fn retire(config: &Config) -> Result<(), RunError> {
-    if let Err(why) = as_owner_of(&config.data, || authority::delete_keys(config)) {
-        tracing::error!("delete this server's keys by hand: {why}");
+    if let Err(error) = as_owner_of(&config.data, || authority::delete_keys(config)) {
+        tracing::error!("delete this server's keys by hand: {error}");
     }
     tracing::info!(
         "stopped: this server has been removed from the cluster. Its messages are still in {}; \
@@ -164,20 +164,20 @@ fn shut_down(runtime: tokio::runtime::Runtime) {
 /// Starts a server, waiting for its address if necessary. After a power cut, the network may come
 /// up later than the machine.
 async fn start_when_bindable(config: Config) -> Result<RunningServer, RunError> {
-    let mut told = false;
+    let mut is_logged = false;
     loop {
         match RunningServer::start(config.clone()) {
             Err(RunError::Check(CheckError::Bind {
                 source: BindError::NotHere { address },
                 ..
             })) => {
-                if !told {
+                if !is_logged {
                     tracing::warn!(
                         "this machine does not have the address {} (`listen` in {}): waiting for it to appear",
                         address.ip(),
                         config.file.display()
                     );
-                    told = true;
+                    is_logged = true;
                 }
                 tokio::time::sleep(BIND_RETRY).await;
             }
@@ -219,50 +219,51 @@ impl RunningServer {
         origin: Origin,
         disk: impl FnOnce(FjallStore) -> S,
     ) -> Result<Self, RunError> {
-        let proof = credentials::load(&config).map_err(CheckError::from)?;
-        data_dir::check(&config.data, &proof.identity).map_err(CheckError::from)?;
-        let endpoint = check::bind(&config, &proof)?;
-        let data = DataDir::open(&config.data, &proof.identity).map_err(CheckError::from)?;
+        let credentials = credentials::load(&config).map_err(CheckError::from)?;
+        data_dir::check(&config.data, &credentials.identity).map_err(CheckError::from)?;
+        let endpoint = check::bind(&config, &credentials)?;
+        let data = DataDir::open(&config.data, &credentials.identity).map_err(CheckError::from)?;
         let broken = |source| RunError::Store { data: config.data.clone(), source };
         let clock = Clock::start();
         let roster = data.roster().map_err(CheckError::from)?;
         let index = config.servers.iter().position(|server| server.name == config.name);
-        let begun = as_owner_of(&config.data, || {
+        let opened = as_owner_of(&config.data, || {
             store::open_for_run(&data.database(), origin, index.unwrap_or(0)).map_err(broken)
         })?;
-        let store::OpenedStore { store, prev, mut loaded } = begun;
+        let store::OpenedStore { store, prev, mut loaded } = opened;
         loaded.roster = roster;
         let store = store.with_reserve(config.disk_reserve);
         let seed = random::bits64()?;
         tracing::info!(
-            run = %origin, disk = %proof.identity.server, generation = proof.identity.generation,
+            run = %origin, disk = %credentials.identity.server, generation = credentials.identity.generation,
             seed, logs = loaded.logs.len(), "starting"
         );
 
         let socket = Socket::bind(&config.data)
             .map_err(|source| RunError::Control { data: config.data.clone(), source })?;
-        let identity = Arc::new(proof.identity.clone());
-        let core = core_config(&config, &proof, (origin, prev));
+        let identity = Arc::new(credentials.identity.clone());
+        let core = core_config(&config, &credentials, origin, prev);
         let mut rng = Rng::new(seed);
         let mut replica =
             Replica::new(core, &loaded, rng.bits(), clock.now()).with_salt_key(random::bytes()?);
         let state = watch::Sender::new(ClusterState::of(&replica));
         let cluster = state.subscribe();
-        let (doors, inbox) = inbox();
+        let (inbox_sender, inbox) = inbox();
         let gates = Gates::default();
         let links = Links::new(identity.server, gates.clone());
-        let bells = replica.members().others().map(|to| gates.redial_signal(&to.name)).collect();
+        let redial_signals =
+            replica.members().others().map(|to| gates.redial_signal(&to.name)).collect();
         let (file_ledger, ledger) = watch::channel(0);
         let services = FileServices {
             folder: FileFolder::in_data_folder(&config.data),
             disk_reserve: config.disk_reserve,
-            token_key: proof.token_key.clone(),
+            token_key: credentials.token_key.clone(),
             store: store.reader(),
-            inbox: doors.clone(),
+            inbox: inbox_sender.clone(),
             ledger,
         };
         let (files, file_threads) =
-            Files::start(services, &mut replica, (endpoint.clone(), gates.clone()))
+            Files::start(services, &mut replica, endpoint.clone(), gates.clone())
                 .map_err(|source| RunError::Files { data: config.data.clone(), source })?;
         let transfers = Transfers::new(files.clone());
         let greeter = Greeter {
@@ -272,15 +273,20 @@ impl RunningServer {
             retention: config.retention,
             mismatches: Arc::default(),
             gates,
-            inbox: doors.clone(),
+            inbox: inbox_sender.clone(),
         };
         let mut sources = JoinSet::new();
         sources.spawn(dial_all(endpoint.clone(), greeter.clone(), rng));
-        let places = config.limits.sessions;
-        let sessions = Sessions::new(doors.clone(), places, config.address_sessions, config.guests);
-        let ownership = OwnerLinks::of(&config, &proof);
+        let sessions_max = config.limits.sessions;
+        let sessions = Sessions::new(
+            inbox_sender.clone(),
+            sessions_max,
+            config.address_sessions,
+            config.guests,
+        );
+        let ownership = OwnerLinks::of(&config, &credentials);
         let search = SearchIndex::start(index_settings(&config), store.reader())?;
-        let monitor = Monitor::new(&config, doors.clone(), search.clone());
+        let monitor = Monitor::new(&config, inbox_sender.clone(), search.clone());
         let irc = config.irc.as_ref();
         let web_address = web::own_origin(&config, &cluster.borrow());
         let irc = irc.map(|irc| {
@@ -291,87 +297,103 @@ impl RunningServer {
                 web_address.as_deref(),
             )
         });
-        let page = web::WebGateway::new(
+        let web = web::WebGateway::new(
             &config,
-            &proof,
-            (sessions.clone(), transfers.clone(), irc),
-            doors.clone(),
-            monitor.clone(),
-            (cluster.clone(), links.announcements()),
+            &credentials,
+            web::WebServices {
+                sessions: sessions.clone(),
+                transfers: transfers.clone(),
+                irc,
+                inbox: inbox_sender.clone(),
+                monitor: monitor.clone(),
+                cluster: cluster.clone(),
+                announcements: links.announcements(),
+            },
             &mut sources,
         );
         let reader = store.reader();
-        let pulse = Heartbeat::default();
-        let watchdog = Watchdog::start(pulse.clone(), config.watchdog, watchdog::end_process)?;
+        let heartbeat = Heartbeat::default();
+        let watchdog = Watchdog::start(heartbeat.clone(), config.watchdog, watchdog::end_process)?;
         sources.spawn(salvage::run(
             data.database(),
             reader.clone(),
             cluster.clone(),
-            doors.clone(),
+            inbox_sender.clone(),
         ));
         let purges = PurgeBoard::new(config.name.clone(), links.announcements());
         let local = LocalPurge {
-            inbox: doors.clone(),
+            inbox: inbox_sender.clone(),
             store: store.purger(),
             search: search.clone(),
             files: files.clone(),
         };
         sources.spawn(purge::run(purges.clone(), local, config.purge_delay));
         let import = ImportService {
-            inbox: doors.clone(),
+            inbox: inbox_sender.clone(),
             store: reader.clone(),
             files: files.clone(),
             search: search.clone(),
         };
         let counts = monitor.push_counts();
-        let pushes =
-            PushSender::new(&config, &proof.token_key, &mut replica, doors.clone(), counts)?;
-        let links = (links, state, file_ledger);
-        let store = data.with_rosters(disk(store));
-        let driver = Driver::start(
-            replica,
-            clock,
-            (Disk::start(store, search, &doors)?, files.clone()),
-            links,
-            (doors.clone(), inbox),
-            (pulse, monitor.probe()),
-            pushes,
+        let pushes = PushSender::new(
+            &config,
+            &credentials.token_key,
+            &mut replica,
+            inbox_sender.clone(),
+            counts,
         )?;
+        let store = data.with_rosters(disk(store));
+        let services = DriverServices {
+            disk: Disk::start(store, search, &inbox_sender)?,
+            attachments: files.clone(),
+            pushes,
+            links,
+            cluster: state,
+            file_ledger,
+            heartbeat,
+            probe: monitor.probe(),
+        };
+        let driver = Driver::start(replica, clock, inbox_sender.clone(), inbox, services)?;
         let driver = tokio::spawn(driver.run());
         sources.spawn(web::serve_monitoring(config.monitoring.clone(), monitor.clone()));
-        let certificates = page.certificates();
+        let certificates = web.certificates();
         sources.spawn(monitor.run(move || web_certificate(&certificates)));
         let (name, listen) = (config.name.clone(), config.listen);
-        let shown = (endpoint.clone(), page.certificates());
-        let renewer = CertificateReloader::new(config, shown, doors.clone(), &proof, bells);
-        let Identity { slot, server, .. } = proof.identity;
-        let source = Source { cluster: proof.identity.cluster, slot, server };
-        page.start_listening(places, &mut sources);
-        let (commands, renewing) = (doors.clone(), renewer.clone());
-        let door = OperatorContext {
-            inbox: commands,
-            reloader: renewing,
+        let reloader = CertificateReloader::new(
+            config,
+            endpoint.clone(),
+            web.certificates(),
+            inbox_sender.clone(),
+            &credentials,
+            redial_signals,
+        );
+        let Identity { slot, server, .. } = credentials.identity;
+        let source = Source { cluster: credentials.identity.cluster, slot, server };
+        web.start_listening(sessions_max, &mut sources);
+        let context = OperatorContext {
+            inbox: inbox_sender.clone(),
+            reloader: reloader.clone(),
             reader,
             source,
-            web: page,
+            web,
             ownership,
             purge: PurgeCommand::new(purges, cluster.clone()),
             import,
         };
-        let enrolments = Enrolments::new(renewer.clone(), doors.clone());
-        sources.spawn(renewer.clone().run());
-        sources.spawn(operator::serve(socket, door));
+        let enrolments = Enrolments::new(reloader.clone(), inbox_sender.clone());
+        sources.spawn(reloader.clone().run());
+        sources.spawn(operator::serve(socket, context));
         sources.spawn(accept(endpoint.clone(), greeter, sessions, transfers, enrolments));
-        sources.spawn(hints(endpoint.clone(), doors.clone()));
+        sources.spawn(hints(endpoint.clone(), inbox_sender.clone()));
 
         logging::announce(format!("{name} listens on {listen}"));
         tracing::info!(%listen, "listening");
         Ok(Self {
             endpoint,
-            inbox: doors,
+            inbox: inbox_sender,
             driver,
             sources,
-            reloader: renewer,
+            reloader,
             cluster,
             _watchdog: watchdog,
             last_resources: Arc::new(LastResources { _file_threads: file_threads, data }),
@@ -393,13 +415,13 @@ impl RunningServer {
                 tracing::info!("stopped");
                 Ok(())
             }
-            Ok(Err(DriverError::Failed(why))) => Err(RunError::Failed(why)),
-            Ok(Err(DriverError::Damaged(why))) => {
-                store::note_damage(&self.last_resources.data.database(), &why)?;
-                Err(RunError::Damaged(why))
+            Ok(Err(DriverError::Failed(reason))) => Err(RunError::Failed(reason)),
+            Ok(Err(DriverError::Damaged(reason))) => {
+                store::note_damage(&self.last_resources.data.database(), &reason)?;
+                Err(RunError::Damaged(reason))
             }
-            Ok(Err(DriverError::DamagedAtEnd(why))) => {
-                store::note_damage(&self.last_resources.data.database(), &why)?;
+            Ok(Err(DriverError::DamagedAtEnd(reason))) => {
+                store::note_damage(&self.last_resources.data.database(), &reason)?;
                 tracing::warn!("stopped; the database will be repaired at the next start");
                 Ok(())
             }
@@ -411,15 +433,16 @@ impl RunningServer {
 /// Builds the core's configuration, including this run and the previous run on this disk.
 fn core_config(
     config: &Config,
-    proof: &credentials::ServerCredentials,
-    (origin, prev): (Origin, Option<(Origin, u64)>),
+    credentials: &credentials::ServerCredentials,
+    origin: Origin,
+    prev: Option<(Origin, u64)>,
 ) -> CoreConfig {
-    let Identity { cluster, slot, generation, server } = proof.identity.clone();
+    let Identity { cluster, slot, generation, server } = credentials.identity.clone();
     let addr = config.address().to_owned();
     CoreConfig {
         me: ServerIdentity { cluster, slot, generation, server, origin, prev, addr },
         servers: config.servers.clone(),
-        token_key: proof.token_key.clone(),
+        token_key: credentials.token_key.clone(),
         feeds: config.feeds,
         // All servers of the configuration link to each other.
         mesh: Mesh { start: InitialPush::Pruned, ..Mesh::default() },
@@ -476,13 +499,13 @@ async fn accept(
                         Ok(()) => {}
                         // This is the loser of two simultaneous dials, or it was already logged.
                         Err(
-                            why @ (GreetError::Link(_)
+                            error @ (GreetError::Link(_)
                             | GreetError::Duplicate
                             | GreetError::ConfigMismatch(_)),
                         ) => {
-                            tracing::debug!(peer = %slot, "no link: {why}");
+                            tracing::debug!(peer = %slot, "no link: {error}");
                         }
-                        Err(why) => tracing::info!(peer = %slot, "no link: {why}"),
+                        Err(error) => tracing::info!(peer = %slot, "no link: {error}"),
                     }
                 });
             }
@@ -491,10 +514,10 @@ async fn accept(
 }
 
 /// Forwards "port unreachable" hints to the driver.
-async fn hints(endpoint: Endpoint, doors: InboxSender) {
+async fn hints(endpoint: Endpoint, inbox: InboxSender) {
     let mut hints = endpoint.hints();
     while let Some(address) = hints.next().await {
-        doors.send(InboxEvent::Hint(address));
+        inbox.send(InboxEvent::Hint(address));
     }
 }
 

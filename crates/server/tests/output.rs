@@ -16,10 +16,10 @@ fn closed_pipe_is_not_an_error_and_a_full_disk_is() {
     let (reader, gone) = std::io::pipe().expect("a pipe");
     drop(reader);
     let full = File::options().write(true).open("/dev/full").expect("Linux has it");
-    let why =
+    let reason =
         "chatty-server: standard output: writing failed: No space left on device (os error 28)\n";
     assert_eq!(run("url", gone.into()), (Some(0), String::new()));
-    assert_eq!(run("url", full.into()), (Some(1), why.to_owned()));
+    assert_eq!(run("url", full.into()), (Some(1), reason.to_owned()));
 }
 
 #[test]

@@ -11,11 +11,11 @@ const STALLED: &str = "CHATTY_TEST_STALLED_LOOP";
 #[test]
 fn a_process_whose_loop_stands_still_ends_itself_and_says_where_it_stood() {
     if std::env::var_os(STALLED).is_some() {
-        let pulse = Heartbeat::default();
-        pulse.beat();
-        pulse.set_activity(Activity::Persist);
+        let heartbeat = Heartbeat::default();
+        heartbeat.beat();
+        heartbeat.set_activity(Activity::Persist);
         let limit = Duration::from_millis(100);
-        let _watchdog = Watchdog::start(pulse, limit, end_process).expect("a thread");
+        let _watchdog = Watchdog::start(heartbeat, limit, end_process).expect("a thread");
         loop {
             std::thread::park();
         }
@@ -26,8 +26,8 @@ fn a_process_whose_loop_stands_still_ends_itself_and_says_where_it_stood() {
         .env(STALLED, "yes")
         .output()
         .expect("it runs again");
-    let said = String::from_utf8_lossy(&ended.stderr);
-    assert_eq!(ended.status.code(), Some(EXIT_CODE.into()), "{said}");
-    assert!(said.contains("it is stuck at: output: a batch to the disk thread"), "{said}");
-    assert!(said.contains("The watchdog is terminating the process"), "{said}");
+    let stderr = String::from_utf8_lossy(&ended.stderr);
+    assert_eq!(ended.status.code(), Some(EXIT_CODE.into()), "{stderr}");
+    assert!(stderr.contains("it is stuck at: output: a batch to the disk thread"), "{stderr}");
+    assert!(stderr.contains("The watchdog is terminating the process"), "{stderr}");
 }

@@ -56,10 +56,13 @@ impl World {
             (query, model.thread(root))
         });
         pages.chain(threads).find_map(|(query, expected)| {
-            let Rows::Page(lines, _) = disk.read(&query) else { return Some("has no page".into()) };
-            let lines =
-                lines.iter().filter(|line| self.ledger.actions.contains_key(&line.event.mid));
-            let shown = Vec::from_iter(lines.map(|it| (it.key(), MessageState::of(&it.event))));
+            let Rows::Page(messages, _) = disk.read(&query) else {
+                return Some("has no page".into());
+            };
+            let messages = messages
+                .iter()
+                .filter(|message| self.ledger.actions.contains_key(&message.event.mid));
+            let shown = Vec::from_iter(messages.map(|it| (it.key(), MessageState::of(&it.event))));
             let expected = Vec::from_iter(expected.into_iter().map(|it| (it.0, it.2.clone())));
             let at =
                 (0..shown.len().max(expected.len())).find(|n| shown.get(*n) != expected.get(*n))?;

@@ -51,10 +51,10 @@ impl World {
         let recipients = recipients.filter_map(|session| self.account_of(*session)).collect();
         let delivery = Delivery { world: self, server, applied, recipients };
         let checked = match item {
-            Item::Fact(fact) => {
-                delivery.check_fact(fact).and_then(|()| self.check_typing(sessions, fact))
+            Item::Fact(update) => {
+                delivery.check_update(update).and_then(|()| self.check_typing(sessions, update))
             }
-            _ => entries_of(item).iter().try_for_each(|line| delivery.check_line(line)),
+            _ => entries_of(item).iter().try_for_each(|message| delivery.check_line(message)),
         };
         checked.map_err(|what| format!("{} sent {what}", self.servers[server].slot))
     }
@@ -66,8 +66,8 @@ impl World {
     }
 
     /// Indicators have no IDs, so this counts those that a removed user could have received.
-    fn check_typing(&mut self, sessions: &[SessionId], fact: &Fact) -> Result<(), String> {
-        let Some(typing) = Typing::read(fact) else { return Ok(()) };
+    fn check_typing(&mut self, sessions: &[SessionId], update: &Fact) -> Result<(), String> {
+        let Some(typing) = Typing::read(update) else { return Ok(()) };
         if typing.room != RoomId::public(PRIVATE_ROOM) || self.may_have_lost_events() {
             return Ok(());
         }
@@ -87,8 +87,8 @@ impl World {
 }
 
 impl Delivery<'_> {
-    fn check_fact(&self, fact: &Fact) -> Result<(), String> {
-        if let Some(update) = MessageUpdate::read(fact).filter(|it| !it.annotations.is_deleted) {
+    fn check_update(&self, payload: &Fact) -> Result<(), String> {
+        if let Some(update) = MessageUpdate::read(payload).filter(|it| !it.annotations.is_deleted) {
             let cause = update.cause.and_then(|cause| self.action(cause.mid));
             if cause.is_some_and(|cause| self.is_hidden(cause)) {
                 return Err("an update to a user who was removed before its cause".into());
@@ -101,7 +101,7 @@ impl Delivery<'_> {
         if !self.world.ledger.is_annotated() {
             return Ok(());
         }
-        for conversation in ConversationsUpdate::read(fact).unwrap_or_default().conversations {
+        for conversation in ConversationsUpdate::read(payload).unwrap_or_default().conversations {
             let Some(preview) = conversation.newest else { continue };
             let events = self.world.ledger.actions.values().flat_map(|action| &action.events);
             let mut events = events.filter(|it| it.event.key(it.log.origin) == preview.key);
@@ -112,15 +112,15 @@ impl Delivery<'_> {
         Ok(())
     }
 
-    fn check_line(&self, line: &Line) -> Result<(), String> {
-        let (Some(message), Some(shown)) = (line.identity(), line.event.text()) else {
+    fn check_line(&self, entry: &Line) -> Result<(), String> {
+        let (Some(message), Some(shown)) = (entry.identity(), entry.event.text()) else {
             return Ok(());
         };
         let Some(Intent::Send { text, reply }) = self.action(message.mid).map(|it| &it.intent)
         else {
             return Ok(()); // a fault wrote it, not a client
         };
-        let details = line.event.details();
+        let details = entry.event.details();
         let annotations = details.annotations.unwrap_or_default();
         let edits =
             |action: &Action| matches!(&action.intent, Intent::Edit(it) if it.message == message);

@@ -152,34 +152,34 @@ impl Ledger {
     }
 }
 
-fn decode<F: Feature>(asked: &Asked) -> Option<F> {
-    (asked.number == F::NUMBER).then(|| postcard::from_bytes(&asked.what).ok()).flatten()
+fn decode<F: Feature>(feature: &Asked) -> Option<F> {
+    (feature.number == F::NUMBER).then(|| postcard::from_bytes(&feature.what).ok()).flatten()
 }
 
 fn intent_of(request: &Request) -> Option<(RequestId, Mid, Intent)> {
-    let asked = match request {
+    let feature = match request {
         Request::Send(send) => {
             let intent = Intent::Send { text: send.text.clone(), reply: None };
             return Some((send.request, send.mid, intent));
         }
-        Request::Feature(asked) => asked,
+        Request::Feature(feature) => feature,
         _ => return None,
     };
     let reply = |send: SendReply| Intent::Send { text: send.text, reply: Some(send.reply) };
     let file = |send: SendFile| Intent::Send { text: send.text, reply: send.reply };
-    let intent = (decode(asked).map(reply))
-        .or_else(|| decode(asked).map(file))
-        .or_else(|| decode(asked).map(Intent::Edit))
-        .or_else(|| decode(asked).map(Intent::React))
-        .or_else(|| decode(asked).map(|delete: DeleteMessage| Intent::Delete(delete.message)))?;
-    Some((asked.request, asked.mid, intent))
+    let intent = (decode(feature).map(reply))
+        .or_else(|| decode(feature).map(file))
+        .or_else(|| decode(feature).map(Intent::Edit))
+        .or_else(|| decode(feature).map(Intent::React))
+        .or_else(|| decode(feature).map(|delete: DeleteMessage| Intent::Delete(delete.message)))?;
+    Some((feature.request, feature.mid, intent))
 }
 
 impl World {
     /// Records a request that reaches a server.
     pub(crate) fn record_request(&mut self, n: usize, session: SessionId, request: &Request) {
-        if let Request::Feature(asked) = request
-            && let Some(StartTyping { room, .. }) = decode(asked)
+        if let Request::Feature(feature) = request
+            && let Some(StartTyping { room, .. }) = decode(feature)
             && room == RoomId::public(PRIVATE_ROOM)
             && let Some(typist) = self.account_of(session)
         {

@@ -108,8 +108,8 @@ fn serve(options: Options, lines: &Receiver<InputLine>) -> std::io::Result<()> {
             }
         }
         node.flush(now);
-        while let Some(said) = node.poll() {
-            match said {
+        while let Some(output) = node.poll() {
+            match output {
                 NodeOutput::Line(line) => writeln!(out, "{line}")?,
                 NodeOutput::Diagnostic(what) => eprintln!("{what}"),
             }

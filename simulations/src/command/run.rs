@@ -172,9 +172,9 @@ impl Command {
             None => shrink(&Schedule::draw(seed), self.shrink).ok_or("it does not fail twice")?,
         };
         let (strikes, entries) = (shrunk.schedule.injections(), shrunk.schedule.entries.len());
-        let why = format!("seed {seed}: {}", shrunk.failure.what);
+        let reason = format!("seed {seed}: {}", shrunk.failure.what);
         let fails = Some(shrunk.failure.kind());
-        let written = ScheduleFile { schedule: shrunk.schedule, why, fails };
+        let written = ScheduleFile { schedule: shrunk.schedule, why: reason, fails };
         let file = self.out.join(format!("seed-{seed}.toml"));
         let page = self.out.join(format!("seed-{seed}.html"));
         write(&file, &written.write())?;
@@ -223,8 +223,11 @@ impl Command {
         let judged: Vec<String> =
             total.judged.iter().map(|(rule, count)| format!("{rule} {count}")).collect();
         println!("cases in which a rule had something to judge: {}", judged.join(", "));
-        let played: Vec<String> =
-            total.played.iter().map(|(scene, count)| format!("{} {count}", scene.name())).collect();
+        let played: Vec<String> = total
+            .played
+            .iter()
+            .map(|(scenario, count)| format!("{} {count}", scenario.name()))
+            .collect();
         println!("scenes played to their end: {}", played.join(", "));
         let written = total.annotations.iter().map(|(kind, count)| format!("{count} {kind}"));
         let (written, compared) = (Vec::from_iter(written).join(", "), total.compared);
@@ -285,8 +288,8 @@ impl Total {
                 for (what, count) in report.files {
                     *self.files.entry(what).or_insert(0) += count;
                 }
-                for (scene, count) in report.played {
-                    *self.played.entry(scene).or_insert(0) += count;
+                for (scenario, count) in report.played {
+                    *self.played.entry(scenario).or_insert(0) += count;
                 }
             }
             Err(failure) => {

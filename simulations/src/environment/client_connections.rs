@@ -33,60 +33,60 @@ pub(crate) struct ClientConnection {
 
 impl World {
     /// The one-way delay between a client and a server.
-    pub(crate) fn client_delay(&mut self, person: usize) -> u64 {
+    pub(crate) fn client_delay(&mut self, user: usize) -> u64 {
         let (least, jitter) = self.swarm.delay_micros;
-        least + self.randomness.of(RandomStream::Client(person)).below(jitter)
+        least + self.randomness.of(RandomStream::Client(user)).below(jitter)
     }
 
     /// Records that the faults that cut this client off have delayed something.
-    fn record_client_cut_effect(&mut self, person: usize) {
-        for cause in self.users[person].cut.clone() {
+    fn record_client_cut_effect(&mut self, user: usize) {
+        for cause in self.users[user].cut.clone() {
             self.record_effect_of(cause);
         }
     }
 
     /// Whether a client's connection belongs to another server, as the original's connections do
     /// for a clone.
-    pub(crate) fn is_of_another(&self, line: u64, server: usize) -> bool {
-        self.connections.get(&line).is_some_and(|line| line.server != server)
+    pub(crate) fn is_of_another(&self, connection: u64, server: usize) -> bool {
+        self.connections.get(&connection).is_some_and(|connection| connection.server != server)
     }
 
     /// Handles a client's connection attempt.
-    pub(crate) fn on_dial(&mut self, person: usize, conn: u64, server: usize, sent: Time) {
-        if self.is_current_edition() && !self.users[person].dials.contains(&conn) {
+    pub(crate) fn on_dial(&mut self, user: usize, conn: u64, server: usize, sent: Time) {
+        if self.is_current_edition() && !self.users[user].dials.contains(&conn) {
             return; // given up
         }
-        let place = server;
-        let server = self.responder_at(person, server);
-        if self.users[person].is_cut() {
-            self.record_client_cut_effect(person);
-            return self.dial_again(person, conn, place, sent); // nothing answers
+        let index = server;
+        let server = self.responder_at(user, server);
+        if self.users[user].is_cut() {
+            self.record_client_cut_effect(user);
+            return self.dial_again(user, conn, index, sent); // nothing answers
         }
-        if self.users[person].only_server.is_some_and(|only| only != server) {
-            return self.later(0, Action::Disconnected { user: person, conn });
+        if self.users[user].only_server.is_some_and(|only| only != server) {
+            return self.later(0, Action::Disconnected { user, conn });
         }
         let target = &self.servers[server];
         if target.is_paused(self.time) {
             self.record_effect(Fault::Pause, FaultSite::Server(server));
-            return self.dial_again(person, conn, place, sent);
+            return self.dial_again(user, conn, index, sent);
         }
         if !target.is_alive() {
-            if self.randomness.of(RandomStream::Client(person)).one_in(2) {
-                let delay = self.client_delay(person);
-                return self.later(delay, Action::Disconnected { user: person, conn });
+            if self.randomness.of(RandomStream::Client(user)).one_in(2) {
+                let delay = self.client_delay(user);
+                return self.later(delay, Action::Disconnected { user, conn });
             }
-            return self.dial_again(person, conn, place, sent);
+            return self.dial_again(user, conn, index, sent);
         }
-        self.users[person].dials.remove(&conn);
+        self.users[user].dials.remove(&conn);
         if target.expired.is_some() {
             self.record_certificate_effect(server);
-            let delay = 2 * self.client_delay(person);
-            return self.later(delay, Action::Disconnected { user: person, conn });
+            let delay = 2 * self.client_delay(user);
+            return self.later(delay, Action::Disconnected { user, conn });
         }
         let run = target.run;
         let id = self.next_id();
-        let line = ClientConnection {
-            user: person,
+        let connection = ClientConnection {
+            user,
             conn: Conn(conn),
             server,
             run,
@@ -97,80 +97,82 @@ impl World {
             held_items: VecDeque::new(),
             held_requests: VecDeque::new(),
         };
-        self.connections.insert(id, line);
+        self.connections.insert(id, connection);
         self.send_input(server, Input::SessionUp(SessionId(id)));
-        self.connected(person, Conn(conn));
+        self.connected(user, Conn(conn));
     }
 
     /// Retransmits an unanswered handshake as QUIC does: after one second, then after two more, and
     /// so on, until the client gives up.
-    fn dial_again(&mut self, person: usize, conn: u64, server: usize, sent: Time) {
-        if self.is_current_edition() && self.users[person].dials.contains(&conn) {
+    fn dial_again(&mut self, user: usize, conn: u64, server: usize, sent: Time) {
+        if self.is_current_edition() && self.users[user].dials.contains(&conn) {
             let next = self.time + self.time.since(sent) + Duration::from_secs(1);
-            self.at(next, Action::Dial { user: person, conn, server, sent });
+            self.at(next, Action::Dial { user, conn, server, sent });
         }
     }
 
     /// The server that answers at this address: the original, or a running copy.
-    fn responder_at(&mut self, person: usize, server: usize) -> usize {
+    fn responder_at(&mut self, user: usize, server: usize) -> usize {
         let copy = (self.swarm.servers..self.servers.len())
             .find(|n| self.servers[*n].index == server && self.servers[*n].is_alive());
         match copy {
-            Some(copy) if self.randomness.of(RandomStream::Client(person)).one_in(2) => copy,
+            Some(copy) if self.randomness.of(RandomStream::Client(user)).one_in(2) => copy,
             _ => server,
         }
     }
 
-    pub(crate) fn connection_of(&self, person: usize, conn: Conn) -> Option<u64> {
-        let mut lines = self.connections.iter().rev();
-        lines.find(|(_, line)| line.user == person && line.conn == conn).map(|(id, _)| *id)
+    pub(crate) fn connection_of(&self, user: usize, conn: Conn) -> Option<u64> {
+        let mut connections = self.connections.iter().rev();
+        connections
+            .find(|(_, connection)| connection.user == user && connection.conn == conn)
+            .map(|(id, _)| *id)
     }
 
     pub(crate) fn send_request(&mut self, id: u64, request: Request) {
-        let person = self.connections.get(&id).map_or(0, |line| line.user);
-        let delay = self.client_delay(person);
+        let user = self.connections.get(&id).map_or(0, |connection| connection.user);
+        let delay = self.client_delay(user);
         let sent = self.time;
-        let Some(line) = self.connections.get_mut(&id) else { return };
-        line.last_request = line.last_request.max(sent + Duration::from_micros(delay));
-        let at = line.last_request;
+        let Some(connection) = self.connections.get_mut(&id) else { return };
+        connection.last_request = connection.last_request.max(sent + Duration::from_micros(delay));
+        let at = connection.last_request;
         self.at(at, Action::Request { connection: id, request, sent });
     }
 
     pub(crate) fn on_request(&mut self, id: u64, request: Request, sent: Time) {
-        let Some(line) = self.connections.get_mut(&id) else { return };
-        if self.users[line.user].is_cut() || !line.held_requests.is_empty() {
-            line.held_requests.push_back((request, sent));
-            let person = line.user;
-            return self.record_client_cut_effect(person);
+        let Some(connection) = self.connections.get_mut(&id) else { return };
+        if self.users[connection.user].is_cut() || !connection.held_requests.is_empty() {
+            connection.held_requests.push_back((request, sent));
+            let user = connection.user;
+            return self.record_client_cut_effect(user);
         }
-        let (person, server) = (line.user, line.server);
-        self.trace_request(person, server, sent, &request);
+        let (user, server) = (connection.user, connection.server);
+        self.trace_request(user, server, sent, &request);
         self.session_input(id, |session| Input::Request(session, request));
     }
 
     pub(crate) fn send_item(&mut self, id: u64, item: &Arc<Item>, cost: usize) {
-        let person = self.connections.get(&id).map_or(0, |line| line.user);
-        let delay = self.client_delay(person);
+        let user = self.connections.get(&id).map_or(0, |connection| connection.user);
+        let delay = self.client_delay(user);
         let time = self.time;
-        let Some(line) = self.connections.get_mut(&id) else { return };
-        let reader = &mut self.users[person];
-        if line.up_at_client
+        let Some(connection) = self.connections.get_mut(&id) else { return };
+        let reader = &mut self.users[user];
+        if connection.up_at_client
             && matches!(**item, Item::Sent(_))
-            && let Some(strike) = reader.loses_answer.take()
+            && let Some(injection) = reader.loses_answer.take()
         {
-            let conn = line.conn.0;
-            self.later(0, Action::Disconnected { user: person, conn });
+            let conn = connection.conn.0;
+            self.later(0, Action::Disconnected { user, conn });
             self.later(0, Action::SessionDown { connection: id });
-            self.record_injected(strike);
+            self.record_injected(injection);
             return;
         }
         let takes = if reader.slow.1 > time { reader.slow.0 } else { 0 };
-        line.last_item = line.last_item.max(time + Duration::from_micros(delay));
-        line.last_item = line.last_item + Duration::from_micros(takes);
-        let at = line.last_item;
+        connection.last_item = connection.last_item.max(time + Duration::from_micros(delay));
+        connection.last_item = connection.last_item + Duration::from_micros(takes);
+        let at = connection.last_item;
         self.at(at, Action::Item { connection: id, item: item.clone(), cost, sent: time });
         if takes > 0 {
-            self.record_effect(Fault::SlowClient, FaultSite::Client(person));
+            self.record_effect(Fault::SlowClient, FaultSite::Client(user));
         }
     }
 
@@ -181,32 +183,32 @@ impl World {
         cost: usize,
         sent: Time,
     ) -> Result<(), String> {
-        let Some(line) = self.connections.get_mut(&id) else { return Ok(()) };
-        if self.users[line.user].is_cut() || !line.held_items.is_empty() {
-            line.held_items.push_back((item.clone(), cost, sent));
-            let person = line.user;
-            self.record_client_cut_effect(person);
+        let Some(connection) = self.connections.get_mut(&id) else { return Ok(()) };
+        if self.users[connection.user].is_cut() || !connection.held_items.is_empty() {
+            connection.held_items.push_back((item.clone(), cost, sent));
+            let user = connection.user;
+            self.record_client_cut_effect(user);
             return Ok(());
         }
-        let (person, conn, up) = (line.user, line.conn, line.up_at_client);
-        let server = line.server;
-        self.trace_item(person, server, sent, item);
+        let (user, conn, up) = (connection.user, connection.conn, connection.up_at_client);
+        let server = connection.server;
+        self.trace_item(user, server, sent, item);
         self.session_input(id, |session| Input::Drained(session, cost));
-        if up { self.deliver_item(person, conn, (**item).clone()) } else { Ok(()) }
+        if up { self.deliver_item(user, conn, (**item).clone()) } else { Ok(()) }
     }
 
     /// Closes a session from the server's side, after its queued items.
     pub(crate) fn close_connection(&mut self, id: u64) {
-        let Some(line) = self.connections.get_mut(&id) else { return };
-        line.up_at_server = false;
-        let (person, conn, at) = (line.user, line.conn.0, line.last_item);
-        self.at(at.max(self.time), Action::Disconnected { user: person, conn });
+        let Some(connection) = self.connections.get_mut(&id) else { return };
+        connection.up_at_server = false;
+        let (user, conn, at) = (connection.user, connection.conn.0, connection.last_item);
+        self.at(at.max(self.time), Action::Disconnected { user, conn });
         self.deliver_session_down(id);
     }
 
     fn deliver_session_down(&mut self, id: u64) {
-        let Some(line) = self.connections.get(&id) else { return };
-        let (server, run) = (line.server, line.run);
+        let Some(connection) = self.connections.get(&id) else { return };
+        let (server, run) = (connection.server, connection.run);
         if self.servers[server].run == run {
             self.send_input(server, Input::SessionDown(SessionId(id)));
         }
@@ -215,30 +217,30 @@ impl World {
     /// Handles a client dropping its connection. The server is notified, or notices after the idle
     /// timeout.
     pub(crate) fn client_hung_up(&mut self, id: u64) {
-        let Some(line) = self.connections.get_mut(&id) else { return };
-        line.up_at_client = false;
-        let person = line.user;
-        let cut = self.users[person].is_cut();
-        let delay = if cut { 10_000_000 } else { self.client_delay(person) };
+        let Some(connection) = self.connections.get_mut(&id) else { return };
+        connection.up_at_client = false;
+        let user = connection.user;
+        let cut = self.users[user].is_cut();
+        let delay = if cut { 10_000_000 } else { self.client_delay(user) };
         self.later(delay, Action::SessionDown { connection: id });
     }
 
     pub(crate) fn on_session_down(&mut self, id: u64) {
-        let Some(line) = self.connections.get_mut(&id) else { return };
-        if std::mem::replace(&mut line.up_at_server, false) {
+        let Some(connection) = self.connections.get_mut(&id) else { return };
+        if std::mem::replace(&mut connection.up_at_server, false) {
             self.deliver_session_down(id);
         }
         self.connections.remove(&id);
     }
 
     /// Delivers everything that was held, in order, once a client is reachable again.
-    pub(crate) fn release_connections(&mut self, person: usize) {
+    pub(crate) fn release_connections(&mut self, user: usize) {
         let ids: Vec<u64> =
-            self.connections.iter().filter(|(_, l)| l.user == person).map(|(id, _)| *id).collect();
+            self.connections.iter().filter(|(_, l)| l.user == user).map(|(id, _)| *id).collect();
         for id in ids {
-            let Some(line) = self.connections.get_mut(&id) else { continue };
-            let items = std::mem::take(&mut line.held_items);
-            let requests = std::mem::take(&mut line.held_requests);
+            let Some(connection) = self.connections.get_mut(&id) else { continue };
+            let items = std::mem::take(&mut connection.held_items);
+            let requests = std::mem::take(&mut connection.held_requests);
             for (item, cost, sent) in items {
                 self.at(self.time, Action::Item { connection: id, item, cost, sent });
             }
@@ -248,11 +250,11 @@ impl World {
         }
     }
 
-    fn session_input(&mut self, line: u64, input: impl FnOnce(SessionId) -> Input) {
-        let Some(held) = self.connections.get(&line) else { return };
+    fn session_input(&mut self, connection: u64, input: impl FnOnce(SessionId) -> Input) {
+        let Some(held) = self.connections.get(&connection) else { return };
         let (server, run, up) = (held.server, held.run, held.up_at_server);
         if up && self.servers[server].run == run {
-            self.send_input(server, input(SessionId(line)));
+            self.send_input(server, input(SessionId(connection)));
         }
     }
 }

@@ -71,15 +71,15 @@ impl Disk {
     /// position on, or not at all.
     #[must_use]
     pub fn salvage_random_damage(&self, rng: &mut Rng) -> Self {
-        let mut kept = self.rebuilt(|log, events| {
+        let mut retained = self.rebuilt(|log, events| {
             let drawn = match rng.below(3) {
                 0 => rng.below(events as u64 + 1) as usize,
                 _ => events,
             };
             drawn.min(self.rot.intact_prefix(log))
         });
-        kept.standing = Standing::Lossy;
-        kept
+        retained.standing = Standing::Lossy;
+        retained
     }
 
     /// Treats one event as damaged. Returns a new disk without it and its successors in its log,
@@ -87,14 +87,11 @@ impl Disk {
     #[must_use]
     pub(crate) fn salvage_before(&self, damaged: EventId) -> (Self, Vec<Entry>) {
         let at = usize::try_from(damaged.seq).unwrap_or(usize::MAX);
-        let mut kept = self.rebuilt(
-            |log, events| {
-                if log == damaged.log { events.min(at - 1) } else { events }
-            },
-        );
-        kept.standing = Standing::Lossy;
+        let mut retained = self
+            .rebuilt(|log, events| if log == damaged.log { events.min(at - 1) } else { events });
+        retained.standing = Standing::Lossy;
         let behind = self.logs.get(&damaged.log).and_then(|log| log.get(at..));
-        (kept, behind.unwrap_or_default().to_vec())
+        (retained, behind.unwrap_or_default().to_vec())
     }
 
     /// The events of a damaged disk that the server would write again to this one. `behind` are
@@ -111,9 +108,9 @@ impl Disk {
     /// Builds a new disk from each log's prefix before its first corrupted event.
     #[must_use]
     pub(crate) fn salvage_rot(&self) -> Self {
-        let mut kept = self.rebuilt(|log, events| events.min(self.rot.intact_prefix(log)));
-        kept.standing = Standing::Lossy;
-        kept
+        let mut retained = self.rebuilt(|log, events| events.min(self.rot.intact_prefix(log)));
+        retained.standing = Standing::Lossy;
+        retained
     }
 
     /// The disk that restoring a backup on another server produces. The logs, the whole files and the
@@ -126,18 +123,18 @@ impl Disk {
         restored
     }
 
-    /// Builds a new disk from the first events of each log. `sound` returns how many.
-    fn rebuilt(&self, mut sound: impl FnMut(Log, usize) -> usize) -> Self {
-        let mut made = Self::default();
-        made.slots.clone_from(&self.slots);
-        made.roster.clone_from(&self.roster);
-        made.pieces.clone_from(&self.pieces);
+    /// Builds a new disk from the first events of each log. `intact_count` returns how many.
+    fn rebuilt(&self, mut intact_count: impl FnMut(Log, usize) -> usize) -> Self {
+        let mut disk = Self::default();
+        disk.slots.clone_from(&self.slots);
+        disk.roster.clone_from(&self.roster);
+        disk.pieces.clone_from(&self.pieces);
         for (log, entries) in &self.logs {
-            for entry in &entries[..sound(*log, entries.len())] {
-                made.commit(&Batch { entries: vec![entry.clone()], ..Batch::default() });
+            for entry in &entries[..intact_count(*log, entries.len())] {
+                disk.commit(&Batch { entries: vec![entry.clone()], ..Batch::default() });
             }
         }
-        made
+        disk
     }
 
     /// The number of events on the disk.
@@ -151,9 +148,9 @@ impl Disk {
     /// # Panics
     /// If one of them doesn't, which means that a batch was not written atomically.
     pub fn assert_derived(&self) {
-        let mut made = Self::default();
+        let mut created = Self::default();
         for entries in self.logs.values() {
-            made.commit(&Batch { entries: entries.clone(), ..Batch::default() });
+            created.commit(&Batch { entries: entries.clone(), ..Batch::default() });
         }
         // A direct conversation stays known after all its messages are erased.
         let registers = |disk: &Self| {
@@ -161,9 +158,9 @@ impl Disk {
             registers.retain(|key, _| !matches!(key, RegisterKey::Direct(_)));
             registers
         };
-        assert_eq!(registers(self), registers(&made), "registers are what the logs say");
+        assert_eq!(registers(self), registers(&created), "registers are what the logs say");
         // Expired messages and those of erased accounts are removed gradually.
-        let kept = |identity: &Identity| {
+        let is_retained = |identity: &Identity| {
             let erasure =
                 RegisterKey::Feature(ERASED_ACCOUNT, RoomId::cluster(), identity.account.bits());
             !self.has_expired(identity) && !self.registers.contains_key(&erasure)
@@ -172,16 +169,17 @@ impl Disk {
         // only an erased reply or annotation referred to.
         let keys = |disk: &Self| {
             let mut keys = disk.keys.clone();
-            keys.retain(|of, keys| kept(of) && !of.is_of_change() && !keys.is_empty());
+            keys.retain(|of, keys| is_retained(of) && !of.is_of_change() && !keys.is_empty());
             keys
         };
-        assert_eq!(keys(self), keys(&made), "every message in the logs is in the index");
-        let lines = |disk: &Self| -> Vec<(RoomId, Key)> {
+        assert_eq!(keys(self), keys(&created), "every message in the logs is in the index");
+        let messages = |disk: &Self| -> Vec<(RoomId, Key)> {
             let all = disk.rooms().flat_map(|room| disk.timeline(room));
-            let kept = all.filter(|entry| entry.event.identity().is_some_and(|id| kept(&id)));
-            kept.map(|entry| (entry.event.room, entry.event.key(entry.log.origin))).collect()
+            let is_retained =
+                all.filter(|entry| entry.event.identity().is_some_and(|id| is_retained(&id)));
+            is_retained.map(|entry| (entry.event.room, entry.event.key(entry.log.origin))).collect()
         };
-        assert_eq!(lines(self), lines(&made), "every line of a timeline is in its place");
+        assert_eq!(messages(self), messages(&created), "every line of a timeline is in its place");
         let rooms: Vec<RoomId> = self.rooms().collect();
         let within = Arc::default();
         for room in &rooms {
@@ -208,7 +206,7 @@ impl Disk {
     }
 
     /// The disk's health.
-    pub const fn standing(&self) -> Standing {
+    pub const fn health(&self) -> Standing {
         self.written.standing
     }
 

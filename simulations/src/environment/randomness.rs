@@ -61,9 +61,9 @@ impl Randomness {
     }
 
     /// Reseeds the injection stream, because each injection has its own seed.
-    pub(crate) fn begin_injection(&mut self, luck: u64) {
+    pub(crate) fn begin_injection(&mut self, seed: u64) {
         if let Self::PerStream(all) = self {
-            all[RandomStream::Injection.index()] = Rng::new(luck);
+            all[RandomStream::Injection.index()] = Rng::new(seed);
         }
     }
 }

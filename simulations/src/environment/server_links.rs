@@ -143,13 +143,13 @@ impl World {
         }
     }
 
-    fn side(cable: &ServerLink, server: usize) -> usize {
-        usize::from(cable.ends[1] == server)
+    fn side(link: &ServerLink, server: usize) -> usize {
+        usize::from(link.ends[1] == server)
     }
 
     /// One of a server's links. A clone processes its inbox but has none of the original's links.
     fn link_of(&mut self, id: u64, server: usize) -> Option<&mut ServerLink> {
-        self.links.get_mut(&id).filter(|cable| cable.ends.contains(&server))
+        self.links.get_mut(&id).filter(|link| link.ends.contains(&server))
     }
 
     /// Connects the servers that have no link and can reach each other.
@@ -164,10 +164,10 @@ impl World {
                     && can(self, b)
                     && !self.is_blocked(a, b)
                     && !self.is_blocked(b, a);
-                let linked = self.links.values().any(|cable| {
-                    cable.ends == [a, b]
-                        && cable.runs == [self.servers[a].run, self.servers[b].run]
-                        && cable.up == [true, true]
+                let linked = self.links.values().any(|link| {
+                    link.ends == [a, b]
+                        && link.runs == [self.servers[a].run, self.servers[b].run]
+                        && link.up == [true, true]
                 });
                 if self.servers[a].index == self.servers[b].index {
                     continue; // a disk and its copy do not link
@@ -200,14 +200,14 @@ impl World {
         if self.servers.len() == self.swarm.servers {
             return None; // nothing was ever copied
         }
-        self.links.iter().find_map(|(id, cable)| {
-            let side = cable.ends.iter().position(|end| *end == at)?;
-            let other = cable.ends[1 - side];
+        self.links.iter().find_map(|(id, link)| {
+            let side = link.ends.iter().position(|end| *end == at)?;
+            let other = link.ends[1 - side];
             let is_rival = *id != but
                 && other != newcomer
                 && self.servers[other].index == self.servers[newcomer].index
-                && cable.up[side]
-                && cable.runs[side] == self.servers[at].run;
+                && link.up[side]
+                && link.runs[side] == self.servers[at].run;
             is_rival.then_some((*id, other))
         })
     }
@@ -229,9 +229,9 @@ impl World {
             && !self.servers[other].is_paused(self.time)
             && !self.is_blocked(at, other)
             && !self.is_blocked(other, at)
-            && self.links.get(&id).is_some_and(|cable| {
-                let side = Self::side(cable, other);
-                cable.up[side] && cable.runs[side] == self.servers[other].run
+            && self.links.get(&id).is_some_and(|link| {
+                let side = Self::side(link, other);
+                link.up[side] && link.runs[side] == self.servers[other].run
             });
         if !answers {
             self.notify_link(id, at, Input::LinkDown(LinkId(id)));
@@ -281,16 +281,16 @@ impl World {
     }
 
     pub(crate) fn on_link_up(&mut self, id: u64, to: usize) {
-        let Some(cable) = self.links.get_mut(&id) else { return };
-        let side = Self::side(cable, to);
-        let other = cable.ends[1 - side];
-        let alive = self.servers[to].run == cable.runs[side]
+        let Some(link) = self.links.get_mut(&id) else { return };
+        let side = Self::side(link, to);
+        let other = link.ends[1 - side];
+        let alive = self.servers[to].run == link.runs[side]
             && self.servers[to].is_alive()
-            && self.servers[other].run == cable.runs[1 - side];
+            && self.servers[other].run == link.runs[1 - side];
         if !alive {
             return;
         }
-        let hello = cable.hellos[1 - side].clone();
+        let hello = link.hellos[1 - side].clone();
         if let Some(hello) = &hello {
             if self.servers[to].is_paused(self.time) {
                 return self.later(50_000, Action::LinkUp { link: id, to });
@@ -307,8 +307,8 @@ impl World {
             // refused.
             return self.hang_up(id, to);
         }
-        let Some(cable) = self.links.get_mut(&id) else { return };
-        (cable.up[side], cable.was_up[side]) = (true, true);
+        let Some(link) = self.links.get_mut(&id) else { return };
+        (link.up[side], link.was_up[side]) = (true, true);
         let peer = hello.map_or_else(|| self.servers[other].peer(), |hello| hello.peer);
         self.send_input(to, Input::LinkUp(LinkId(id), peer));
         if !self.blocked.contains_key(&(other, to)) {
@@ -318,13 +318,13 @@ impl World {
 
     /// Delivers a link's input to a server, if that end is up in its current run.
     pub(crate) fn notify_link(&mut self, id: u64, to: usize, input: Input) {
-        let Some(cable) = self.links.get_mut(&id) else { return };
-        let side = Self::side(cable, to);
-        if !cable.up[side] || cable.runs[side] != self.servers[to].run {
+        let Some(link) = self.links.get_mut(&id) else { return };
+        let side = Self::side(link, to);
+        if !link.up[side] || link.runs[side] != self.servers[to].run {
             return;
         }
         if matches!(input, Input::LinkDown(_)) {
-            cable.up[side] = false;
+            link.up[side] = false;
         }
         self.send_input(to, input);
     }
@@ -335,10 +335,10 @@ impl World {
 
     /// Closes a server's end of a link. The peer is notified if the route isn't blocked.
     pub(crate) fn hang_up(&mut self, id: u64, server: usize) {
-        let Some(cable) = self.link_of(id, server) else { return };
-        let side = Self::side(cable, server);
-        let other = cable.ends[1 - side];
-        cable.up[side] = false;
+        let Some(link) = self.link_of(id, server) else { return };
+        let side = Self::side(link, server);
+        let other = link.ends[1 - side];
+        link.up[side] = false;
         if !self.is_blocked(server, other) {
             let delay = self.delay(server, other);
             self.later(delay, Action::LinkDown { link: id, to: other });
@@ -350,27 +350,27 @@ impl World {
         id: u64,
         from: usize,
         class: Class,
-        said: Payload,
+        payload: Payload,
         cost: usize,
     ) {
         let time = self.time;
-        let Some(cable) = self.link_of(id, from) else {
+        let Some(link) = self.link_of(id, from) else {
             self.delay(from, from);
             return;
         };
-        let side = Self::side(cable, from);
-        let (to, up) = (cable.ends[1 - side], cable.up[side]);
+        let side = Self::side(link, from);
+        let (to, up) = (link.ends[1 - side], link.up[side]);
         let delay = self.delay(from, to);
         if !up {
             return;
         }
         let delay = delay + self.extra_delay(from, to, cost);
-        let Some(cable) = self.links.get_mut(&id) else { return };
+        let Some(link) = self.links.get_mut(&id) else { return };
         let nth = Class::ALL.iter().position(|c| *c == class).unwrap_or(0);
-        let last = &mut cable.last[1 - side][nth];
+        let last = &mut link.last[1 - side][nth];
         *last = (*last).max(time + Duration::from_micros(delay));
         let at = *last;
-        self.at(at, Action::Frame { link: id, to, class, payload: said, cost, sent: time });
+        self.at(at, Action::Frame { link: id, to, class, payload, cost, sent: time });
     }
 
     pub(crate) fn on_frame(
@@ -378,32 +378,25 @@ impl World {
         id: u64,
         to: usize,
         class: Class,
-        said: Payload,
+        payload: Payload,
         cost: usize,
         sent: Time,
     ) -> Result<(), String> {
-        if self.stalls.holds(to, &said) {
-            self.stalls.frames.push(Action::Frame {
-                link: id,
-                to,
-                class,
-                payload: said,
-                cost,
-                sent,
-            });
+        if self.stalls.holds(to, &payload) {
+            self.stalls.frames.push(Action::Frame { link: id, to, class, payload, cost, sent });
             return Ok(());
         }
-        let Some(cable) = self.links.get_mut(&id) else { return Ok(()) };
-        let side = Self::side(cable, to);
-        let (from, up) = (cable.ends[1 - side], cable.up[side]);
-        let waits = self.blocked.contains_key(&(from, to)) || !cable.was_up[side];
-        if waits || !cable.held[side].is_empty() {
-            cable.held[side].push_back((class, said, cost, sent));
+        let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
+        let side = Self::side(link, to);
+        let (from, up) = (link.ends[1 - side], link.up[side]);
+        let waits = self.blocked.contains_key(&(from, to)) || !link.was_up[side];
+        if waits || !link.held[side].is_empty() {
+            link.held[side].push_back((class, payload, cost, sent));
             self.record_cut_effect(from, to);
             return Ok(());
         }
-        self.trace_payload(from, to, sent, &said);
-        match said {
+        self.trace_payload(from, to, sent, &payload);
+        match payload {
             Payload::Frame(frame) => {
                 self.notify_link(id, from, Input::Wrote(LinkId(id), class, cost));
                 self.notify_link(id, to, Input::Frame(LinkId(id), (*frame).clone()));
@@ -424,9 +417,9 @@ impl World {
 
     /// Drops a slow link's send queue at its owner's request.
     pub(crate) fn drop_queue(&mut self, id: u64, from: usize, class: Class) {
-        if let Some(cable) = self.link_of(id, from) {
-            let side = Self::side(cable, from);
-            cable.held[1 - side].retain(|(of, ..)| *of != class);
+        if let Some(link) = self.link_of(id, from) {
+            let side = Self::side(link, from);
+            link.held[1 - side].retain(|(of, ..)| *of != class);
         }
     }
 
@@ -447,9 +440,9 @@ impl World {
         }
         let ids: Vec<u64> = self.links.keys().copied().collect();
         for id in ids {
-            let Some(cable) = self.links.get_mut(&id) else { continue };
-            let side = Self::side(cable, to);
-            if cable.ends[side] == to && cable.ends[1 - side] == from && cable.was_up[side] {
+            let Some(link) = self.links.get_mut(&id) else { continue };
+            let side = Self::side(link, to);
+            if link.ends[side] == to && link.ends[1 - side] == from && link.was_up[side] {
                 self.release_frames(id, to);
             }
         }
@@ -457,10 +450,10 @@ impl World {
 
     /// Delivers the held frames now, in order.
     fn release_frames(&mut self, id: u64, to: usize) {
-        let Some(cable) = self.links.get_mut(&id) else { return };
-        let side = Self::side(cable, to);
-        for (class, said, cost, sent) in std::mem::take(&mut cable.held[side]) {
-            self.at(self.time, Action::Frame { link: id, to, class, payload: said, cost, sent });
+        let Some(link) = self.links.get_mut(&id) else { return };
+        let side = Self::side(link, to);
+        for (class, payload, cost, sent) in std::mem::take(&mut link.held[side]) {
+            self.at(self.time, Action::Frame { link: id, to, class, payload, cost, sent });
         }
     }
 }

@@ -26,12 +26,12 @@ use crate::world::{Action, Failure, World};
 pub fn the_only_winner_is_lost(seed: u64) -> Result<usize, Failure> {
     let mut world = World::with(Swarm::calm(3, 3), Rng::new(seed));
     world.wait_for_clients()?;
-    let people = world.users.len() as u64;
-    let p = world.randomness.of(RandomStream::Injection).below(people) as usize;
+    let users = world.users.len() as u64;
+    let p = world.randomness.of(RandomStream::Injection).below(users) as usize;
     let everybody = |text: &'static str| {
         move |world: &World| world.servers.iter().all(|server| topic(&server.disk) == text)
     };
-    world.ask(p, Ask::Open { room: room_name(0), last: 0, mode: Mode::Join })?;
+    world.user_request(p, Ask::Open { room: room_name(0), last: 0, mode: Mode::Join })?;
     for text in ["first", "second"] {
         world.set_topic(p, text)?;
         world.expect(everybody(text), "a topic does not reach all servers")?;
@@ -81,9 +81,9 @@ pub fn messages_after_damage_are_recovered(seed: u64) -> Result<(), Failure> {
     const DAMAGED: usize = 2;
     let mut world = World::with(Swarm::calm(3, 3), Rng::new(seed));
     world.wait_for_clients()?;
-    let people = world.users.len() as u64;
-    let p = world.randomness.of(RandomStream::Injection).below(people) as usize;
-    world.ask(p, Ask::Open { room: room_name(0), last: 0, mode: Mode::Join })?;
+    let users = world.users.len() as u64;
+    let p = world.randomness.of(RandomStream::Injection).below(users) as usize;
+    world.user_request(p, Ask::Open { room: room_name(0), last: 0, mode: Mode::Join })?;
     let Some(alone) = world.users[p].client().server().cloned() else {
         return Err(world.failure("a user has no server".into()));
     };
@@ -92,23 +92,23 @@ pub fn messages_after_damage_are_recovered(seed: u64) -> Result<(), Failure> {
     let before = messages(&world.servers[alone].disk).len();
     world.sever_server(alone);
     for nth in 1..=LINES {
-        let said = world.send_message(p, Target::Room(room_name(0)), Level::Stored);
-        said.map_err(|what| world.failure(what))?;
+        let sent = world.send_message(p, Target::Room(room_name(0)), Level::Stored);
+        sent.map_err(|what| world.failure(what))?;
         let here = move |world: &World| messages(&world.servers[alone].disk).len() == before + nth;
         world.expect(here, "a line does not get to the disk of the server that took it")?;
     }
     // Otherwise the client would resend them itself.
     world.kill_client(p, CrashLoss::All);
     world.kill(alone);
-    let mut said = messages(&world.servers[alone].disk);
-    let (damaged, event) = said.remove(before + DAMAGED);
+    let mut sent = messages(&world.servers[alone].disk);
+    let (damaged, event) = sent.remove(before + DAMAGED);
     let behind = world.servers[alone].salvage_before(event);
     world.restart_severed(alone);
-    let sound = move |world: &World| world.servers[alone].disk.standing() == Standing::Sound;
-    world.expect(sound, "the damaged disk does not get what the others have")?;
+    let is_healthy = move |world: &World| world.servers[alone].disk.health() == Standing::Sound;
+    world.expect(is_healthy, "the damaged disk does not get what the others have")?;
     let salvaged = world.servers[alone].salvaged(behind);
     world.send_input(alone, salvaged);
-    let wanted: Vec<Mid> = said.into_iter().map(|(mid, _)| mid).collect();
+    let wanted: Vec<Mid> = sent.into_iter().map(|(mid, _)| mid).collect();
     let all_have = move |world: &World| {
         let has = |disk: &Disk| messages(disk).into_iter().map(|(mid, _)| mid).eq(wanted.clone());
         world.servers.iter().all(|server| has(&server.disk))
@@ -120,8 +120,8 @@ pub fn messages_after_damage_are_recovered(seed: u64) -> Result<(), Failure> {
 
 /// The messages of the first room, with their event IDs.
 fn messages(disk: &Disk) -> Vec<(Mid, EventId)> {
-    let lines = disk.timeline(RoomId::public(&room_name(0)));
-    lines.iter().map(|entry| (entry.event.mid, entry.event.id(entry.log))).collect()
+    let messages = disk.timeline(RoomId::public(&room_name(0)));
+    messages.iter().map(|entry| (entry.event.mid, entry.event.id(entry.log))).collect()
 }
 
 fn register(disk: &Disk) -> Option<&Register> {
@@ -146,9 +146,9 @@ fn erased(disk: &Disk) -> usize {
 impl World {
     /// Closes a server's connections to its peers and blocks new ones. Data in flight is lost.
     fn sever_server(&mut self, alone: usize) {
-        let cables: Vec<(u64, [usize; 2])> =
-            self.links.iter().map(|(id, cable)| (*id, cable.ends)).collect();
-        for (id, ends) in cables.into_iter().filter(|(_, ends)| ends.contains(&alone)) {
+        let links: Vec<(u64, [usize; 2])> =
+            self.links.iter().map(|(id, link)| (*id, link.ends)).collect();
+        for (id, ends) in links.into_iter().filter(|(_, ends)| ends.contains(&alone)) {
             for end in ends {
                 self.notify_link(id, end, Input::LinkDown(LinkId(id)));
             }
@@ -169,13 +169,14 @@ impl World {
     }
 
     fn set_topic(&mut self, p: usize, text: &str) -> Result<(), Failure> {
-        self.ask(p, Ask::Topic { room: room_name(0), text: Some(text.into()) })
+        self.user_request(p, Ask::Topic { room: room_name(0), text: Some(text.into()) })
     }
 
-    fn ask(&mut self, p: usize, ask: Ask) -> Result<(), Failure> {
+    fn user_request(&mut self, p: usize, request: Ask) -> Result<(), Failure> {
         let ticket = self.users[p].ticket();
-        let asked = self.drive(p, Some(ClientInput::Command(Command::Ask { ticket, ask })));
-        asked.map_err(|what| self.failure(what))
+        let result =
+            self.drive(p, Some(ClientInput::Command(Command::Ask { ticket, ask: request })));
+        result.map_err(|what| self.failure(what))
     }
 
     fn expect(&mut self, holds: impl Fn(&Self) -> bool, or: &str) -> Result<(), Failure> {

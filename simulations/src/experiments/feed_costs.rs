@@ -42,8 +42,8 @@ pub fn cost(servers: usize, feeds: Feeds, seed: u64) -> Result<Cost, Failure> {
     // There is at most one prune per second for each log and link.
     world.send_messages(20 * servers, Duration::from_secs(30))?;
     let warm = world.totals();
-    let said = 10 * servers;
-    world.send_messages(said, Duration::from_secs(10))?;
+    let sent = 10 * servers;
+    world.send_messages(sent, Duration::from_secs(10))?;
     let end = world.totals();
     let per =
         |from: BroadcastStats,

@@ -41,7 +41,9 @@ pub(crate) struct ConnectionHistory {
 impl ConnectionHistory {
     pub(crate) fn note(&mut self, now: Time, event: &ClientEvent) {
         match event {
-            ClientEvent::Lost { why, .. } => self.lost = !matches!(why, LostWhy::Leaving),
+            ClientEvent::Lost { why: reason, .. } => {
+                self.lost = !matches!(reason, LostWhy::Leaving)
+            }
             ClientEvent::Attached(attached) => {
                 let left = if std::mem::take(&mut self.lost) {
                     LeaveReason::Lost
@@ -173,8 +175,8 @@ impl World {
     /// The clients' current distribution, and their moves since this time.
     fn distribution(&self, since: Time) -> ClientDistribution {
         let at = |n: usize| {
-            let here = |person: &&crate::user::SimUser| {
-                person.client().server() == Some(&self.servers[n].slot)
+            let here = |user: &&crate::user::SimUser| {
+                user.client().server() == Some(&self.servers[n].slot)
             };
             self.users.iter().filter(here).count()
         };
@@ -184,8 +186,8 @@ impl World {
             outage: Duration::ZERO,
             stay: Duration::MAX,
         };
-        for person in &self.users {
-            let arrivals = &person.connection_history.arrivals;
+        for user in &self.users {
+            let arrivals = &user.connection_history.arrivals;
             for two in arrivals.windows(2) {
                 let Some((outage, LeaveReason::Asked)) = two[1].after else { continue };
                 if two[1].at < since {

@@ -108,12 +108,12 @@ pub fn run(flood: Flood, seed: u64) -> Result<OverloadStats, Failure> {
     }
     let speakers: Vec<usize> = match flood {
         Flood::Client => vec![lagging],
-        Flood::SlowClient => (0..6).filter(|person| *person != lagging).collect(),
+        Flood::SlowClient => (0..6).filter(|user| *user != lagging).collect(),
         Flood::Room | Flood::Server | Flood::SlowPeer => (0..6).collect(),
     };
     for nth in 0..300 {
-        let person = speakers[nth % speakers.len()];
-        world.later(nth as u64 * 3000, Action::Send { user: person });
+        let user = speakers[nth % speakers.len()];
+        world.later(nth as u64 * 3000, Action::Send { user });
     }
     let end = world.time + STALL;
     world.run_to(end)?;
@@ -132,18 +132,18 @@ pub fn run(flood: Flood, seed: u64) -> Result<OverloadStats, Failure> {
 }
 
 fn limits(flood: Flood) -> Limits {
-    let usual = Limits::default();
+    let defaults = Limits::default();
     match flood {
-        Flood::Client => Limits { session_rate: RATE, ..usual },
-        Flood::Room => Limits { room_rate: RATE, ..usual },
+        Flood::Client => Limits { session_rate: RATE, ..defaults },
+        Flood::Room => Limits { room_rate: RATE, ..defaults },
         // A batch is accepted as a whole: a frame, and the events that waited for it.
         Flood::Server => Limits {
             unsaved_bytes: QUEUE_BYTES,
             range_window_bytes: QUEUE_BYTES / 2,
             buffer_bytes: QUEUE_BYTES / 2,
-            ..usual
+            ..defaults
         },
-        Flood::SlowClient => Limits { session_queue_bytes: QUEUE_BYTES, ..usual },
-        Flood::SlowPeer => Limits { live_queue_bytes: QUEUE_BYTES, ..usual },
+        Flood::SlowClient => Limits { session_queue_bytes: QUEUE_BYTES, ..defaults },
+        Flood::SlowPeer => Limits { live_queue_bytes: QUEUE_BYTES, ..defaults },
     }
 }

@@ -28,7 +28,7 @@ macro_rules! faults {
             }
 
             /// A one-sentence description.
-            pub const fn words(self) -> &'static str {
+            pub const fn description(self) -> &'static str {
                 match self { $(Self::$name => concat!($($doc),+),)+ }
             }
 

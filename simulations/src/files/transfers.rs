@@ -80,12 +80,12 @@ impl World {
         let server = &self.servers[n];
         let replica = server.replica.as_ref().filter(|_| self.is_running(n));
         let replica = replica.ok_or(RefusalCode::Unavailable)?;
-        let (line, found) = match server.disk.look_up(&ticket.message) {
-            FileLookup::Live(line, _) => (Some(line), Ok(())),
+        let (message, found) = match server.disk.look_up(&ticket.message) {
+            FileLookup::Live(message, _) => (Some(message), Ok(())),
             FileLookup::Deleted(_) => (None, Err(RefusalCode::Deleted)),
             FileLookup::Unknown => (None, Err(RefusalCode::Unavailable)),
         };
-        let allowed = replica.authorize_transfer(self.now_of(n), ticket, line.as_ref());
+        let allowed = replica.authorize_transfer(self.now_of(n), ticket, message.as_ref());
         allowed.map_err(|refusal| refusal.code).and(found)
     }
 

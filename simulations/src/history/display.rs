@@ -50,8 +50,8 @@ impl History {
     }
 
     /// Describes a session's operation.
-    pub fn describe(&self, did: &ClientOp) -> String {
-        OpDisplay(self, did).to_string().trim_end().to_string()
+    pub fn describe(&self, op: &ClientOp) -> String {
+        OpDisplay(self, op).to_string().trim_end().to_string()
     }
 
     fn write_what(&self, f: &mut fmt::Formatter<'_>, what: &OpKind) -> fmt::Result {
@@ -71,10 +71,14 @@ impl History {
             OpKind::Down(server) => writeln!(f, "{} is down", self.server_name(*server)),
             OpKind::Up(server) => writeln!(f, "{} was started", self.server_name(*server)),
             OpKind::DiskLost(server) => writeln!(f, "{} lost its disk", self.server_name(*server)),
-            OpKind::Final(server, room, lines) => {
+            OpKind::Final(server, room, messages) => {
                 let (server, room) = (self.server_name(*server), self.room_name(*room));
-                writeln!(f, "the final timeline of {room} on {server}, {} messages", lines.len())?;
-                lines.iter().try_for_each(|line| writeln!(f, "  {}", words(line)))
+                writeln!(
+                    f,
+                    "the final timeline of {room} on {server}, {} messages",
+                    messages.len()
+                )?;
+                messages.iter().try_for_each(|message| writeln!(f, "  {}", description(message)))
             }
             OpKind::RoomState(server, room, RoomState { topic, members }) => {
                 let (server, room) = (self.server_name(*server), self.room_name(*room));
@@ -85,8 +89,8 @@ impl History {
         }
     }
 
-    fn write_did(&self, f: &mut fmt::Formatter<'_>, did: &ClientOp) -> fmt::Result {
-        match did {
+    fn write_did(&self, f: &mut fmt::Formatter<'_>, op: &ClientOp) -> fmt::Result {
+        match op {
             ClientOp::Attached { account, server, stale } => {
                 write!(f, "attached to {} as {account}", self.server_name(*server))?;
                 for origin in stale {
@@ -117,24 +121,34 @@ impl History {
                     None => writeln!(f),
                 }
             }
-            ClientOp::Refused { ticket, why } => writeln!(f, "{ticket} is refused: {why}"),
-            ClientOp::Indeterminate { ticket, why } => {
-                writeln!(f, "{ticket} may have happened: {why}")
+            ClientOp::Refused { ticket, why: reason } => {
+                writeln!(f, "{ticket} is refused: {reason}")
             }
-            ClientOp::Saw { room, line, late } => {
+            ClientOp::Indeterminate { ticket, why: reason } => {
+                writeln!(f, "{ticket} may have happened: {reason}")
+            }
+            ClientOp::Saw { room, line: message, late } => {
                 let late = if *late { ", late" } else { "" };
-                writeln!(f, "is shown in {}{late}: {}", self.room_name(*room), words(line))
+                writeln!(f, "is shown in {}{late}: {}", self.room_name(*room), description(message))
             }
-            ClientOp::Read { room, asked, before, lines, more, complete } => {
-                write!(f, "reads {} (asked at {}", self.room_name(*room), seconds(*asked))?;
+            ClientOp::Read {
+                room,
+                asked: requested_at,
+                before,
+                lines: messages,
+                more,
+                complete,
+            } => {
+                write!(f, "reads {} (asked at {}", self.room_name(*room), seconds(*requested_at))?;
                 if let Some(before) = before {
                     write!(f, ", before {before}")?;
                 }
-                let ends = |line: Option<&SeenMessage>| line.map_or_else(String::new, words);
-                let (first, last) = (ends(lines.first()), ends(lines.last()));
+                let ends =
+                    |message: Option<&SeenMessage>| message.map_or_else(String::new, description);
+                let (first, last) = (ends(messages.first()), ends(messages.last()));
                 let more = if *more { "there is more" } else { "from the beginning" };
                 let complete = if *complete { "complete" } else { "perhaps not complete" };
-                writeln!(f, "): {} messages, {complete}, {more}, {first} to {last}", lines.len())
+                writeln!(f, "): {} messages, {complete}, {more}, {first} to {last}", messages.len())
             }
             ClientOp::Joined { room, account, key } => {
                 writeln!(f, "learns that {account} joined {} at {key}", self.room_name(*room))
@@ -151,6 +165,6 @@ impl History {
     }
 }
 
-fn words(line: &SeenMessage) -> String {
-    format!("{} {} of {} ({:016x})", line.key, line.mid, line.account, line.body)
+fn description(message: &SeenMessage) -> String {
+    format!("{} {} of {} ({:016x})", message.key, message.mid, message.account, message.body)
 }

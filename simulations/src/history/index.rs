@@ -114,7 +114,7 @@ pub(super) struct HistoryIndex<'a> {
 
 impl<'a> HistoryIndex<'a> {
     pub(super) fn of(history: &'a History) -> Self {
-        let mut facts = Self {
+        let mut history_index = Self {
             history,
             sent: BTreeMap::new(),
             observations: Vec::new(),
@@ -130,41 +130,42 @@ impl<'a> HistoryIndex<'a> {
             match what {
                 OpKind::Client(session, did) => {
                     if let ClientOp::Attached { account, server, .. } = did {
-                        facts.accounts.insert(*session, *account);
-                        facts.attached.entry(*session).or_default().push((index, *server));
+                        history_index.accounts.insert(*session, *account);
+                        history_index.attached.entry(*session).or_default().push((index, *server));
                     }
-                    let server = facts.server_of(*session, index);
-                    facts.take(index, *at, *session, server, did);
+                    let server = history_index.server_of(*session, index);
+                    history_index.take(index, *at, *session, server, did);
                 }
                 OpKind::Cut(sides) => {
-                    facts.heal(*at);
-                    facts.cuts.push(Cut { from: *at, until: None, sides: sides.clone() });
+                    history_index.heal(*at);
+                    history_index.cuts.push(Cut { from: *at, until: None, sides: sides.clone() });
                 }
-                OpKind::Healed => facts.heal(*at),
+                OpKind::Healed => history_index.heal(*at),
                 OpKind::DiskLost(server) => {
-                    facts.disks_lost.insert(*server, index);
+                    history_index.disks_lost.insert(*server, index);
                 }
-                OpKind::Final(server, room, lines) => {
-                    facts.finals.entry(*room).or_default().insert(*server, lines);
+                OpKind::Final(server, room, messages) => {
+                    history_index.finals.entry(*room).or_default().insert(*server, messages);
                 }
                 OpKind::Down(_) | OpKind::Up(_) | OpKind::RoomState(..) => {}
             }
         }
-        for (room, timelines) in &facts.finals {
-            for (server, lines) in timelines {
-                for line in *lines {
-                    facts.held.insert((line.identity(*room), *server));
-                    let place = facts.positions.entry(line.identity(*room)).or_insert(*line);
-                    if line.key < place.key {
-                        *place = *line;
+        for (room, timelines) in &history_index.finals {
+            for (server, messages) in timelines {
+                for message in *messages {
+                    history_index.held.insert((message.identity(*room), *server));
+                    let position =
+                        history_index.positions.entry(message.identity(*room)).or_insert(*message);
+                    if message.key < position.key {
+                        *position = *message;
                     }
                 }
             }
         }
         for (identity, deleted) in &history.deleted {
-            facts.positions.extend(deleted.was.map(|line| (*identity, line)));
+            history_index.positions.extend(deleted.was.map(|message| (*identity, message)));
         }
-        facts
+        history_index
     }
 
     /// Whether some server had deleted a message by this time.
@@ -184,25 +185,27 @@ impl<'a> HistoryIndex<'a> {
         at: Time,
         session: Session,
         server: Option<Server>,
-        did: &ClientOp,
+        op: &ClientOp,
     ) {
-        let mut sight = |room: RoomId, line: SeenMessage, kind, late| {
+        let mut observation = |room: RoomId, message: SeenMessage, kind, late| {
             self.observations.push(Observation {
                 index,
                 at,
                 session,
                 server,
                 room,
-                line,
+                line: message,
                 kind,
                 late,
             });
         };
-        match did {
-            ClientOp::Saw { room, line, late } => sight(*room, *line, ObservationKind::Live, *late),
-            ClientOp::Read { room, lines, .. } => {
-                for line in lines {
-                    sight(*room, *line, ObservationKind::OnPage, false);
+        match op {
+            ClientOp::Saw { room, line: message, late } => {
+                observation(*room, *message, ObservationKind::Live, *late)
+            }
+            ClientOp::Read { room, lines: messages, .. } => {
+                for message in messages {
+                    observation(*room, *message, ObservationKind::OnPage, false);
                 }
             }
             ClientOp::Sent { ticket, room } => {
@@ -303,13 +306,13 @@ impl<'a> HistoryIndex<'a> {
     /// copy. A message stored at several positions appears at the smallest. An event that was only
     /// stored on a disk that was lost doesn't count.
     pub(super) fn lost_event<'s>(&self, sent: &'s Sent) -> Option<(&'s Answer, Key)> {
-        let place = self.positions.get(&sent.identity()?)?.key;
+        let position = self.positions.get(&sent.identity()?)?.key;
         let is_gone = |answer: &&Answer| {
             let excused = answer.level == Level::Stored
                 && self.is_disk_lost_after(answer.server, answer.since);
-            answer.key.is_some_and(|key| key < place) && !excused
+            answer.key.is_some_and(|key| key < position) && !excused
         };
-        sent.answers.iter().find(is_gone).map(|answer| (answer, place))
+        sent.answers.iter().find(is_gone).map(|answer| (answer, position))
     }
 
     /// The answer with the highest durability level.

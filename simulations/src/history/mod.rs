@@ -85,8 +85,8 @@ pub struct Voters {
 impl History {
     /// Removes everything about messages below their room's retention cutoff, given in Unix
     /// milliseconds. No guarantees apply to them.
-    pub fn forget_below(&mut self, floors: &BTreeMap<RoomId, u64>) {
-        self.forget(|room, mid| floors.get(room).is_none_or(|floor| mid.unix_ms() > *floor));
+    pub fn forget_below(&mut self, cutoffs: &BTreeMap<RoomId, u64>) {
+        self.forget(|room, mid| cutoffs.get(room).is_none_or(|cutoff| mid.unix_ms() > *cutoff));
     }
 
     /// Removes everything about the messages that `keeps` rejects, to which no guarantees apply.
@@ -108,7 +108,7 @@ impl History {
             }
         }
         self.ops.retain_mut(|op| match &mut op.what {
-            OpKind::Client(_, ClientOp::Saw { room, line, .. }) => keeps(room, line.mid),
+            OpKind::Client(_, ClientOp::Saw { room, line: entry, .. }) => keeps(room, entry.mid),
             OpKind::Client(
                 session,
                 ClientOp::Sent { ticket, .. }
@@ -116,9 +116,9 @@ impl History {
                 | ClientOp::Refused { ticket, .. }
                 | ClientOp::Indeterminate { ticket, .. },
             ) => !gone.contains(&(*session, *ticket)),
-            OpKind::Client(_, ClientOp::Read { room, lines, .. })
-            | OpKind::Final(_, room, lines) => {
-                lines.retain(|line| keeps(room, line.mid));
+            OpKind::Client(_, ClientOp::Read { room, lines: messages, .. })
+            | OpKind::Final(_, room, messages) => {
+                messages.retain(|entry| keeps(room, entry.mid));
                 true
             }
             _ => true,

@@ -94,14 +94,14 @@ impl Stall {
 
 /// Computes a history's statistics.
 pub fn stats(history: &History) -> HistoryStats {
-    let facts = HistoryIndex::of(history);
-    let mut figures = HistoryStats { sent: facts.sent.len(), ..HistoryStats::default() };
+    let index = HistoryIndex::of(history);
+    let mut stats = HistoryStats { sent: index.sent.len(), ..HistoryStats::default() };
     let end = history.ops.last().map(|op| op.at).unwrap_or_default();
     let (mut answered, mut replicated) = (Vec::new(), Vec::new());
     // When each message was sent and first acknowledged.
-    let mut said = BTreeMap::new();
-    for ((session, _), sent) in &facts.sent {
-        let stall = figures.stalls.entry(*session).or_default();
+    let mut message = BTreeMap::new();
+    for ((session, _), sent) in &index.sent {
+        let stall = stats.stalls.entry(*session).or_default();
         let first = sent.answers.first().map(|answer| answer.at);
         if first.is_some() || sent.fate == SendOutcome::Unknown {
             stall.answer = stall.answer.max(first.unwrap_or(end).since(sent.at));
@@ -109,48 +109,50 @@ pub fn stats(history: &History) -> HistoryStats {
         answered.extend(first.map(|at| at.since(sent.at)));
         let Some(best) = HistoryIndex::best(sent) else {
             match sent.fate {
-                SendOutcome::Refused => figures.refused += 1,
-                SendOutcome::Unknown => figures.unknown += 1,
+                SendOutcome::Refused => stats.refused += 1,
+                SendOutcome::Unknown => stats.unknown += 1,
             }
             continue;
         };
-        let is_lost = !facts.absent(&best.identity).is_empty();
-        figures.repaired += usize::from(!is_lost && facts.lost_event(sent).is_some());
+        let is_lost = !index.absent(&best.identity).is_empty();
+        stats.repaired += usize::from(!is_lost && index.lost_event(sent).is_some());
         match best.level {
             Level::Replicated => {
-                figures.replicated += 1;
-                figures.replicated_lost += usize::from(is_lost);
+                stats.replicated += 1;
+                stats.replicated_lost += usize::from(is_lost);
                 replicated.push(best.at.since(sent.at));
             }
             Level::Stored => {
-                figures.stored_only += 1;
-                figures.stored_lost += usize::from(is_lost);
+                stats.stored_only += 1;
+                stats.stored_lost += usize::from(is_lost);
             }
         }
-        said.insert(best.identity, (sent.at, first.unwrap_or(best.at)));
+        message.insert(best.identity, (sent.at, first.unwrap_or(best.at)));
     }
     let mut visible = Vec::new();
     let mut last_seen: BTreeMap<_, Time> = BTreeMap::new();
-    for sight in facts.observations.iter().filter(|sight| sight.kind == ObservationKind::Live) {
-        figures.shown += 1;
-        let identity = sight.line.identity(sight.room);
-        if let Some((at, _)) = said.get(&identity) {
-            visible.push(sight.at.since(*at));
+    for observation in
+        index.observations.iter().filter(|observation| observation.kind == ObservationKind::Live)
+    {
+        stats.shown += 1;
+        let identity = observation.line.identity(observation.room);
+        if let Some((at, _)) = message.get(&identity) {
+            visible.push(observation.at.since(*at));
         }
-        last_seen.insert(identity, sight.at);
+        last_seen.insert(identity, observation.at);
     }
-    let stale = said.iter().filter_map(|(identity, (_, first))| {
+    let stale = message.iter().filter_map(|(identity, (_, first))| {
         last_seen.get(identity).map(|last| last.since(*first))
     });
-    figures.stale = Quantiles::of(stale.collect());
-    figures.answered = Quantiles::of(answered);
-    figures.until_replicated = Quantiles::of(replicated);
-    figures.visible = Quantiles::of(visible);
-    figures.pages = history.ops.iter().filter(|op| is_page(&op.what)).count();
-    for (session, silence) in silences(history, &facts) {
-        figures.stalls.entry(session).or_default().silence = silence;
+    stats.stale = Quantiles::of(stale.collect());
+    stats.answered = Quantiles::of(answered);
+    stats.until_replicated = Quantiles::of(replicated);
+    stats.visible = Quantiles::of(visible);
+    stats.pages = history.ops.iter().filter(|op| is_page(&op.what)).count();
+    for (session, silence) in silences(history, &index) {
+        stats.stalls.entry(session).or_default().silence = silence;
     }
-    figures
+    stats
 }
 
 const fn is_page(what: &OpKind) -> bool {
@@ -159,14 +161,14 @@ const fn is_page(what: &OpKind) -> bool {
 
 /// For each session with an open room, the longest time that it received nothing while messages
 /// were sent there.
-fn silences(history: &History, facts: &HistoryIndex<'_>) -> BTreeMap<Session, Duration> {
+fn silences(history: &History, index: &HistoryIndex<'_>) -> BTreeMap<Session, Duration> {
     let mut spans: BTreeMap<RoomId, (Time, Time)> = BTreeMap::new();
-    for sent in facts.sent.values() {
+    for sent in index.sent.values() {
         let span = spans.entry(sent.room).or_insert((sent.at, sent.at));
         *span = (span.0.min(sent.at), span.1.max(sent.at));
     }
     let mut open: BTreeMap<Session, BTreeSet<RoomId>> = BTreeMap::new();
-    let mut heard: BTreeMap<Session, Vec<Time>> = BTreeMap::new();
+    let mut received: BTreeMap<Session, Vec<Time>> = BTreeMap::new();
     for op in &history.ops {
         let OpKind::Client(session, did) = &op.what else { continue };
         match did {
@@ -174,7 +176,7 @@ fn silences(history: &History, facts: &HistoryIndex<'_>) -> BTreeMap<Session, Du
                 open.entry(*session).or_default().insert(*room);
             }
             ClientOp::Saw { .. } | ClientOp::Answered { .. } => {
-                heard.entry(*session).or_default().push(op.at);
+                received.entry(*session).or_default().push(op.at);
             }
             _ => {}
         }
@@ -186,8 +188,8 @@ fn silences(history: &History, facts: &HistoryIndex<'_>) -> BTreeMap<Session, Du
         let Some((from, until)) = from.zip(spoken.map(|span| span.1).max()) else { continue };
         let mut last = from;
         let mut longest = Duration::ZERO;
-        let heard = heard.get(&session).into_iter().flatten().copied();
-        for at in heard.filter(|at| *at >= from).chain([until]) {
+        let received = received.get(&session).into_iter().flatten().copied();
+        for at in received.filter(|at| *at >= from).chain([until]) {
             // Something received after the last message may be late, but it still ends a silence.
             longest = longest.max(at.since(last));
             last = last.max(at);

@@ -34,8 +34,8 @@ fn line_at(n: u64, key: Key) -> SeenMessage {
     SeenMessage { account, mid: Mid::new(u128::from(n)), key, body: n }
 }
 
-fn did(session: usize, did: ClientOp) -> OpKind {
-    OpKind::Client(session, did)
+fn did(session: usize, op: ClientOp) -> OpKind {
+    OpKind::Client(session, op)
 }
 
 fn attached(session: usize, server: usize) -> OpKind {
@@ -57,28 +57,45 @@ fn opened(session: usize, clock: u64) -> OpKind {
     did(session, ClientOp::Opened { room: ROOM, since: Hlc::from_bits(clock) })
 }
 
-fn saw(session: usize, line: SeenMessage) -> OpKind {
-    did(session, ClientOp::Saw { room: ROOM, line, late: false })
+fn saw(session: usize, message: SeenMessage) -> OpKind {
+    did(session, ClientOp::Saw { room: ROOM, line: message, late: false })
 }
 
 /// A page requested at this time, with older messages remaining.
-fn read(session: usize, asked: u64, lines: &[SeenMessage]) -> OpKind {
-    let (asked, lines) = (Time::from_micros(asked), lines.to_vec());
+fn read(session: usize, requested_at: u64, messages: &[SeenMessage]) -> OpKind {
+    let (requested_at, messages) = (Time::from_micros(requested_at), messages.to_vec());
     did(
         session,
-        ClientOp::Read { room: ROOM, asked, before: None, lines, more: true, complete: false },
+        ClientOp::Read {
+            room: ROOM,
+            asked: requested_at,
+            before: None,
+            lines: messages,
+            more: true,
+            complete: false,
+        },
     )
 }
 
 /// The same, claiming to be complete.
-fn complete(session: usize, asked: u64, lines: &[SeenMessage]) -> OpKind {
-    let (asked, lines) = (Time::from_micros(asked), lines.to_vec());
+fn complete(session: usize, requested_at: u64, messages: &[SeenMessage]) -> OpKind {
+    let (requested_at, messages) = (Time::from_micros(requested_at), messages.to_vec());
     let (before, more) = (None, true);
-    did(session, ClientOp::Read { room: ROOM, asked, before, lines, more, complete: true })
+    did(
+        session,
+        ClientOp::Read {
+            room: ROOM,
+            asked: requested_at,
+            before,
+            lines: messages,
+            more,
+            complete: true,
+        },
+    )
 }
 
-fn all_read(lines: &[SeenMessage]) -> Vec<OpKind> {
-    (0..3).map(|server| OpKind::Final(server, ROOM, lines.to_vec())).collect()
+fn all_read(messages: &[SeenMessage]) -> Vec<OpKind> {
+    (0..3).map(|server| OpKind::Final(server, ROOM, messages.to_vec())).collect()
 }
 
 /// Ann at s1, Bob at s2 and Eve at s3 chat. The operation with index n is at n · 1000 µs.
@@ -129,29 +146,29 @@ fn history(ops: Vec<OpKind>) -> History {
 
 /// The good history with operations inserted before this index. They take no time, so all other
 /// times stay the same.
-fn with(index: usize, put_in: Vec<OpKind>) -> History {
+fn with(index: usize, inserted: Vec<OpKind>) -> History {
     let mut history = history(good());
     let at = history.ops.get(index).map_or(Time::from_micros(99_000), |op| op.at);
-    let put_in = put_in.into_iter().map(|what| Op { at, what });
-    history.ops.splice(index..index, put_in);
+    let inserted = inserted.into_iter().map(|what| Op { at, what });
+    history.ops.splice(index..index, inserted);
     history
 }
 
 /// Asserts that exactly these operations violate this rule, and no other.
 #[track_caller]
-fn assert_violates(rule: Rule, words: &str, index: usize, put_in: Vec<OpKind>) {
+fn assert_violates(rule: Rule, text: &str, index: usize, inserted: Vec<OpKind>) {
     assert_eq!(check(&history(good())), [], "without them all is well");
-    let found = check(&with(index, put_in));
+    let found = check(&with(index, inserted));
     assert!(!found.is_empty(), "nothing was found");
     for violation in &found {
         assert_eq!(violation.rule, rule, "{violation}");
-        assert!(violation.to_string().contains(words), "{violation}");
+        assert!(violation.to_string().contains(text), "{violation}");
     }
 }
 
 #[track_caller]
-fn assert_valid(index: usize, put_in: Vec<OpKind>) {
-    assert_eq!(check(&with(index, put_in)), []);
+fn assert_valid(index: usize, inserted: Vec<OpKind>) {
+    assert_eq!(check(&with(index, inserted)), []);
 }
 
 const END: usize = 25;
@@ -166,11 +183,11 @@ fn good_history_has_no_violations() {
 fn expired_messages_are_not_missed() {
     let mut history = with(END, all_read(&[line(3)]));
     assert!(!check(&history).is_empty(), "two messages are gone");
-    let floor = |ms| [(ROOM, ms)].into();
-    history.forget_below(&floor(u64::MAX));
+    let cutoff = |ms| [(ROOM, ms)].into();
+    history.forget_below(&cutoff(u64::MAX));
     assert_eq!(check(&history), [], "none is to be kept");
     let mut history = with(END, all_read(&[line(3)]));
-    history.forget_below(&floor(0));
+    history.forget_below(&cutoff(0));
     assert_eq!(check(&history), [], "the ids of these are of the year 1970: below any floor");
 }
 
@@ -300,9 +317,16 @@ fn page_missing_own_write_violates_read_your_writes() {
     assert_violates(Rule::ReadYourWrites, "bob asked", 12, vec![read(BOB, 11_500, &[line(1)])]);
     // The page was requested before the answer, or covers an earlier part of the timeline.
     assert_valid(12, vec![read(BOB, 10_500, &[line(1)])]);
-    let (asked, before) = (Time::from_micros(11_500), Some(line(2).key));
-    let lines = vec![line(1)];
-    let older = ClientOp::Read { room: ROOM, asked, before, lines, more: true, complete: false };
+    let (requested_at, before) = (Time::from_micros(11_500), Some(line(2).key));
+    let messages = vec![line(1)];
+    let older = ClientOp::Read {
+        room: ROOM,
+        asked: requested_at,
+        before,
+        lines: messages,
+        more: true,
+        complete: false,
+    };
     assert_valid(12, vec![did(BOB, older)]);
 }
 
@@ -314,24 +338,24 @@ fn page_missing_seen_message_violates_monotonic_reads() {
 
 #[test]
 fn complete_page_must_include_acknowledged_messages() {
-    let (late, asked) = (END, 3_022_000);
+    let (late, requested_at) = (END, 3_022_000);
     // Eve knows nothing. The last message is acknowledged at 18.
     assert_violates(
         Rule::Incomplete,
         "eve asked",
         late,
-        vec![complete(EVE, asked, &[line(1), line(2)])],
+        vec![complete(EVE, requested_at, &[line(1), line(2)])],
     );
-    assert_valid(late, vec![read(EVE, asked, &[line(1), line(2)])]);
+    assert_valid(late, vec![read(EVE, requested_at, &[line(1), line(2)])]);
     assert_valid(late, vec![complete(EVE, 3_017_000, &[line(1), line(2)])]);
-    assert_valid(late, vec![complete(EVE, asked, &[line(1), line(2), line(3)])]);
+    assert_valid(late, vec![complete(EVE, requested_at, &[line(1), line(2), line(3)])]);
     // The page was too small for all messages.
-    assert_valid(late, vec![complete(EVE, asked, &[line(2), line(3)])]);
+    assert_valid(late, vec![complete(EVE, requested_at, &[line(2), line(3)])]);
     assert_violates(
         Rule::Incomplete,
         "eve asked",
         late,
-        vec![complete(EVE, asked, &[line(1), line(3)])],
+        vec![complete(EVE, requested_at, &[line(1), line(3)])],
     );
 }
 
@@ -343,8 +367,8 @@ fn late_message_must_be_marked() {
         let newer = line_at(5, key_of(ms << 16, 2));
         let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
         let answered = ClientOp::Answered { ticket: 5, mid, key, level, server: ANN };
-        let put_in = vec![sent(ANN, 5), did(ANN, answered), saw(ANN, newer), saw(BOB, newer)];
-        let mut history = with(21, put_in);
+        let inserted = vec![sent(ANN, 5), did(ANN, answered), saw(ANN, newer), saw(BOB, newer)];
+        let mut history = with(21, inserted);
         history.ops[25].what = did(BOB, ClientOp::Saw { room: ROOM, line: line(3), late });
         let (at, all) = (Time::from_micros(99_000), [line(1), line(2), line(3), newer]);
         history.ops.extend(all_read(&all).into_iter().map(|what| Op { at, what }));
@@ -374,11 +398,11 @@ fn stale_server_may_lack_reported_logs() {
 
 #[test]
 fn message_before_seen_one_violates_writes_follow_reads() {
-    let reads = |lines: &[SeenMessage]| vec![read(ANN, 16_500, lines)];
+    let reads = |messages: &[SeenMessage]| vec![read(ANN, 16_500, messages)];
     let fourth = SeenMessage { account: AccountId::new(102), ..line(4) };
-    let below = eve_said_and_then(Level::Stored, vec![], reads(&[line(1), line(2)]));
+    let below = eve_sent_and_then(Level::Stored, vec![], reads(&[line(1), line(2)]));
     assert_eq!(check(&below), []);
-    let above = eve_said_and_then(Level::Stored, vec![], reads(&[line(1), line(2), fourth]));
+    let above = eve_sent_and_then(Level::Stored, vec![], reads(&[line(1), line(2), fourth]));
     let found = check(&above);
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0].rule, Rule::WritesFollowReads);
@@ -392,7 +416,7 @@ fn stale_logs_are_exempt_from_writes_follow_reads() {
         let stale = BTreeSet::from([Origin::new(lacks)]);
         let moved = ClientOp::Attached { account: AccountId::new(100), server: 1, stale };
         let after = vec![read(ANN, 16_500, &[line(1), line(2), fourth]), did(ANN, moved)];
-        check(&eve_said_and_then(Level::Stored, vec![], after))
+        check(&eve_sent_and_then(Level::Stored, vec![], after))
     };
     assert_eq!(moves(1), [], "the log of what it read is stale");
     assert_eq!(moves(2).len(), 1, "another log is");
@@ -400,17 +424,17 @@ fn stale_logs_are_exempt_from_writes_follow_reads() {
 
 /// The good history in which Eve sends a fourth message during the partition, with more operations
 /// inserted before it.
-fn eve_said(level: Level, put_in: Vec<OpKind>) -> History {
-    eve_said_and_then(level, put_in, vec![])
+fn eve_sent(level: Level, inserted: Vec<OpKind>) -> History {
+    eve_sent_and_then(level, inserted, vec![])
 }
 
 /// The same, with more operations inserted after it.
-fn eve_said_and_then(level: Level, before: Vec<OpKind>, after: Vec<OpKind>) -> History {
+fn eve_sent_and_then(level: Level, before: Vec<OpKind>, after: Vec<OpKind>) -> History {
     let fourth = SeenMessage { account: AccountId::new(102), ..line(4) };
-    let mut said = before;
-    said.extend([sent(EVE, 4), answered(EVE, 4, level)]);
-    said.extend(after);
-    let mut history = with(17, said);
+    let mut ops = before;
+    ops.extend([sent(EVE, 4), answered(EVE, 4, level)]);
+    ops.extend(after);
+    let mut history = with(17, ops);
     let rest = [saw(ANN, fourth), saw(BOB, fourth)].into_iter();
     let rest = rest.chain(all_read(&[line(1), line(2), line(3), fourth]));
     history.ops.extend(rest.map(|what| Op { at: Time::from_micros(99_000), what }));
@@ -419,10 +443,10 @@ fn eve_said_and_then(level: Level, before: Vec<OpKind>, after: Vec<OpKind>) -> H
 
 #[test]
 fn minority_must_not_report_replicated() {
-    assert_eq!(check(&eve_said(Level::Stored, vec![])), []);
+    assert_eq!(check(&eve_sent(Level::Stored, vec![])), []);
     // Eve's message, and the event in its answer, have a timestamp of this millisecond.
     let made_at = |ms: u64, before: Vec<OpKind>| {
-        let mut history = eve_said(Level::Replicated, before);
+        let mut history = eve_sent(Level::Replicated, before);
         for op in &mut history.ops {
             if let OpKind::Client(EVE, ClientOp::Answered { key: Some(key), .. }) = &mut op.what {
                 key.hlc = Hlc::at_ms(ms);
@@ -436,12 +460,12 @@ fn minority_must_not_report_replicated() {
     assert!(found[0].what.contains("by s3"), "{}", found[0]);
     assert_eq!(made_at(99, vec![OpKind::Healed]), [], "the heal came first");
     // Eve resends a message that was replicated before the partition.
-    assert_eq!(check(&eve_said(Level::Replicated, vec![])), []);
+    assert_eq!(check(&eve_sent(Level::Replicated, vec![])), []);
 }
 
 #[test]
 fn minority_is_judged_by_the_voters_at_the_time() {
-    let mut history = eve_said(Level::Replicated, vec![]);
+    let mut history = eve_sent(Level::Replicated, vec![]);
     for op in &mut history.ops {
         if let OpKind::Client(EVE, ClientOp::Answered { key: Some(key), .. }) = &mut op.what {
             key.hlc = Hlc::at_ms(99);
@@ -462,8 +486,8 @@ fn minority_is_judged_by_the_voters_at_the_time() {
 #[test]
 fn timelines_that_are_not_the_same_on_all_servers_diverge() {
     let other = SeenMessage { body: 99, ..line(2) };
-    let put_in = vec![OpKind::Final(2, ROOM, vec![line(1), other, line(3)])];
-    assert_violates(Rule::Diverged, "the first difference is line 2", END, put_in);
+    let inserted = vec![OpKind::Final(2, ROOM, vec![line(1), other, line(3)])];
+    assert_violates(Rule::Diverged, "the first difference is line 2", END, inserted);
 }
 
 #[test]
@@ -493,33 +517,33 @@ fn join(account: u128, at: u64) -> OpKind {
 
 #[test]
 fn kicked_user_receives_nothing_later_in_same_log() {
-    let hears = || saw(EVE, line(3));
-    assert_valid(21, vec![hears()]);
-    assert_violates(Rule::KickedHeard, "eve was shown", 21, vec![kick(102, 25, 1), hears()]);
+    let receives = || saw(EVE, line(3));
+    assert_valid(21, vec![receives()]);
+    assert_violates(Rule::KickedHeard, "eve was shown", 21, vec![kick(102, 25, 1), receives()]);
     assert_violates(
         Rule::KickedHeard,
         "eve was shown",
         21,
-        vec![join(102, 24), kick(102, 25, 1), hears()],
+        vec![join(102, 24), kick(102, 25, 1), receives()],
     );
     // The kick is in another server's log or in a forked one, or the user has rejoined.
-    assert_valid(21, vec![kick(102, 25, 2), hears()]);
-    let mut cloned = with(21, vec![kick(102, 25, 1), hears()]);
+    assert_valid(21, vec![kick(102, 25, 2), receives()]);
+    let mut cloned = with(21, vec![kick(102, 25, 1), receives()]);
     cloned.forked_runs.insert(key_of(25, 1).origin);
     assert_eq!(check(&cloned), []);
-    assert_valid(21, vec![kick(102, 25, 1), join(102, 26), hears()]);
+    assert_valid(21, vec![kick(102, 25, 1), join(102, 26), receives()]);
 }
 
 #[test]
 fn kicked_user_posts_nothing_later_in_same_log() {
-    let found = check(&eve_said(Level::Stored, vec![kick(102, 35, 1)]));
+    let found = check(&eve_sent(Level::Stored, vec![kick(102, 35, 1)]));
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0].rule, Rule::KickedHeard);
     assert!(found[0].what.contains("was taken from him"), "{}", found[0]);
-    let before = eve_said_and_then(Level::Stored, vec![], vec![kick(102, 35, 1)]);
+    let before = eve_sent_and_then(Level::Stored, vec![], vec![kick(102, 35, 1)]);
     assert_eq!(check(&before), [], "said before anybody knew of the kick");
-    assert_eq!(check(&eve_said(Level::Stored, vec![kick(102, 35, 2)])), []);
-    assert_eq!(check(&eve_said(Level::Stored, vec![kick(102, 35, 1), join(102, 36)])), []);
+    assert_eq!(check(&eve_sent(Level::Stored, vec![kick(102, 35, 2)])), []);
+    assert_eq!(check(&eve_sent(Level::Stored, vec![kick(102, 35, 1), join(102, 36)])), []);
 }
 
 #[test]
@@ -535,8 +559,8 @@ fn message_nobody_sent_is_invented() {
     let nobodys = SeenMessage { account: AccountId::new(109), ..line(4) };
     let found = all_read(&[line(1), line(2), line(3), nobodys]);
     let seen = vec![saw(ANN, nobodys), saw(BOB, nobodys)];
-    let put_in: Vec<_> = seen.into_iter().chain(found).collect();
-    assert_violates(Rule::Invented, "nobody said it", END, put_in);
+    let inserted: Vec<_> = seen.into_iter().chain(found).collect();
+    assert_violates(Rule::Invented, "nobody said it", END, inserted);
 }
 
 #[test]
@@ -570,7 +594,7 @@ fn every_rule_is_tested_here_by_name() {
 
 #[test]
 fn stats_count_operations() {
-    let found = stats(&eve_said(Level::Stored, vec![]));
+    let found = stats(&eve_sent(Level::Stored, vec![]));
     assert_eq!((found.sent, found.replicated, found.stored_only), (4, 3, 1));
     assert_eq!((found.refused, found.unknown, found.pages), (0, 0, 2));
     assert_eq!((found.replicated_lost, found.stored_lost), (0, 0));

@@ -95,22 +95,22 @@ fn truncate(what: &str) -> String {
     short
 }
 
-fn describe_fault(happened: &InjectedFault, servers: &[(String, bool)]) -> String {
-    let names: Vec<&str> = happened
+fn describe_fault(injected: &InjectedFault, servers: &[(String, bool)]) -> String {
+    let names: Vec<&str> = injected
         .servers
         .iter()
         .filter_map(|n| servers.get(*n).map(|(name, _)| name.as_str()))
         .collect();
-    let whom = match happened.client {
+    let target = match injected.client {
         Some(client) => format!("person{client}"),
         None => names.join(", "),
     };
-    let strike = &happened.injection;
+    let injection = &injected.injection;
     format!(
-        "{whom}, for {:.3} s, {} of 100 hard.{}",
-        strike.duration.as_secs_f64(),
-        strike.strength,
-        strike.fault.words()
+        "{target}, for {:.3} s, {} of 100 hard.{}",
+        injection.duration.as_secs_f64(),
+        injection.strength,
+        injection.fault.description()
     )
 }
 

@@ -21,26 +21,26 @@ pub(crate) struct Expired {
 }
 
 impl World {
-    pub(super) fn expire(&mut self, nth: usize, strike: &Injection) -> bool {
-        let n = strike.server;
+    pub(super) fn expire(&mut self, nth: usize, injection: &Injection) -> bool {
+        let n = injection.server;
         if !self.servers[n].is_alive() || self.servers[n].expired.is_some() {
             return false;
         }
-        let ends_ms = self.now_of(n).wall_ms - 1;
-        self.servers[n].expired = Some(Expired { expires_ms: ends_ms, injection: nth });
+        let expires_ms = self.now_of(n).wall_ms - 1;
+        self.servers[n].expired = Some(Expired { expires_ms, injection: nth });
         self.servers[n].outside_from = None;
         self.send_certificate(n);
-        if strike.strength > ISOLATING_STRENGTH {
+        if injection.strength > ISOLATING_STRENGTH {
             self.reset(|ends| ends.contains(&n));
         }
-        self.later(strike.micros(), Action::FaultStep(FaultStep::Renew(n, nth)));
+        self.later(injection.micros(), Action::FaultStep(FaultStep::Renew(n, nth)));
         true
     }
 
     /// Reports the certificate's validity period to the server, as the driver does.
     pub(crate) fn send_certificate(&mut self, n: usize) {
-        if let Some(Expired { expires_ms: ends_ms, .. }) = self.servers[n].expired {
-            self.send_input(n, Input::Certificate(0, ends_ms));
+        if let Some(Expired { expires_ms, .. }) = self.servers[n].expired {
+            self.send_input(n, Input::Certificate(0, expires_ms));
         }
     }
 
@@ -67,9 +67,9 @@ impl World {
     pub(crate) fn check_expired_writes_nothing(&mut self, n: usize) -> Result<(), String> {
         let now = self.now_of(n);
         let run = self.servers[n].run;
-        let links = self.links.values().filter(|cable| {
-            let side = cable.ends.iter().position(|end| *end == n);
-            side.is_some_and(|side| cable.up[side] && cable.runs[side] == run)
+        let links = self.links.values().filter(|link| {
+            let side = link.ends.iter().position(|end| *end == n);
+            side.is_some_and(|side| link.up[side] && link.runs[side] == run)
         });
         let voters = self.servers[n].replica.as_ref().map(|it| it.members().voters().count());
         let alone = voters.is_some_and(|voters| (links.count() + 1) * 2 <= voters);

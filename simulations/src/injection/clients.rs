@@ -7,8 +7,8 @@ use crate::world::{Action, World};
 
 impl World {
     pub(crate) fn reset_client(&mut self, p: usize) -> bool {
-        let line = self.connections.iter().rev().find(|(_, l)| l.user == p && l.up_at_client);
-        match line.map(|(id, line)| (*id, line.conn.0)) {
+        let connection = self.connections.iter().rev().find(|(_, l)| l.user == p && l.up_at_client);
+        match connection.map(|(id, connection)| (*id, connection.conn.0)) {
             Some((id, conn)) => {
                 self.later(0, Action::Disconnected { user: p, conn });
                 self.later(0, Action::SessionDown { connection: id });
@@ -27,26 +27,26 @@ impl World {
         InjectionStart::Armed
     }
 
-    pub(super) fn slow_client(&mut self, p: usize, strike: &Injection) -> bool {
+    pub(super) fn slow_client(&mut self, p: usize, injection: &Injection) -> bool {
         // Each item takes the client up to 50 ms.
-        self.users[p].slow = (u64::from(strike.strength) * 500, self.time + strike.duration);
+        self.users[p].slow = (u64::from(injection.strength) * 500, self.time + injection.duration);
         true
     }
 
-    pub(crate) fn crash_client(&mut self, p: usize, long: u64, loses: CrashLoss) -> bool {
+    pub(crate) fn crash_client(&mut self, p: usize, long: u64, loss: CrashLoss) -> bool {
         if !self.users[p].is_running() {
             return false;
         }
-        let lines: Vec<u64> = self
+        let connections: Vec<u64> = self
             .connections
             .iter()
-            .filter(|(_, line)| line.user == p && line.up_at_client)
+            .filter(|(_, connection)| connection.user == p && connection.up_at_client)
             .map(|(id, _)| *id)
             .collect();
-        for line in lines {
-            self.client_hung_up(line);
+        for connection in connections {
+            self.client_hung_up(connection);
         }
-        self.kill_client(p, loses);
+        self.kill_client(p, loss);
         self.later(long, Action::FaultStep(FaultStep::RestartClient(p)));
         true
     }

@@ -60,7 +60,7 @@ pub(crate) struct Fork {
 impl Fork {
     /// Whether an event belongs to this side. An erased event keeps its hash in the chain.
     fn is_of(&self, run: ForkSide, event: &Event) -> bool {
-        self.made.get(&(run, event.seq)).is_some_and(|made| made.chain(0) == event.chain(0))
+        self.made.get(&(run, event.seq)).is_some_and(|created| created.chain(0) == event.chain(0))
     }
 
     /// The sides that a log's events after the common prefix belong to. An event that both produced
@@ -76,8 +76,8 @@ impl Fork {
 impl World {
     /// Clones a machine, without its connections. With a strong injection, some servers can reach
     /// only one of the two.
-    pub(crate) fn clone_machine(&mut self, nth: usize, strike: &Injection) -> bool {
-        let (n, clone) = (strike.server, self.servers.len());
+    pub(crate) fn clone_machine(&mut self, nth: usize, injection: &Injection) -> bool {
+        let (n, clone) = (injection.server, self.servers.len());
         if !self.is_responsive(n) || !self.may_copy() || clone + 1 >= PARTICIPANTS_MAX {
             return false;
         }
@@ -86,14 +86,18 @@ impl World {
         let common = twin.replica.as_ref().map_or(0, |r| r.broadcast().next_seq() - 1);
         self.servers.push(twin);
         self.repeat_for(n, clone);
-        let links = self.links.iter().filter(|(_, cable)| {
-            let side = cable.ends.iter().position(|end| *end == n);
-            side.is_some_and(|side| cable.up[side] && cable.runs[side] == run)
+        let links = self.links.iter().filter(|(_, link)| {
+            let side = link.ends.iter().position(|end| *end == n);
+            side.is_some_and(|side| link.up[side] && link.runs[side] == run)
         });
         let links: Vec<Input> = links.map(|(id, _)| Input::LinkDown(LinkId(*id))).collect();
-        let lines = self.connections.iter().filter(|(_, line)| line.server == n && line.run == run);
-        let lines: Vec<Input> = lines.map(|(id, _)| Input::SessionDown(SessionId(*id))).collect();
-        links.into_iter().chain(lines).for_each(|input| self.send_input(clone, input));
+        let connections = self
+            .connections
+            .iter()
+            .filter(|(_, connection)| connection.server == n && connection.run == run);
+        let connections: Vec<Input> =
+            connections.map(|(id, _)| Input::SessionDown(SessionId(*id))).collect();
+        links.into_iter().chain(connections).for_each(|input| self.send_input(clone, input));
         self.forks.push(Fork {
             log,
             original: n,
@@ -110,18 +114,18 @@ impl World {
         self.require_catch_up(&[n]);
         self.trace_server(clone, "is cloned, with its memory");
         self.record_partition();
-        if strike.strength > 50 {
+        if injection.strength > 50 {
             for other in (0..self.swarm.servers).filter(|other| *other != n) {
                 let deaf_to = match self.randomness.of(RandomStream::Injection).below(3) {
                     0 => n,
                     1 => clone,
                     _ => continue,
                 };
-                self.cut_route(nth, deaf_to, other, strike.micros());
-                self.cut_route(nth, other, deaf_to, strike.micros());
+                self.cut_route(nth, deaf_to, other, injection.micros());
+                self.cut_route(nth, other, deaf_to, injection.micros());
             }
         }
-        self.later(strike.micros(), Action::FaultStep(FaultStep::EndCopy(clone)));
+        self.later(injection.micros(), Action::FaultStep(FaultStep::EndCopy(clone)));
         true
     }
 
@@ -131,9 +135,9 @@ impl World {
         let time = self.time;
         let Some(fork) = self.forks.iter_mut().find(|fork| fork.clone == clone) else { return };
         (fork.ended, fork.done) = (Some(time), time);
-        let (place, log) = (fork.original, fork.log);
-        if self.servers[place].is_alive() && Log::of(self.servers[place].origin) == log {
-            self.crash(place, 100_000);
+        let (original, log) = (fork.original, fork.log);
+        if self.servers[original].is_alive() && Log::of(self.servers[original].origin) == log {
+            self.crash(original, 100_000);
         }
     }
 
@@ -174,19 +178,19 @@ impl World {
     }
 
     /// Whether all other servers know everything that this server's disk holds.
-    fn is_heard(&self, n: usize) -> bool {
-        let hears = |other: usize| {
+    fn is_known_to_peers(&self, n: usize) -> bool {
+        let receives = |other: usize| {
             let replica = self.servers[other].replica.as_ref();
-            let links = self.links.iter().filter(|(_, cable)| {
-                let [a, b] = cable.ends;
+            let links = self.links.iter().filter(|(_, link)| {
+                let [a, b] = link.ends;
                 [[n, other], [other, n]].contains(&[a, b])
-                    && cable.runs == [self.servers[a].run, self.servers[b].run]
+                    && link.runs == [self.servers[a].run, self.servers[b].run]
             });
             let mut links = links.map(|(id, _)| LinkId(*id));
             replica.is_some_and(|replica| links.any(|id| replica.broadcast().has_announced(id)))
         };
         let mut others = self.insiders().map(|server| server.index).filter(|other| *other != n);
-        self.servers[n].is_outside() || others.all(hears)
+        self.servers[n].is_outside() || others.all(receives)
     }
 
     /// The logs that are still forked.
@@ -200,8 +204,8 @@ impl World {
     }
 
     /// The forked logs of which a server has not seen both versions.
-    pub(crate) fn unseen_forks(&self, place: usize) -> BTreeSet<Log> {
-        let here = self.servers.iter().filter(|server| server.index == place);
+    pub(crate) fn unseen_forks(&self, original: usize) -> BTreeSet<Log> {
+        let here = self.servers.iter().filter(|server| server.index == original);
         let runs: Vec<_> = here.filter_map(|server| server.replica.as_ref()).collect();
         let mut forks = self.open_forks();
         forks.retain(|log| runs.iter().any(|run| !run.broadcast().is_forked(*log)));
@@ -213,8 +217,8 @@ impl World {
     /// another, that version is kept, and the servers with the original's are wiped instead.
     pub(crate) fn repair_forks(&mut self) {
         for nth in 0..self.forks.len() {
-            let Fork { original: place, ended, judged, .. } = self.forks[nth];
-            if ended.is_some() && judged.is_none() && self.is_heard(place) {
+            let Fork { original, ended, judged, .. } = self.forks[nth];
+            if ended.is_some() && judged.is_none() && self.is_known_to_peers(original) {
                 self.forks[nth].judged = Some(self.time);
             }
             let fork = &self.forks[nth];
@@ -268,8 +272,8 @@ impl World {
                 _ => continue,
             };
             for event in events.into_iter().filter(|event| event.seq > fork.common) {
-                let made = fork.made.entry((run, event.seq)).or_insert_with(|| event.clone());
-                if made.chain(0) != event.chain(0) {
+                let created = fork.made.entry((run, event.seq)).or_insert_with(|| event.clone());
+                if created.chain(0) != event.chain(0) {
                     return Err(format!("a run of {own} gave event {} two contents", event.seq));
                 }
             }
@@ -330,9 +334,9 @@ impl World {
                 let Some(identity) = event.identity() else { continue };
                 let at = usize::try_from(event.seq - 1).unwrap_or(usize::MAX);
                 let is_there = held.get(at).is_some_and(|e| e.event.chain(0) == event.chain(0));
-                let kept = if is_there { ForkOutcome::Survived } else { ForkOutcome::Wiped };
-                let of = all.entry((identity.room, identity.mid)).or_insert(kept);
-                *of = (*of).max(kept);
+                let retained = if is_there { ForkOutcome::Survived } else { ForkOutcome::Wiped };
+                let of = all.entry((identity.room, identity.mid)).or_insert(retained);
+                *of = (*of).max(retained);
             }
         }
         all

@@ -33,10 +33,10 @@ impl World {
 
     pub(super) fn may_lose_a_disk(&self) -> bool {
         let well = self.insiders().all(|server| server.is_alive());
-        let sound = self.insiders().all(|server| server.disk.standing() == Standing::Sound);
+        let is_healthy = self.insiders().all(|server| server.disk.health() == Standing::Sound);
         let whole = self.insiders().all(|server| server.disk.rot.is_none());
         let judged = !self.is_current_edition() || self.rollback_detected_at <= self.time;
-        well && sound
+        well && is_healthy
             && whole
             && judged
             && !self.has_copy()
@@ -57,8 +57,8 @@ impl World {
     /// Whether this server's disk may be lost, because no other is being repaired.
     pub(super) fn others_are_healthy(&self, n: usize) -> bool {
         let whole = |server: &crate::server::Server| {
-            let sound = server.disk.standing() == Standing::Sound && server.disk.rot.is_none();
-            server.index == n || server.is_alive() && sound
+            let is_healthy = server.disk.health() == Standing::Sound && server.disk.rot.is_none();
+            server.index == n || server.is_alive() && is_healthy
         };
         self.insiders().all(whole)
             && (self.is_caught_up() || self.replaced.as_ref().is_some_and(|(of, _)| *of == [n]))
@@ -130,31 +130,31 @@ impl World {
 
     /// Copies a data folder to restore it later. The injection counts when it is restored.
     pub(super) fn snapshot_disk(&mut self, n: usize, nth: usize) -> InjectionStart {
-        let kept = Box::new(self.servers[n].disk.clone());
+        let snapshot = Box::new(self.servers[n].disk.clone());
         let id = self.servers[n].id;
         let later = 100_000 + self.randomness.of(RandomStream::Injection).below(4_000_000);
-        self.later(later, Action::FaultStep(FaultStep::RollBack(n, id, kept, nth)));
+        self.later(later, Action::FaultStep(FaultStep::RollBack(n, id, snapshot, nth)));
         InjectionStart::Armed
     }
 
-    pub(super) fn roll_back(&mut self, n: usize, id: ServerId, mut kept: Disk, nth: usize) {
+    pub(super) fn roll_back(&mut self, n: usize, id: ServerId, mut snapshot: Disk, nth: usize) {
         if !self.faults_active || self.servers[n].id != id {
             return;
         }
         if !self.may_lose_a_disk() {
             if self.is_current_edition() {
-                let again = FaultStep::RollBack(n, id, Box::new(kept), nth);
+                let again = FaultStep::RollBack(n, id, Box::new(snapshot), nth);
                 self.later(100_000, Action::FaultStep(again));
             }
             return;
         }
         self.kill(n);
         self.require_catch_up(&[n]);
-        if !self.may_restore_roster(n, &kept) {
-            kept.roster.clone_from(&self.servers[n].disk.roster);
+        if !self.may_restore_roster(n, &snapshot) {
+            snapshot.roster.clone_from(&self.servers[n].disk.roster);
         }
-        let older = kept.events() < self.servers[n].disk.events();
-        self.servers[n].roll_back(kept);
+        let older = snapshot.events() < self.servers[n].disk.events();
+        self.servers[n].roll_back(snapshot);
         self.record_disk_lost(n);
         self.record_injected(nth);
         if older {
@@ -172,7 +172,7 @@ impl World {
 
     /// Simulates the operator wiping a disk that is reported as rolled back.
     pub(super) fn readmit(&mut self, n: usize) {
-        if self.servers[n].disk.standing() == Standing::RolledBack {
+        if self.servers[n].disk.health() == Standing::RolledBack {
             self.replace_disk(n, 100_000);
         }
     }

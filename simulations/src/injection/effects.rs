@@ -84,8 +84,8 @@ impl Fault {
 impl World {
     /// Records that the last injection of this kind delayed, dropped or refused something at this
     /// site.
-    pub(crate) fn record_effect(&mut self, fault: Fault, place: FaultSite) {
-        self.record_effect_of(self.causes.get(&(fault, place)).copied());
+    pub(crate) fn record_effect(&mut self, fault: Fault, site: FaultSite) {
+        self.record_effect_of(self.causes.get(&(fault, site)).copied());
     }
 
     /// Records that an injection had an effect.
@@ -109,7 +109,7 @@ impl World {
         } else {
             InjectionOutcome::Ineffective
         });
-        let places: Vec<FaultSite> = match (fault, servers) {
+        let sites: Vec<FaultSite> = match (fault, servers) {
             (Fault::Loss | Fault::SlowLink | Fault::NarrowLink, &[a, b]) => {
                 vec![FaultSite::Route(a, b), FaultSite::Route(b, a)]
             }
@@ -118,15 +118,16 @@ impl World {
                 servers.chain(client.map(FaultSite::Client)).collect()
             }
         };
-        self.causes.extend(places.into_iter().map(|place| ((fault, place), nth)));
+        self.causes.extend(sites.into_iter().map(|site| ((fault, site), nth)));
     }
 
     /// The number of injections of each kind, by outcome.
     pub(crate) fn injection_outcomes(&self) -> BTreeMap<InjectionOutcome, Counts> {
-        let mut fates: BTreeMap<InjectionOutcome, Counts> = BTreeMap::new();
+        let mut outcomes: BTreeMap<InjectionOutcome, Counts> = BTreeMap::new();
         for plan in &self.injections {
-            *fates.entry(plan.outcome).or_default().entry(plan.injection.fault).or_insert(0) += 1;
+            *outcomes.entry(plan.outcome).or_default().entry(plan.injection.fault).or_insert(0) +=
+                1;
         }
-        fates
+        outcomes
     }
 }

@@ -102,9 +102,9 @@ pub(crate) enum FaultStep {
 
 impl World {
     /// Schedules an injection.
-    pub(crate) fn schedule_injection(&mut self, at: Time, strike: Injection) {
+    pub(crate) fn schedule_injection(&mut self, at: Time, injection: Injection) {
         self.injections.push(PlannedInjection {
-            injection: strike,
+            injection,
             at,
             tries: 0,
             outcome: InjectionOutcome::Missed,
@@ -117,21 +117,16 @@ impl World {
         if !self.faults_active {
             return;
         }
-        let (servers, people) = (self.servers.len() as u64, self.users.len() as u64);
+        let (servers, users) = (self.servers.len() as u64, self.users.len() as u64);
         let rng = self.randomness.of(RandomStream::Injection);
         let server = rng.below(servers) as usize;
         let other = (server + 1 + rng.below(servers - 1) as usize) % self.servers.len();
-        let client = rng.below(people) as usize;
-        let long = Duration::from_micros(100_000 + rng.below(6_000_000));
-        let strike =
-            Injection { fault, server, other, client, duration: long, strength: 100, seed: 0 };
-        let (at, fate) = (self.time, InjectionOutcome::Missed);
-        self.injections.push(PlannedInjection {
-            injection: strike,
-            at,
-            tries: TRIES_MAX,
-            outcome: fate,
-        });
+        let client = rng.below(users) as usize;
+        let duration = Duration::from_micros(100_000 + rng.below(6_000_000));
+        let injection =
+            Injection { fault, server, other, client, duration, strength: 100, seed: 0 };
+        let (at, outcome) = (self.time, InjectionOutcome::Missed);
+        self.injections.push(PlannedInjection { injection, at, tries: TRIES_MAX, outcome });
         self.try_injection(self.injections.len() - 1);
     }
 
@@ -142,8 +137,8 @@ impl World {
         }
         let plan = &mut self.injections[nth];
         plan.at = self.time;
-        let luck = plan.injection.seed;
-        self.randomness.begin_injection(luck);
+        let seed = plan.injection.seed;
+        self.randomness.begin_injection(seed);
         if self.try_injection(nth) == InjectionStart::No && self.redraws == Redraws::Again {
             self.retry_injection(nth);
         }
@@ -172,24 +167,17 @@ impl World {
 
     /// Records that a fault has started.
     pub(crate) fn record_injected(&mut self, nth: usize) {
-        let PlannedInjection { injection: strike, at, .. } = self.injections[nth].clone();
-        let (from, until) = (self.time, self.time + strike.duration);
+        let PlannedInjection { injection, at, .. } = self.injections[nth].clone();
+        let (from, until) = (self.time, self.time + injection.duration);
         let planned = at.since(self.began);
-        let (servers, client) = self.victims(&strike);
+        let (servers, client) = self.victims(&injection);
         self.record_fault_sites(nth, &servers, client);
-        self.injected.push(InjectedFault {
-            injection: strike,
-            planned,
-            from,
-            until,
-            servers,
-            client,
-        });
+        self.injected.push(InjectedFault { injection, planned, from, until, servers, client });
     }
 
-    fn victims(&self, strike: &Injection) -> (Vec<usize>, Option<usize>) {
-        let Injection { server, other, client, .. } = *strike;
-        match strike.fault {
+    fn victims(&self, injection: &Injection) -> (Vec<usize>, Option<usize>) {
+        let Injection { server, other, client, .. } = *injection;
+        match injection.fault {
             Fault::CrashAll
             | Fault::ResetAll
             | Fault::Blip
@@ -237,15 +225,15 @@ impl World {
 
     /// Starts a fault, if it has a target.
     fn inject(&mut self, nth: usize) -> InjectionStart {
-        let strike = self.injections[nth].injection.clone();
-        let (n, m, p) = (strike.server, strike.other, strike.client);
-        let long = strike.micros();
-        if self.victims(&strike).0 == [n]
-            && self.servers[n].is_outside() != (strike.fault == Fault::Join)
+        let injection = self.injections[nth].injection.clone();
+        let (n, m, p) = (injection.server, injection.other, injection.client);
+        let long = injection.micros();
+        if self.victims(&injection).0 == [n]
+            && self.servers[n].is_outside() != (injection.fault == Fault::Join)
         {
             return InjectionStart::No;
         }
-        match strike.fault {
+        match injection.fault {
             Fault::Crash => self.crash(n, long).into(),
             Fault::CrashAll => {
                 let all: Vec<bool> = (0..self.swarm.servers).map(|n| self.crash(n, long)).collect();
@@ -268,10 +256,10 @@ impl World {
             }
             Fault::Reset => self.reset(|ends| ends.contains(&n) && ends.contains(&m)).into(),
             Fault::ResetAll => self.reset(|_| true).into(),
-            Fault::Pause => self.pause(n, strike.duration).into(),
-            Fault::Clock => self.set_clock(nth, n, &strike).into(),
+            Fault::Pause => self.pause(n, injection.duration).into(),
+            Fault::Clock => self.set_clock(nth, n, &injection).into(),
             Fault::SlowDisk => {
-                self.servers[n].slow_micros = u64::from(strike.strength) * 5000;
+                self.servers[n].slow_micros = u64::from(injection.strength) * 5000;
                 self.later(long, Action::FaultStep(FaultStep::FastDisk(n)));
                 InjectionStart::Yes
             }
@@ -291,40 +279,39 @@ impl World {
             Fault::Torn => self.arm_torn(n, nth),
             Fault::Partition => self.partition(nth, long).into(),
             Fault::Flap => {
-                self.flap(nth, &strike);
+                self.flap(nth, &injection);
                 InjectionStart::Yes
             }
             Fault::Blip => {
-                self.blips(nth, &strike);
+                self.blips(nth, &injection);
                 InjectionStart::Yes
             }
             Fault::Loss => {
-                self.degrade_route(&strike, |way, until| way.loss = (strike.strength, until))
+                self.degrade_route(&injection, |way, until| way.loss = (injection.strength, until))
             }
             Fault::SlowLink => {
-                self.degrade_route(&strike, |way, until| way.slow = (strike.strength, until))
+                self.degrade_route(&injection, |way, until| way.slow = (injection.strength, until))
             }
-            Fault::NarrowLink => {
-                self.degrade_route(&strike, |way, until| way.narrow = (strike.strength, until))
-            }
-            Fault::Skew => self.skew(nth, n, &strike).into(),
-            Fault::SlowServer => self.slow_server(n, &strike).into(),
-            Fault::Copy => self.copy(nth, &strike).into(),
+            Fault::NarrowLink => self
+                .degrade_route(&injection, |way, until| way.narrow = (injection.strength, until)),
+            Fault::Skew => self.skew(nth, n, &injection).into(),
+            Fault::SlowServer => self.slow_server(n, &injection).into(),
+            Fault::Copy => self.copy(nth, &injection).into(),
             Fault::Drain => self.drain(n, long).into(),
             Fault::FalseHint => self.false_hint(n).into(),
             Fault::ClientCrash => self.crash_client(p, long, crate::user::CrashLoss::Memory).into(),
             Fault::ClientForgets => self.crash_client(p, long, crate::user::CrashLoss::All).into(),
-            Fault::SlowClient => self.slow_client(p, &strike).into(),
+            Fault::SlowClient => self.slow_client(p, &injection).into(),
             Fault::AnswerLost => self.arm_lost_answer(p, nth),
-            Fault::Newer => self.upgrade(nth, &strike).into(),
-            Fault::Clone => self.clone_machine(nth, &strike).into(),
-            Fault::Expired => self.expire(nth, &strike).into(),
-            Fault::Rot => self.rot(nth, &strike).into(),
-            Fault::Upgrade => self.downgrade_and_upgrade(&strike).into(),
-            Fault::Adopt => self.start_adoption(&strike).into(),
+            Fault::Newer => self.upgrade(nth, &injection).into(),
+            Fault::Clone => self.clone_machine(nth, &injection).into(),
+            Fault::Expired => self.expire(nth, &injection).into(),
+            Fault::Rot => self.rot(nth, &injection).into(),
+            Fault::Upgrade => self.downgrade_and_upgrade(&injection).into(),
+            Fault::Adopt => self.start_adoption(&injection).into(),
             Fault::Join => self.start_join(nth, n).into(),
-            Fault::Remove => self.start_removal(nth, &strike).into(),
-            Fault::Move => self.start_move(&strike).into(),
+            Fault::Remove => self.start_removal(nth, &injection).into(),
+            Fault::Move => self.start_move(&injection).into(),
         }
     }
 
@@ -339,7 +326,7 @@ impl World {
             FaultStep::FastDisk(n) => self.servers[n].slow_micros = 0,
             FaultStep::EmptyDisk(n) => self.servers[n].full = false,
             FaultStep::Uncut(p, cause) => self.uncut_client(p, cause),
-            FaultStep::RollBack(n, id, kept, nth) => self.roll_back(n, id, *kept, nth),
+            FaultStep::RollBack(n, id, snapshot, nth) => self.roll_back(n, id, *snapshot, nth),
             FaultStep::Readmit(n) => self.readmit(n),
             FaultStep::EndCopy(n) => self.end_copy(n),
             FaultStep::GiveUpDrain(n) => self.send_input(n, chatty_core::io::Input::Resume),
@@ -347,10 +334,10 @@ impl World {
             FaultStep::WriteUnknown(n, nth) => return self.write_unknown(n, nth),
             FaultStep::Downgrade(n, nth) => self.downgrade(n, nth),
             FaultStep::Install(n, minor) => self.install(n, minor),
-            FaultStep::Change(luck) => self.attempt_change(luck),
+            FaultStep::Change(seed) => self.attempt_change(seed),
             FaultStep::Renew(n, nth) => self.renew(n, nth),
             FaultStep::Verify => self.verify_all(),
-            FaultStep::VerifyAgain(session) => self.ask_to_verify(session),
+            FaultStep::VerifyAgain(session) => self.request_scrub(session),
             FaultStep::Salvage(n, run) => self.salvage_after_scrub(n, run),
         }
         Ok(())

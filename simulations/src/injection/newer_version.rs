@@ -41,7 +41,7 @@ pub(crate) struct UnknownData {
     /// The injections whose unknown frame was received, and those whose unknown event reached
     /// another disk.
     received: BTreeSet<usize>,
-    kept: BTreeSet<usize>,
+    retained: BTreeSet<usize>,
 }
 
 /// An event of an unknown kind.
@@ -72,19 +72,19 @@ fn bytes(rng: &mut Rng, most: u64) -> Vec<u8> {
 
 impl World {
     /// Makes a server continue as a newer version.
-    pub(super) fn upgrade(&mut self, nth: usize, strike: &Injection) -> bool {
-        let n = strike.server;
+    pub(super) fn upgrade(&mut self, nth: usize, injection: &Injection) -> bool {
+        let n = injection.server;
         if !self.is_responsive(n) || self.servers[n].newer.is_some() {
             return false;
         }
-        let for_good = strike.strength > PERMANENT_STRENGTH;
+        let is_permanent = injection.strength > PERMANENT_STRENGTH;
         let until =
-            if for_good { Time::from_micros(u64::MAX) } else { self.time + strike.duration };
+            if is_permanent { Time::from_micros(u64::MAX) } else { self.time + injection.duration };
         self.servers[n].newer =
-            Some(NewerVersion { until, injection: nth, rng: Rng::new(strike.seed) });
-        self.later(1 + strike.seed % 20_000, Action::FaultStep(FaultStep::WriteUnknown(n, nth)));
-        if !for_good {
-            self.later(strike.micros(), Action::FaultStep(FaultStep::Downgrade(n, nth)));
+            Some(NewerVersion { until, injection: nth, rng: Rng::new(injection.seed) });
+        self.later(1 + injection.seed % 20_000, Action::FaultStep(FaultStep::WriteUnknown(n, nth)));
+        if !is_permanent {
+            self.later(injection.micros(), Action::FaultStep(FaultStep::Downgrade(n, nth)));
         }
         true
     }
@@ -101,7 +101,7 @@ impl World {
         let now = self.now_of(n);
         let well = self.is_responsive(n);
         let rooms = self.swarm.rooms as u64;
-        let people = self.users.len() as u64;
+        let users = self.users.len() as u64;
         let is_it = |newer: &&mut NewerVersion| newer.injection == nth && newer.until > now.time;
         let Some(newer) = self.servers[n].newer.as_mut().filter(is_it) else { return Ok(()) };
         if !self.faults_active {
@@ -115,7 +115,7 @@ impl World {
             2 => RoomId::new(rng.bits128()),
             _ => RoomId::public(&room_name(rng.below(rooms) as usize)),
         };
-        let known = self.users[rng.below(people) as usize].account();
+        let known = self.users[rng.below(users) as usize].account();
         let actor = known.unwrap_or(AccountId::new(0));
         let mid = Mid::at(now.wall_ms, rng.bits128());
         let kind = 1000 + rng.below(60_000) as u16;
@@ -141,7 +141,7 @@ impl World {
     }
 
     /// Sometimes follows a newer server's frame with an unknown one.
-    pub(crate) fn send_unknown(&mut self, cable: u64, n: usize, class: Class) {
+    pub(crate) fn send_unknown(&mut self, link: u64, n: usize, class: Class) {
         let now = self.time;
         let Some(newer) = self.servers[n].newer.as_mut().filter(|newer| newer.until > now) else {
             return;
@@ -152,8 +152,8 @@ impl World {
         let least = Frame::KINDS.iter().map(|(kind, _)| kind + 1).max().unwrap_or(0);
         let kind = least + newer.rng.below(256 - u64::from(least)) as u8;
         let body = bytes(&mut newer.rng, 60);
-        let strike = newer.injection;
-        self.send_payload(cable, n, class, Payload::Unknown(kind, body.into(), strike), 0);
+        let injection = newer.injection;
+        self.send_payload(link, n, class, Payload::Unknown(kind, body.into(), injection), 0);
     }
 
     /// Skips a received frame of an unknown kind, as the driver does.
@@ -168,8 +168,8 @@ impl World {
 
     /// The injection, if it had its full effect: a frame was skipped and an event was stored.
     fn proof_of_newer(&self, nth: usize) -> Cause {
-        let UnknownData { received, kept, .. } = &self.unknown;
-        (received.contains(&nth) && kept.contains(&nth)).then_some(nth)
+        let UnknownData { received, retained, .. } = &self.unknown;
+        (received.contains(&nth) && retained.contains(&nth)).then_some(nth)
     }
 
     /// Checks after a write that unknown events are stored unchanged.
@@ -177,7 +177,7 @@ impl World {
         if self.unknown.written.is_empty() {
             return Ok(());
         }
-        let (place, own) = (self.servers[n].index, Log::of(self.servers[n].origin));
+        let (index, own) = (self.servers[n].index, Log::of(self.servers[n].origin));
         for entry in &batch.entries {
             let (log, id) = (entry.log, entry.event.id(entry.log));
             let forked = self.is_forked(log);
@@ -189,10 +189,10 @@ impl World {
                 let slot = &self.servers[n].slot;
                 return Err(format!("{slot} holds {id:?} of an unknown kind as something else"));
             }
-            written.on.insert(place);
+            written.on.insert(index);
             let nth = written.injection;
             if log != own {
-                self.unknown.kept.insert(nth);
+                self.unknown.retained.insert(nth);
                 self.record_effect_of(self.proof_of_newer(nth));
             }
         }
@@ -211,7 +211,7 @@ impl World {
         };
         match item {
             Item::Event(event) => shown(&event.line.event),
-            Item::Page(page) => page.lines.iter().try_for_each(|line| shown(&line.event)),
+            Item::Page(page) => page.lines.iter().try_for_each(|message| shown(&message.event)),
             _ => Ok(()),
         }
     }

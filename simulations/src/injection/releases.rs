@@ -25,7 +25,7 @@ const DOWN_MICROS: u64 = 100_000;
 impl World {
     /// Downgrades all servers in turn, then upgrades them. Features start attempting changes at a
     /// random time.
-    pub(super) fn downgrade_and_upgrade(&mut self, strike: &Injection) -> bool {
+    pub(super) fn downgrade_and_upgrade(&mut self, injection: &Injection) -> bool {
         let all = self.swarm.servers;
         // The older release opens no folder with a roster or with features.
         if self.has_roster()
@@ -33,14 +33,14 @@ impl World {
         {
             return false;
         }
-        let turn = TURN_MICROS.max(strike.micros() / (2 * all as u64));
-        let order = (0..all).map(|nth| (strike.server + nth) % all);
+        let interval = TURN_MICROS.max(injection.micros() / (2 * all as u64));
+        let order = (0..all).map(|nth| (injection.server + nth) % all);
         let back = order.clone().map(|n| (n, OLDER));
         for (nth, (n, minor)) in back.chain(order.map(|n| (n, SERVER_MINOR))).enumerate() {
-            self.later(nth as u64 * turn, Action::FaultStep(FaultStep::Install(n, minor)));
+            self.later(nth as u64 * interval, Action::FaultStep(FaultStep::Install(n, minor)));
         }
-        let begin = strike.seed % (2 * all as u64 * turn);
-        self.later(begin, Action::FaultStep(FaultStep::Change(strike.seed)));
+        let begin = injection.seed % (2 * all as u64 * interval);
+        self.later(begin, Action::FaultStep(FaultStep::Change(injection.seed)));
         true
     }
 
@@ -53,11 +53,11 @@ impl World {
     }
 
     /// Repeatedly attempts a feature change. It is refused while an older server is present.
-    pub(super) fn attempt_change(&mut self, luck: u64) {
+    pub(super) fn attempt_change(&mut self, seed: u64) {
         if !self.faults_active {
             return;
         }
-        let mut rng = Rng::new(luck);
+        let mut rng = Rng::new(seed);
         let n = rng.below(self.swarm.servers as u64) as usize;
         let (feature, merge) = if rng.one_in(2) { (1, Merge::Last) } else { (2, Merge::First) };
         let (about, value) = (u128::from(rng.below(3)), vec![rng.below(256) as u8]);

@@ -39,31 +39,31 @@ impl World {
 
     /// Cuts a route for half of each period, sometimes in only one direction. A strong injection
     /// affects all the server's routes.
-    pub(super) fn flap(&mut self, nth: usize, strike: &Injection) {
-        let turns = 2 + u64::from(strike.strength) / 10;
-        let period = (strike.micros() / turns).max(2000);
+    pub(super) fn flap(&mut self, nth: usize, injection: &Injection) {
+        let rounds = 2 + u64::from(injection.strength) / 10;
+        let period = (injection.micros() / rounds).max(2000);
         let one_way = self.randomness.of(RandomStream::Injection).one_in(3);
-        let n = strike.server;
+        let n = injection.server;
         for other in (0..self.swarm.servers).filter(|other| *other != n) {
-            if strike.strength < 67 && other != strike.other {
+            if injection.strength < 67 && other != injection.other {
                 continue;
             }
-            for turn in 0..turns {
+            for round in 0..rounds {
                 let cut =
                     |from, to| Action::FaultStep(FaultStep::CutAgain(nth, from, to, period / 2));
-                self.later(turn * period, cut(n, other));
+                self.later(round * period, cut(n, other));
                 if !one_way {
-                    self.later(turn * period, cut(other, n));
+                    self.later(round * period, cut(other, n));
                 }
             }
         }
     }
 
     /// Up to nine network stalls of 1 to 11 ms each, within a second or two.
-    pub(super) fn blips(&mut self, nth: usize, strike: &Injection) {
+    pub(super) fn blips(&mut self, nth: usize, injection: &Injection) {
         let mut at = 0;
-        for _ in 0..1 + strike.strength / 12 {
-            let long = 1000 + u64::from(strike.strength) * 100;
+        for _ in 0..1 + injection.strength / 12 {
+            let long = 1000 + u64::from(injection.strength) * 100;
             self.later(at, Action::FaultStep(FaultStep::BlipAgain(nth, long)));
             at += long + self.randomness.of(RandomStream::Injection).below(300_000);
         }
@@ -83,29 +83,29 @@ impl World {
     /// Degrades a route for the injection's duration, in both directions a third of the time.
     pub(super) fn degrade_route(
         &mut self,
-        strike: &Injection,
+        injection: &Injection,
         set: impl Fn(&mut RouteFaults, Time),
     ) -> InjectionStart {
-        let until = self.time + strike.duration;
-        set(self.routes.entry((strike.server, strike.other)).or_default(), until);
+        let until = self.time + injection.duration;
+        set(self.routes.entry((injection.server, injection.other)).or_default(), until);
         if self.randomness.of(RandomStream::Injection).one_in(3) {
-            set(self.routes.entry((strike.other, strike.server)).or_default(), until);
+            set(self.routes.entry((injection.other, injection.server)).or_default(), until);
         }
         InjectionStart::Yes
     }
 
     pub(crate) fn reset(&mut self, which: impl Fn(&[usize; 2]) -> bool) -> bool {
-        let cables: Vec<(u64, [usize; 2])> = self
+        let links: Vec<(u64, [usize; 2])> = self
             .links
             .iter()
-            .filter(|(_, cable)| cable.up != [false, false] && which(&cable.ends))
-            .map(|(id, cable)| (*id, cable.ends))
+            .filter(|(_, link)| link.up != [false, false] && which(&link.ends))
+            .map(|(id, link)| (*id, link.ends))
             .collect();
-        for (id, ends) in &cables {
+        for (id, ends) in &links {
             for end in ends {
                 self.notify_link(*id, *end, Input::LinkDown(LinkId(*id)));
             }
         }
-        !cables.is_empty()
+        !links.is_empty()
     }
 }

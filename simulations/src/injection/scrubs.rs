@@ -16,11 +16,11 @@ use crate::world::{Action, World};
 /// The verification requests and their results so far.
 #[derive(Debug, Default)]
 pub(crate) struct Scrubs {
-    asked: BTreeMap<u64, PendingScrub>,
+    pending: BTreeMap<u64, PendingScrub>,
     /// Whether any bits have ever flipped.
     begun: bool,
     /// The servers whose disks have passed since healing.
-    sound: BTreeSet<usize>,
+    healthy: BTreeSet<usize>,
     /// The number of completed verifications.
     pub(crate) done: u64,
 }
@@ -35,8 +35,8 @@ struct PendingScrub {
 }
 
 impl World {
-    pub(super) fn rot(&mut self, nth: usize, strike: &Injection) -> bool {
-        let n = strike.server;
+    pub(super) fn rot(&mut self, nth: usize, injection: &Injection) -> bool {
+        let n = injection.server;
         if !self.may_lose_a_disk()
             || !self.servers[n].disk.flip(self.randomness.of(RandomStream::Injection))
         {
@@ -45,7 +45,7 @@ impl World {
         self.servers[n].rot_cause = Some(nth);
         self.scrubs.begun = true;
         self.trace_server(n, "has bits that flipped");
-        self.later(strike.micros(), Action::FaultStep(FaultStep::Verify));
+        self.later(injection.micros(), Action::FaultStep(FaultStep::Verify));
         true
     }
 
@@ -56,22 +56,22 @@ impl World {
 
     fn verify(&mut self, n: usize) {
         let run = self.servers[n].run;
-        let is_it = |asked: &PendingScrub| asked.server == n && asked.run == run;
-        if !self.servers[n].is_alive() || self.scrubs.asked.values().any(is_it) {
+        let is_it = |scrub: &PendingScrub| scrub.server == n && scrub.run == run;
+        if !self.servers[n].is_alive() || self.scrubs.pending.values().any(is_it) {
             return;
         }
         let session = self.next_id();
         let rot = self.servers[n].disk.rot.clone();
-        self.scrubs.asked.insert(session, PendingScrub { server: n, run, rot });
+        self.scrubs.pending.insert(session, PendingScrub { server: n, run, rot });
         self.send_input(n, Input::SessionUp(SessionId(session)));
-        self.ask_to_verify(session);
+        self.request_scrub(session);
     }
 
-    pub(super) fn ask_to_verify(&mut self, session: u64) {
-        let Some(asked) = self.scrubs.asked.get_mut(&session) else { return };
-        let n = asked.server;
-        if self.servers[n].run == asked.run {
-            asked.rot = self.servers[n].disk.rot.clone();
+    pub(super) fn request_scrub(&mut self, session: u64) {
+        let Some(scrub) = self.scrubs.pending.get_mut(&session) else { return };
+        let n = scrub.server;
+        if self.servers[n].run == scrub.run {
+            scrub.rot = self.servers[n].disk.rot.clone();
             let request = Request::Verify(Plain { request: RequestId(1) });
             self.send_input(n, Input::Request(SessionId(session), request));
         }
@@ -79,12 +79,12 @@ impl World {
 
     /// Checks a server's answer to a verification request.
     pub(crate) fn on_verified(&mut self, session: u64, item: &Item) -> Result<(), String> {
-        let Some(asked) = self.scrubs.asked.get(&session) else { return Ok(()) };
-        let n = asked.server;
+        let Some(scrub) = self.scrubs.pending.get(&session) else { return Ok(()) };
+        let n = scrub.server;
         let server = &self.servers[n];
         match item {
             Item::Verified(verified) if verified.done => {
-                let flipped = !asked.rot.is_none() && server.disk.rot.is_superset(&asked.rot);
+                let flipped = !scrub.rot.is_none() && server.disk.rot.is_superset(&scrub.rot);
                 match &verified.damage {
                     None if flipped => {
                         return Err(format!(
@@ -92,16 +92,19 @@ impl World {
                             server.slot
                         ));
                     }
-                    Some(why) if server.disk.rot.is_none() => {
-                        return Err(format!("{} calls a sound disk damaged: {why}", server.slot));
+                    Some(reason) if server.disk.rot.is_none() => {
+                        return Err(format!(
+                            "{} calls a sound disk damaged: {reason}",
+                            server.slot
+                        ));
                     }
                     None if !self.faults_active && server.disk.rot.is_none() => {
-                        self.scrubs.sound.insert(n);
+                        self.scrubs.healthy.insert(n);
                     }
                     _ => {}
                 }
                 self.scrubs.done += 1;
-                self.scrubs.asked.remove(&session);
+                self.scrubs.pending.remove(&session);
                 self.send_input(n, Input::SessionDown(SessionId(session)));
             }
             Item::Refused(refused) if refused.code == Code::Busy => {
@@ -109,7 +112,7 @@ impl World {
                 self.later(later, Action::FaultStep(FaultStep::VerifyAgain(session)));
             }
             Item::Refused(_) => {
-                self.scrubs.asked.remove(&session);
+                self.scrubs.pending.remove(&session);
             }
             _ => {}
         }
@@ -117,10 +120,10 @@ impl World {
     }
 
     /// Handles a server detecting corruption, which stops it gracefully.
-    pub(crate) fn on_damage(&mut self, n: usize, why: &str) -> Result<(), String> {
+    pub(crate) fn on_damage(&mut self, n: usize, reason: &str) -> Result<(), String> {
         let server = &mut self.servers[n];
         if server.disk.rot.is_none() {
-            return Err(format!("a sound disk is called damaged: {why}"));
+            return Err(format!("a sound disk is called damaged: {reason}"));
         }
         if !std::mem::replace(&mut server.damaged, true) {
             let (run, cause) = (server.run, server.rot_cause);
@@ -148,7 +151,7 @@ impl World {
     pub(crate) fn verify_healed(&mut self) {
         if self.scrubs.begun && !self.faults_active {
             for n in (0..self.swarm.servers)
-                .filter(|n| !self.scrubs.sound.contains(n))
+                .filter(|n| !self.scrubs.healthy.contains(n))
                 .collect::<Vec<_>>()
             {
                 self.verify(n);
@@ -158,7 +161,7 @@ impl World {
 
     /// A server whose disk has not passed since healing.
     pub(crate) fn unverified(&self) -> Option<usize> {
-        let unverified = (0..self.swarm.servers).find(|n| !self.scrubs.sound.contains(n));
+        let unverified = (0..self.swarm.servers).find(|n| !self.scrubs.healthy.contains(n));
         unverified.filter(|_| self.scrubs.begun)
     }
 }

@@ -87,27 +87,28 @@ impl World {
         well
     }
 
-    pub(super) fn slow_server(&mut self, n: usize, strike: &Injection) -> bool {
-        self.servers[n].sluggish = (u64::from(strike.strength) * 2000, self.time + strike.duration);
+    pub(super) fn slow_server(&mut self, n: usize, injection: &Injection) -> bool {
+        self.servers[n].sluggish =
+            (u64::from(injection.strength) * 2000, self.time + injection.duration);
         self.servers[n].is_alive()
     }
 
-    pub(super) fn set_clock(&mut self, nth: usize, n: usize, strike: &Injection) -> bool {
+    pub(super) fn set_clock(&mut self, nth: usize, n: usize, injection: &Injection) -> bool {
         // Only a minority of clocks may be wrong, including those that other servers last saw as
         // wrong.
-        let heard = self.clock_off_until.is_none_or(|off| off + CLOCK_HEARD <= self.time);
+        let is_noticed = self.clock_off_until.is_none_or(|off| off + CLOCK_HEARD <= self.time);
         if self.servers.iter().any(|server| server.skew_ms != 0)
-            || self.is_current_edition() && !heard
+            || self.is_current_edition() && !is_noticed
             || self.swarm.founding.is_some() && self.fewest_voters() < 3
         {
             return false;
         }
-        self.clock_off_until = Some(self.time + strike.duration);
+        self.clock_off_until = Some(self.time + injection.duration);
         let off = i64::try_from(self.randomness.of(RandomStream::Injection).below(20_000_000))
             .unwrap_or(0);
-        self.servers[n].skew_ms = (off - 10_000_000) * i64::from(strike.strength) / 100;
+        self.servers[n].skew_ms = (off - 10_000_000) * i64::from(injection.strength) / 100;
         self.servers[n].skewed_by = Some(nth);
-        self.later(strike.micros(), Action::FaultStep(FaultStep::FixClock(n)));
+        self.later(injection.micros(), Action::FaultStep(FaultStep::FixClock(n)));
         true
     }
 
@@ -131,15 +132,15 @@ impl World {
     }
 
     /// Skews a clock by at most 0.9 s. A server that is a second off accepts no writes.
-    pub(super) fn skew(&mut self, nth: usize, n: usize, strike: &Injection) -> bool {
+    pub(super) fn skew(&mut self, nth: usize, n: usize, injection: &Injection) -> bool {
         if self.servers[n].skew_ms != 0 {
             return false;
         }
-        let most = i64::from(strike.strength) * 9;
+        let most = i64::from(injection.strength) * 9;
         let rng = self.randomness.of(RandomStream::Injection);
         self.servers[n].skew_ms = if rng.one_in(2) { most } else { -most };
         self.servers[n].skewed_by = Some(nth);
-        self.later(strike.micros(), Action::FaultStep(FaultStep::FixClock(n)));
+        self.later(injection.micros(), Action::FaultStep(FaultStep::FixClock(n)));
         true
     }
 
@@ -151,28 +152,30 @@ impl World {
         let links: Vec<u64> = self
             .links
             .iter()
-            .filter(|(_, cable)| cable.ends.contains(&n) && cable.up == [true, true])
+            .filter(|(_, link)| link.ends.contains(&n) && link.up == [true, true])
             .map(|(id, _)| *id)
             .collect();
-        let lines: Vec<(usize, u64)> = self
+        let connections: Vec<(usize, u64)> = self
             .connections
             .values()
-            .filter(|line| line.server == n && line.up_at_server && line.up_at_client)
-            .map(|line| (line.user, line.conn.0))
+            .filter(|connection| {
+                connection.server == n && connection.up_at_server && connection.up_at_client
+            })
+            .map(|connection| (connection.user, connection.conn.0))
             .collect();
-        for cable in &links {
-            self.notify_link(*cable, n, Input::Hint(LinkId(*cable)));
+        for link in &links {
+            self.notify_link(*link, n, Input::Hint(LinkId(*link)));
         }
-        for (person, conn) in &lines {
-            self.later(0, Action::ClientHint { user: *person, conn: *conn });
+        for (user, conn) in &connections {
+            self.later(0, Action::ClientHint { user: *user, conn: *conn });
         }
-        !links.is_empty() || !lines.is_empty()
+        !links.is_empty() || !connections.is_empty()
     }
 
     /// Starts a second server from the same data folder. A strong injection cuts the original off
     /// from half of the others, which then reach only the copy.
-    pub(super) fn copy(&mut self, nth: usize, strike: &Injection) -> bool {
-        let n = strike.server;
+    pub(super) fn copy(&mut self, nth: usize, injection: &Injection) -> bool {
+        let n = injection.server;
         if !self.may_copy() || self.servers.len() + 1 >= PARTICIPANTS_MAX {
             return false;
         }
@@ -182,15 +185,15 @@ impl World {
         self.require_catch_up(&[n]);
         self.record_partition();
         self.later(0, Action::Start { server: ghost });
-        if strike.strength > 50 {
+        if injection.strength > 50 {
             for other in (0..self.swarm.servers).filter(|other| *other != n) {
                 if self.randomness.of(RandomStream::Injection).one_in(2) {
-                    self.cut_route(nth, n, other, strike.micros());
-                    self.cut_route(nth, other, n, strike.micros());
+                    self.cut_route(nth, n, other, injection.micros());
+                    self.cut_route(nth, other, n, injection.micros());
                 }
             }
         }
-        self.later(strike.micros(), Action::FaultStep(FaultStep::EndCopy(ghost)));
+        self.later(injection.micros(), Action::FaultStep(FaultStep::EndCopy(ghost)));
         true
     }
 
@@ -201,11 +204,11 @@ impl World {
         }
         self.kill(ghost);
         let disk = self.servers[ghost].retire();
-        let place = self.servers[ghost].index;
-        self.servers[place].add_lost_disk(disk);
+        let index = self.servers[ghost].index;
+        self.servers[index].add_lost_disk(disk);
         self.record_partition();
-        self.record_disk_lost(place);
-        self.require_catch_up(&[place]);
+        self.record_disk_lost(index);
+        self.require_catch_up(&[index]);
         self.end_clone(ghost);
     }
 
@@ -215,7 +218,7 @@ impl World {
         self.verify_healed();
         use chatty_core::io::Standing;
         for n in 0..self.servers.len() {
-            let accused = self.servers[n].disk.standing() == Standing::RolledBack;
+            let accused = self.servers[n].disk.health() == Standing::RolledBack;
             if !accused || self.servers[n].is_retired() {
                 self.servers[n].accused_at = None;
                 continue;

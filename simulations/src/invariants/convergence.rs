@@ -78,7 +78,7 @@ impl World {
             .any(|h| [Fault::RollBack, Fault::Copy, Fault::Clone].contains(&h.injection.fault));
         self.check_unknown()?;
         for server in self.originals() {
-            if server.disk.standing() == Standing::RolledBack && !put_back {
+            if server.disk.health() == Standing::RolledBack && !put_back {
                 return Err(format!("{} was accused, and no older disk was put back", server.slot));
             }
             if server.disk.chains() != first.disk.chains() {

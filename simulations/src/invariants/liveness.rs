@@ -86,15 +86,15 @@ impl World {
 
     /// The connections on which a server receives from running peers, with those peers.
     fn inbound_links(&self, n: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
-        self.links.iter().filter_map(move |(id, cable)| {
-            let [a, b] = cable.ends;
+        self.links.iter().filter_map(move |(id, link)| {
+            let [a, b] = link.ends;
             let other = if a == n { b } else { a };
-            let hears = (a == n || b == n)
-                && cable.up == [true, true]
-                && cable.runs == [self.servers[a].run, self.servers[b].run]
+            let receives = (a == n || b == n)
+                && link.up == [true, true]
+                && link.runs == [self.servers[a].run, self.servers[b].run]
                 && self.is_awake(other)
                 && !self.is_blocked(other, n);
-            hears.then_some((*id, other))
+            receives.then_some((*id, other))
         })
     }
 
@@ -143,10 +143,10 @@ impl World {
                     Some((since, same)) if same == ids => since,
                     _ => self.time,
                 };
-                let patience = STARVED_MAX + NEXT_FEED * (wanted.max(1) - 1) as u32;
-                if self.time.since(since) > patience {
+                let timeout = STARVED_MAX + NEXT_FEED * (wanted.max(1) - 1) as u32;
+                if self.time.since(since) > timeout {
                     return Err(format!(
-                        "{} is pushed log {log} by {feeds} of {} links for {patience:?}, and wants \
+                        "{} is pushed log {log} by {feeds} of {} links for {timeout:?}, and wants \
                          {wanted}",
                         self.servers[n].slot,
                         links.len()

@@ -37,18 +37,18 @@ impl World {
         let takes: Vec<bool> = (0..self.swarm.servers).map(|n| self.accepts_clients(n)).collect();
         let nothing = ClientReachability { served: now, free: vec![now; takes.len()] };
         self.liveness.reach.resize(self.users.len(), nothing.clone());
-        for (p, person) in self.users.iter().enumerate() {
+        for (p, user) in self.users.iter().enumerate() {
             let reach = &mut self.liveness.reach[p];
-            if !person.is_running() || person.is_cut() || person.slow.1 > now {
+            if !user.is_running() || user.is_cut() || user.slow.1 > now {
                 reach.clone_from(&nothing);
                 continue;
             }
-            let slot = person.client().server();
+            let slot = user.client().server();
             let at = (0..takes.len()).find(|n| slot == Some(&slot_of(*n)));
             if at.is_some_and(|n| self.servers[n].is_alive() && !self.servers[n].is_paused(now)) {
                 reach.served = now;
             }
-            let known = self.swarm.founding.map(|_| person.client().servers());
+            let known = self.swarm.founding.map(|_| user.client().servers());
             let addresses = known.as_ref().map_or(takes.len(), Vec::len);
             for (n, free) in reach.free.iter_mut().enumerate() {
                 let name = &self.servers[n].slot;
@@ -95,11 +95,11 @@ impl World {
 fn attach_deadline(served: Time, free: Time, servers: usize) -> Time {
     let timing = Timing::default();
     let has_turn = (served + timing.silence).max(free + timing.backoff_max);
-    has_turn + turns(&timing, servers) + SLACK
+    has_turn + failover_time(&timing, servers) + SLACK
 }
 
 /// The longest time until the client has tried the other servers and attached to the available one.
-fn turns(timing: &Timing, servers: usize) -> Duration {
+fn failover_time(timing: &Timing, servers: usize) -> Duration {
     let others = u32::try_from(servers).unwrap_or(u32::MAX).saturating_sub(1);
     timing.beside * others + timing.attach
 }
@@ -108,5 +108,5 @@ fn turns(timing: &Timing, servers: usize) -> Duration {
 /// happened before.
 pub fn longest_outage(servers: usize) -> Duration {
     let timing = Timing::default();
-    timing.silence + timing.backoff_max + turns(&timing, servers)
+    timing.silence + timing.backoff_max + failover_time(&timing, servers)
 }

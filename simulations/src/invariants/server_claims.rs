@@ -18,12 +18,12 @@ impl World {
     /// Checks that the events that a server counts for a peer's disk are on that disk, once the
     /// peer has reported everything.
     pub(crate) fn check_peer_state(&self, n: usize, replica: &Replica) -> Result<(), String> {
-        for (id, cable) in &self.links {
-            let Some(side) = cable.ends.iter().position(|end| *end == n) else { continue };
-            let far = &self.servers[cable.ends[1 - side]];
+        for (id, link) in &self.links {
+            let Some(side) = link.ends.iter().position(|end| *end == n) else { continue };
+            let far = &self.servers[link.ends[1 - side]];
             let current =
-                cable.runs == [self.servers[cable.ends[0]].run, self.servers[cable.ends[1]].run];
-            if !current || !far.is_alive() || !cable.up[side] {
+                link.runs == [self.servers[link.ends[0]].run, self.servers[link.ends[1]].run];
+            if !current || !far.is_alive() || !link.up[side] {
                 continue;
             }
             self.check_held(n, replica.broadcast().held_by(LinkId(*id)), far)?;
@@ -103,8 +103,8 @@ impl World {
                 return Err(format!("{} accepted a client while joining", self.servers[n].slot));
             }
             Item::Sent(sent) if sent.level == Level::Replicated => {
-                for line in sessions.iter().filter_map(|id| self.connections.get(&id.0)) {
-                    let Some(account) = self.users[line.user].account() else { continue };
+                for connection in sessions.iter().filter_map(|id| self.connections.get(&id.0)) {
+                    let Some(account) = self.users[connection.user].account() else { continue };
                     let identity = Identity { room: sent.room, account, mid: sent.mid };
                     let had = |server: &&Server| server.ever_had(&identity);
                     let slots: BTreeSet<usize> =

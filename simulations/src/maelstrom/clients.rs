@@ -75,9 +75,9 @@ impl Clients {
         }
     }
 
-    fn ask(&mut self, now: Time, to: usize, asked: RequestKind) -> (usize, String) {
+    fn send_request(&mut self, now: Time, to: usize, kind: RequestKind) -> (usize, String) {
         self.last_id += 1;
-        let mut body = match asked {
+        let mut body = match kind {
             RequestKind::Init => json!({
                 "type": "init", "node_id": self.nodes[to], "node_ids": self.nodes,
             }),
@@ -91,15 +91,19 @@ impl Clients {
         body["msg_id"] = self.last_id.into();
         let body = body.as_object().cloned().unwrap_or_default();
         let (src, dest) = (format!("c{to}"), self.nodes[to].clone());
-        self.open.insert(self.last_id, (asked, to, now));
+        self.open.insert(self.last_id, (kind, to, now));
         (to, Message { src, dest, body }.line())
     }
 
     /// Sends every node its identity and its topology.
     pub fn begin(&mut self, now: Time) -> Vec<(usize, String)> {
         let all = 0..self.nodes.len();
-        let inits: Vec<_> = all.clone().map(|n| self.ask(now, n, RequestKind::Init)).collect();
-        inits.into_iter().chain(all.map(|n| self.ask(now, n, RequestKind::Topology))).collect()
+        let inits: Vec<_> =
+            all.clone().map(|n| self.send_request(now, n, RequestKind::Init)).collect();
+        inits
+            .into_iter()
+            .chain(all.map(|n| self.send_request(now, n, RequestKind::Topology)))
+            .collect()
     }
 
     /// Returns the next operation, or `None` if every client is busy, and the delay until the one
@@ -112,7 +116,7 @@ impl Clients {
         let Some(to) = free.get(self.rng.below(free.len() as u64) as usize).copied() else {
             return (None, pause);
         };
-        let asked = if self.rng.one_in(2) {
+        let kind = if self.rng.one_in(2) {
             self.reads += 1;
             RequestKind::Read
         } else {
@@ -122,33 +126,33 @@ impl Clients {
             self.statuses.insert(value, ValueStatus::default());
             RequestKind::Broadcast(value)
         };
-        (Some(self.ask(now, to, asked)), pause)
+        (Some(self.send_request(now, to, kind)), pause)
     }
 
     /// Sends the final reads.
     pub fn end(&mut self, now: Time) -> Vec<(usize, String)> {
         self.reads += self.nodes.len() as u64;
-        (0..self.nodes.len()).map(|n| self.ask(now, n, RequestKind::FinalRead)).collect()
+        (0..self.nodes.len()).map(|n| self.send_request(now, n, RequestKind::FinalRead)).collect()
     }
 
     /// Handles an answer.
     pub fn answer(&mut self, now: Time, message: &Message) {
         let open = message.in_reply_to().and_then(|id| self.open.remove(&id));
-        let Some((asked, node, since)) = open else {
+        let Some((kind, node, since)) = open else {
             self.errors.push(format!("an answer to nothing: {}", message.line()));
             return;
         };
-        let expected = match asked {
+        let expected = match kind {
             RequestKind::Init => "init_ok",
             RequestKind::Topology => "topology_ok",
             RequestKind::Broadcast(_) => "broadcast_ok",
             RequestKind::Read | RequestKind::FinalRead => "read_ok",
         };
         if message.kind() != expected || message.src != self.nodes[node] {
-            self.errors.push(format!("no answer to {asked:?}: {}", message.line()));
+            self.errors.push(format!("no answer to {kind:?}: {}", message.line()));
             return;
         }
-        match asked {
+        match kind {
             RequestKind::Init | RequestKind::Topology => {}
             RequestKind::Broadcast(value) => {
                 self.statuses.entry(value).or_default().known.get_or_insert(now);
@@ -158,7 +162,7 @@ impl Clients {
                 let values: Option<BTreeSet<u64>> =
                     values.and_then(|all| all.iter().map(|value| value.as_u64()).collect());
                 match values {
-                    Some(values) => self.read(now, since, &values, asked == RequestKind::FinalRead),
+                    Some(values) => self.read(now, since, &values, kind == RequestKind::FinalRead),
                     None => self.errors.push(format!("no list of numbers: {}", message.line())),
                 }
             }
@@ -166,12 +170,12 @@ impl Clients {
     }
 
     fn read(&mut self, now: Time, since: Time, values: &BTreeSet<u64>, last: bool) {
-        for (value, fate) in &mut self.statuses {
+        for (value, status) in &mut self.statuses {
             if values.contains(value) {
-                fate.known.get_or_insert(now);
-                fate.finals += usize::from(last);
+                status.known.get_or_insert(now);
+                status.finals += usize::from(last);
             } else {
-                fate.absent = fate.absent.max(Some(since));
+                status.absent = status.absent.max(Some(since));
             }
         }
         for value in values.iter().filter(|value| !self.statuses.contains_key(value)) {
@@ -213,7 +217,7 @@ impl Clients {
 }
 
 /// How long a known value took to become stable, according to the reads.
-pub fn stable_after(fate: &ValueStatus) -> Option<Duration> {
-    let known = fate.known?;
-    Some(fate.absent.map_or(Duration::ZERO, |absent| absent.since(known)))
+pub fn stable_after(status: &ValueStatus) -> Option<Duration> {
+    let known = status.known?;
+    Some(status.absent.map_or(Duration::ZERO, |absent| absent.since(known)))
 }

@@ -37,9 +37,9 @@ pub enum Malformed {
 impl fmt::Display for Malformed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Json(why) => write!(f, "a line that is no JSON object: {why}"),
+            Self::Json(error) => write!(f, "a line that is no JSON object: {error}"),
             Self::Field(name) => write!(f, "a line whose {name:?} is missing or of another kind"),
-            Self::Frame(why) => write!(f, "a frame that cannot be read: {why}"),
+            Self::Frame(error) => write!(f, "a frame that cannot be read: {error}"),
         }
     }
 }
@@ -161,7 +161,7 @@ mod tests {
 
     #[test]
     fn malformed_message_is_rejected_with_reason() {
-        for (line, why) in [
+        for (line, reason) in [
             ("", "no JSON object"),
             ("[1]", "something else"),
             (r#"{"dest":"n1","body":{}}"#, "\"src\" is missing"),
@@ -169,13 +169,13 @@ mod tests {
             (r#"{"src":"c1","dest":"n1","body":3}"#, "\"body\" is missing"),
         ] {
             let error = Message::parse(line).unwrap_err().to_string();
-            assert!(error.contains(why), "{line}: {error}");
+            assert!(error.contains(reason), "{line}: {error}");
         }
     }
 
     #[test]
     fn frames_that_cannot_be_read_are_refused_with_the_reason() {
-        for (frames, why) in [
+        for (frames, reason) in [
             (r#"{"frames":7}"#, "missing"),
             (r#"{"frames":[7]}"#, "no text"),
             (r#"{"frames":["0"]}"#, "hexadecimal"),
@@ -187,7 +187,7 @@ mod tests {
         ] {
             let body = serde_json::from_str(frames).unwrap();
             let error = decode_frames(&body).unwrap_err().to_string();
-            assert!(error.contains(why), "{frames}: {error}");
+            assert!(error.contains(reason), "{frames}: {error}");
         }
     }
 }

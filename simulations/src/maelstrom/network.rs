@@ -136,11 +136,11 @@ impl Network {
     }
 
     /// Sends a message.
-    pub fn send(&mut self, now: Time, line: Packet) {
-        let between_nodes = line.from.is_some();
+    pub fn send(&mut self, now: Time, packet: Packet) {
+        let between_nodes = packet.from.is_some();
         if between_nodes {
             self.traffic.servers += 1;
-            self.traffic.bytes += line.text.len() as u64 + 1;
+            self.traffic.bytes += packet.text.len() as u64 + 1;
         } else {
             self.traffic.clients += 1;
         }
@@ -150,7 +150,7 @@ impl Network {
         }
         let delay = if between_nodes { self.latency.draw(&mut self.rng) } else { Duration::ZERO };
         self.sent += 1;
-        self.in_flight.insert((now + delay, self.sent), line);
+        self.in_flight.insert((now + delay, self.sent), packet);
     }
 
     /// Counts a node's answer to a client.

@@ -56,7 +56,7 @@ impl Options {
     /// broadcasts per second from each, 2% of them are sent alone.
     fn timing(self) -> Timing {
         let ms = Duration::from_millis;
-        let usual = Timing::default();
+        let defaults = Timing::default();
         Timing {
             have_tick: ms(2000),
             ack_tick: ms(2000), // clients are answered by this node's own disk
@@ -68,7 +68,7 @@ impl Options {
             // A `Have` may wait for 2 seconds and travels both ways.
             suspect_after: ms(2500) + self.hop * 5,
             ping_period: ms(500),
-            ..usual
+            ..defaults
         }
     }
 }
@@ -106,8 +106,8 @@ impl Node {
 
     fn message(&mut self, now: Now, message: &Message) {
         if message.kind() == "frames" {
-            if let Err(why) = self.frames(now, message) {
-                self.warn(format!("ignored frames of {:?}: {why}", message.src));
+            if let Err(error) = self.frames(now, message) {
+                self.warn(format!("ignored frames of {:?}: {error}", message.src));
             }
             return;
         }

@@ -23,8 +23,8 @@ struct Processes {
 
 impl Processes {
     fn start(scenario: &Scenario, program: &Path) -> std::io::Result<Self> {
-        let (sender, said) = sync_channel(LINES_MAX);
-        let mut processes = Self { children: Vec::new(), output: said };
+        let (sender, output) = sync_channel(LINES_MAX);
+        let mut processes = Self { children: Vec::new(), output };
         for n in 0..scenario.nodes {
             let mut child = Command::new(program)
                 .arg("--feeds")
@@ -65,13 +65,13 @@ impl Drop for Processes {
 fn listen(
     node: usize,
     pipe: impl std::io::Read + Send + 'static,
-    said: fn(String) -> NodeOutput,
+    wrap: fn(String) -> NodeOutput,
     to: SyncSender<(usize, NodeOutput)>,
 ) {
     std::thread::spawn(move || {
         for line in BufReader::new(pipe).lines() {
             let Ok(line) = line else { return };
-            if to.send((node, said(line))).is_err() {
+            if to.send((node, wrap(line))).is_err() {
                 return;
             }
         }
@@ -92,18 +92,18 @@ pub fn run(scenario: &Scenario, program: &Path) -> std::io::Result<Report> {
     loop {
         let now = clock();
         script.step(now);
-        while let Some(line) = script.network.arrive(now) {
-            processes.send_line(line.to, &line.text)?;
+        while let Some(packet) = script.network.arrive(now) {
+            processes.send_line(packet.to, &packet.text)?;
         }
         if script.is_over(now) {
             return Ok(script.report());
         }
         let wait = script.next().since(clock()).min(Duration::from_millis(100));
         match processes.output.recv_timeout(wait) {
-            Ok((node, said)) => {
-                script.on_output(clock(), node, said);
-                while let Ok((node, said)) = processes.output.try_recv() {
-                    script.on_output(clock(), node, said);
+            Ok((node, output)) => {
+                script.on_output(clock(), node, output);
+                while let Ok((node, output)) = processes.output.try_recv() {
+                    script.on_output(clock(), node, output);
                 }
             }
             Err(RecvTimeoutError::Timeout) => {}

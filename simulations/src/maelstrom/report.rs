@@ -56,23 +56,23 @@ impl Report {
     pub fn new(
         nodes: usize,
         clients: &Clients,
-        carried: TrafficCounts,
+        traffic: TrafficCounts,
         cuts: Vec<HealedPartition>,
     ) -> Self {
         let (broadcasts, reads) = clients.operations();
-        let fates = clients.statuses();
-        let known = |fate: &super::clients::ValueStatus| fate.known.is_some();
-        let lost = fates.iter().filter(|(_, f)| f.finals < nodes && (known(f) || f.finals > 0));
+        let outcomes = clients.statuses();
+        let known = |status: &super::clients::ValueStatus| status.known.is_some();
+        let lost = outcomes.iter().filter(|(_, f)| f.finals < nodes && (known(f) || f.finals > 0));
         let lost = lost.map(|(value, _)| *value).collect();
-        let mut by_reads: Vec<Duration> = fates.values().filter_map(stable_after).collect();
+        let mut by_reads: Vec<Duration> = outcomes.values().filter_map(stable_after).collect();
         by_reads.sort_unstable();
         Self {
             nodes,
             broadcasts,
             reads,
-            traffic: carried,
+            traffic,
             lost,
-            unknown: fates.values().filter(|f| !known(f) && f.finals == 0).count(),
+            unknown: outcomes.values().filter(|f| !known(f) && f.finals == 0).count(),
             everywhere: Vec::new(),
             by_reads,
             cuts,

@@ -109,11 +109,11 @@ impl Script {
             complaints: Vec::new(),
         };
         let questions = script.clients.begin(now);
-        script.ask(now, questions);
+        script.send_request(now, questions);
         script
     }
 
-    fn ask(&mut self, now: Time, questions: impl IntoIterator<Item = (usize, String)>) {
+    fn send_request(&mut self, now: Time, questions: impl IntoIterator<Item = (usize, String)>) {
         for (to, text) in questions {
             self.network.send(now, Packet { from: None, to, text });
         }
@@ -157,7 +157,7 @@ impl Script {
                 self.record_healthy_time(now);
                 self.phase_ends = now + FINAL_READS_TIMEOUT;
                 let questions = self.clients.end(now);
-                self.ask(now, questions);
+                self.send_request(now, questions);
             }
             Phase::Init | Phase::Recovery | Phase::FinalReads => {}
         }
@@ -166,7 +166,7 @@ impl Script {
     fn busy(&mut self, now: Time) {
         while self.next_operation <= now {
             let (question, pause) = self.clients.operate(now);
-            self.ask(now, question);
+            self.send_request(now, question);
             self.next_operation = self.next_operation + pause.max(Duration::from_micros(1));
         }
         if self.scenario.cuts.is_empty() || self.next_cut > now {
@@ -193,8 +193,8 @@ impl Script {
     fn heal(&mut self, now: Time) {
         self.network.cut(BTreeSet::new());
         if let Some((cut, began)) = self.cut.take() {
-            let (whole, stable) = (Duration::ZERO, Duration::ZERO);
-            self.cuts.push(HealedPartition { cut, began, healed: now, healthy_for: whole, stable });
+            let (healthy_for, stable) = (Duration::ZERO, Duration::ZERO);
+            self.cuts.push(HealedPartition { cut, began, healed: now, healthy_for, stable });
         }
     }
 
@@ -205,8 +205,8 @@ impl Script {
     }
 
     /// Handles a node's output.
-    pub(super) fn on_output(&mut self, now: Time, node: usize, said: NodeOutput) {
-        let text = match said {
+    pub(super) fn on_output(&mut self, now: Time, node: usize, output: NodeOutput) {
+        let text = match output {
             NodeOutput::Line(text) => text,
             NodeOutput::Diagnostic(what) => {
                 self.complaints.push(format!("{} complains: {what}", self.names[node]));
@@ -234,9 +234,9 @@ impl Script {
     pub(super) fn report(&self) -> Report {
         let mut cuts = self.cuts.clone();
         for cut in &mut cuts {
-            let late = self.clients.statuses().values().filter_map(|fate| {
-                fate.known.filter(|known| *known <= cut.healed)?;
-                Some(fate.absent?.since(cut.healed))
+            let late = self.clients.statuses().values().filter_map(|status| {
+                status.known.filter(|known| *known <= cut.healed)?;
+                Some(status.absent?.since(cut.healed))
             });
             cut.stable = late.max().unwrap_or_default();
         }
@@ -264,14 +264,14 @@ pub fn run(scenario: &Scenario) -> Report {
         let mut woken: BTreeSet<usize> = (0..nodes.len())
             .filter(|n| nodes[*n].next_deadline().is_some_and(|deadline| deadline <= now))
             .collect();
-        while let Some(line) = script.network.arrive(now) {
-            nodes[line.to].handle_line(at(now), &line.text);
-            woken.insert(line.to);
+        while let Some(packet) = script.network.arrive(now) {
+            nodes[packet.to].handle_line(at(now), &packet.text);
+            woken.insert(packet.to);
         }
         for n in woken {
             nodes[n].flush(at(now));
-            while let Some(said) = nodes[n].poll() {
-                script.on_output(now, n, said);
+            while let Some(output) = nodes[n].poll() {
+                script.on_output(now, n, output);
             }
             nodes[n].assert_invariants();
             for value in nodes[n].values()[shown[n]..].iter().filter_map(|value| value.as_u64()) {
@@ -285,8 +285,8 @@ pub fn run(scenario: &Scenario) -> Report {
     let everywhere = |value: &u64| {
         on.get(value).filter(|(nodes, _)| *nodes == scenario.nodes).map(|(_, last)| *last)
     };
-    for (value, fate) in script.clients.statuses() {
-        let (Some(known), Some(last)) = (fate.known, everywhere(value)) else { continue };
+    for (value, status) in script.clients.statuses() {
+        let (Some(known), Some(last)) = (status.known, everywhere(value)) else { continue };
         report.everywhere.push(last.since(known));
         for cut in report.cuts.iter_mut().filter(|cut| known <= cut.healed) {
             cut.stable = cut.stable.max(last.since(cut.healed));

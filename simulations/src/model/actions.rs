@@ -33,24 +33,24 @@ impl Cluster {
             }
         }
         if self.budget.cuts > 0 {
-            let whole = self.links.iter().filter(|(_, cable)| cable.intact);
+            let whole = self.links.iter().filter(|(_, link)| link.intact);
             into.extend(whole.map(|(pair, _)| Action::Cut(*pair)));
         }
     }
 
     /// The actions that happen on their own, without faults, users or premature timers.
     pub(super) fn progress(&self, into: &mut Vec<Action>) {
-        for (pair, cable) in &self.links {
+        for (pair, link) in &self.links {
             for side in 0..2 {
-                if !cable.up[side] {
+                if !link.up[side] {
                     continue;
                 }
-                for (class, queue) in CLASSES.iter().zip(&cable.to[side]) {
+                for (class, queue) in CLASSES.iter().zip(&link.to[side]) {
                     if !queue.is_empty() {
                         into.push(Action::Deliver(*pair, side, *class));
                     }
                 }
-                if !cable.intact {
+                if !link.intact {
                     into.push(Action::Notice(*pair, side));
                 }
             }
@@ -86,6 +86,6 @@ impl Cluster {
     /// prematurely.
     pub(super) fn is_idle(&self) -> bool {
         let writing = |server: &Server| server.broadcast().is_some_and(|b| b.saving().is_some());
-        self.links.values().all(|cable| cable.is_idle()) && !self.servers.iter().any(writing)
+        self.links.values().all(|link| link.is_idle()) && !self.servers.iter().any(writing)
     }
 }

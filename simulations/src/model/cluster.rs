@@ -237,9 +237,9 @@ impl std::fmt::Debug for Cluster {
                 server.disk.logs().iter().map(|(log, entries)| (*log, entries.len())).collect();
             writeln!(f, "on disk {disk:?}")?;
         }
-        for ((a, b), cable) in &self.links {
-            writeln!(f, "s{}-s{}: up {:?}, whole {}", a + 1, b + 1, cable.up, cable.intact)?;
-            for letter in cable.to.iter().flatten().flatten() {
+        for ((a, b), link) in &self.links {
+            writeln!(f, "s{}-s{}: up {:?}, whole {}", a + 1, b + 1, link.up, link.intact)?;
+            for letter in link.to.iter().flatten().flatten() {
                 writeln!(f, "  {:?}", letter.frame)?;
             }
         }

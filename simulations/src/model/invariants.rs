@@ -76,14 +76,14 @@ impl Cluster {
                 entries.iter().zip(others).all(|(a, b)| a == b)
             })
         };
-        let said = |log: Log, seq: u64| {
+        let announced = |log: Log, seq: u64| {
             self.servers.iter().any(|server| server.sent.contains(&(log, seq)))
         };
         let all = || self.servers.iter();
         all().all(|a| all().all(|b| prefix(a, b)))
             && all().all(|server| {
                 let mut entries = server.disk.logs().values().flatten();
-                entries.all(|entry| said(entry.log, entry.event.seq))
+                entries.all(|entry| announced(entry.log, entry.event.seq))
             })
     }
 
@@ -114,12 +114,12 @@ impl Cluster {
 
     /// If one end of a link believes that the other holds events, it does.
     fn beliefs_are_covered(&self) -> bool {
-        let both = |(_, cable): &(&Pair, &Arc<ModelLink>)| cable.up == [true, true];
-        self.links.iter().filter(both).all(|(pair, cable)| {
+        let both = |(_, link): &(&Pair, &Arc<ModelLink>)| link.up == [true, true];
+        self.links.iter().filter(both).all(|(pair, link)| {
             [0, 1].into_iter().all(|side| {
                 let ends = [side, 1 - side].map(|side| self.servers[end(*pair, side)].broadcast());
                 let [Some(here), Some(there)] = ends else { return true };
-                here.held_by(cable.ids[side]).all(|(log, upto)| upto <= there.held_of(log))
+                here.held_by(link.ids[side]).all(|(log, upto)| upto <= there.held_of(log))
             })
         })
     }
@@ -146,7 +146,7 @@ impl Cluster {
         frame: &Frame,
         before: &[(usize, Log, u64)],
     ) {
-        let told = |log: Log| match frame {
+        let reported = |log: Log| match frame {
             Frame::Have(haves) | Frame::Vector(haves) => {
                 let mut haves = haves.haves.iter().filter(|have| have.log == log);
                 haves.next().map_or(0, |have| have.upto)
@@ -157,7 +157,7 @@ impl Cluster {
         let covered = |(m, log, upto): &(usize, Log, u64)| {
             let known = before.iter().find(|known| (known.0, known.1) == (*m, *log));
             let known = known.map_or(0, |known| known.2);
-            *upto <= known || (*m == from && *upto <= told(*log))
+            *upto <= known || (*m == from && *upto <= reported(*log))
         };
         if !self.counted(n).iter().all(covered) {
             self.record_violation(format!(
@@ -257,27 +257,32 @@ impl Cluster {
         let run = self.servers[n].run.as_ref();
         let planned = run.filter(|run| run.config.mesh.start == InitialPush::Pruned);
         let own = planned.map(|run| Log::of(run.origin()));
-        self.links.iter().filter(|(pair, _)| pair.0 == n || pair.1 == n).any(|(pair, cable)| {
-            let side = usize::from(pair.1 == n);
-            let (other, link, back) = (end(*pair, 1 - side), cable.ids[side], cable.ids[1 - side]);
-            self.servers[other].broadcast().is_some_and(|other| {
-                let mut logs = broadcast.durable().iter().map(|(log, _)| log);
-                logs.any(|log| {
-                    // The plan never pushes a log to its own server, and that server doesn't
-                    // announce this.
-                    Some(log) != own && !other.pushes(back, log) && !broadcast.declines(link, log)
+        self.links.iter().filter(|(pair, _)| pair.0 == n || pair.1 == n).any(
+            |(pair, server_link)| {
+                let side = usize::from(pair.1 == n);
+                let (other, link, back) =
+                    (end(*pair, 1 - side), server_link.ids[side], server_link.ids[1 - side]);
+                self.servers[other].broadcast().is_some_and(|other| {
+                    let mut logs = broadcast.durable().iter().map(|(log, _)| log);
+                    logs.any(|log| {
+                        // The plan never pushes a log to its own server, and that server doesn't
+                        // announce this.
+                        Some(log) != own
+                            && !other.pushes(back, log)
+                            && !broadcast.declines(link, log)
+                    })
                 })
-            })
-        })
+            },
+        )
     }
 
     /// While nothing is in flight and no link is cut, every server that can be pushed a running
     /// server's log has as many feeds as it wants, even if a former feed's link is gone.
     fn is_fed(&self, scope: &Scope) -> bool {
-        let both = |cable: &ModelLink| cable.intact && cable.up == [true, true];
+        let both = |server_link: &ModelLink| server_link.intact && server_link.up == [true, true];
         if scope.has_tiny_queues()
             || !self.is_idle()
-            || !self.links.values().all(|cable| both(cable))
+            || !self.links.values().all(|server_link| both(server_link))
         {
             return true;
         }
@@ -289,8 +294,8 @@ impl Cluster {
             .collect();
         let links = |n: usize| {
             runs.iter().filter_map(move |(other, broadcast, _)| {
-                let cable = self.links.get(&(n.min(*other), n.max(*other)))?;
-                Some((cable.ids[usize::from(*other > n)], *broadcast))
+                let server_link = self.links.get(&(n.min(*other), n.max(*other)))?;
+                Some((server_link.ids[usize::from(*other > n)], *broadcast))
             })
         };
         runs.iter().all(|(n, broadcast, own)| {
@@ -317,10 +322,9 @@ impl Cluster {
 
     fn any_link(&self, is: impl Fn(&Broadcast, LinkId, Log) -> bool) -> bool {
         let logs = self.logs();
-        let mut ends = self
-            .links
-            .iter()
-            .flat_map(|(pair, cable)| [0, 1].map(|side| (end(*pair, side), cable.ids[side])));
+        let mut ends = self.links.iter().flat_map(|(pair, server_link)| {
+            [0, 1].map(|side| (end(*pair, side), server_link.ids[side]))
+        });
         ends.any(|(n, link)| {
             let broadcast = self.servers[n].broadcast();
             broadcast.is_some_and(|broadcast| logs.iter().any(|log| is(broadcast, link, *log)))
@@ -329,10 +333,10 @@ impl Cluster {
 
     /// Whether all messages are sent and every server knows that each is replicated.
     pub(super) fn all_is_replicated(&self) -> bool {
-        let said = self.servers.iter().flat_map(|server| server.sent.iter());
-        let mut said = said.copied();
+        let sent = self.servers.iter().flat_map(|server| server.sent.iter());
+        let mut sent = sent.copied();
         let all = self.budget.sends.iter().all(|left| *left == 0);
-        all && said.all(|(log, seq)| {
+        all && sent.all(|(log, seq)| {
             self.servers
                 .iter()
                 .all(|server| server.broadcast().is_some_and(|b| b.replicated_upto(log) >= seq))

@@ -147,13 +147,13 @@ fn describe_path(scope: &Scope, path: &[(Cluster, Option<Action>)]) -> String {
     use std::fmt::Write;
     let last = path.last();
     let wrong = last.and_then(|(state, _)| state.find_violation(scope)).unwrap_or_default();
-    let mut told = format!("{wrong}\n");
+    let mut report = format!("{wrong}\n");
     let steps = path.iter().filter_map(|(state, action)| Some(state.steps(scope, (*action)?)));
     for (nth, action) in steps.flatten().enumerate() {
-        let _ = writeln!(told, "{:>4} {action:?}", nth + 1);
+        let _ = writeln!(report, "{:>4} {action:?}", nth + 1);
     }
     if let Some((state, _)) = last {
-        let _ = write!(told, "{state:?}");
+        let _ = write!(report, "{state:?}");
     }
-    told
+    report
 }

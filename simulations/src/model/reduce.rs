@@ -80,10 +80,10 @@ impl Cluster {
 
     /// Whether everything that is or will be in flight on a link arrives.
     fn is_reliable(&self, pair: Pair) -> bool {
-        let whole = |cable: &ModelLink| cable.intact && cable.up == [true, true];
+        let whole = |link: &ModelLink| link.intact && link.up == [true, true];
         self.budget.cuts == 0
             && ![pair.0, pair.1].into_iter().any(|n| self.may_crash(n))
-            && self.links.get(&pair).is_some_and(|cable| whole(cable))
+            && self.links.get(&pair).is_some_and(|link| whole(link))
     }
 
     /// The enabled steps that need to be explored.
@@ -111,7 +111,7 @@ impl Cluster {
     }
 
     /// Takes all conflict-free steps. The invariants are checked between them too.
-    pub(super) fn settle(&mut self, scope: &Scope, mut tell: impl FnMut(&Self, Action)) {
+    pub(super) fn settle(&mut self, scope: &Scope, mut emit: impl FnMut(&Self, Action)) {
         while scope.reduced && !scope.has_tiny_queues() && self.violation.is_none() {
             let Some(action) = self.eager() else { break };
             if let Some(rule) = self.violated_invariant(scope) {
@@ -119,7 +119,7 @@ impl Cluster {
                 break;
             }
             self.step(scope, action);
-            tell(self, action);
+            emit(self, action);
         }
         if scope.reduced {
             self.forget_compared();
@@ -133,13 +133,13 @@ impl Cluster {
         }
         let outlook = self.outlook();
         let (ripe, quiet) = (&outlook.completion, outlook.quiet);
-        for (pair, cable) in &self.links {
+        for (pair, server_link) in &self.links {
             let safe = self.is_reliable(*pair);
-            for side in (0..2).filter(|side| cable.up[*side]) {
+            for side in (0..2).filter(|side| server_link.up[*side]) {
                 let n = end(*pair, side);
                 let Some(broadcast) = self.servers[n].broadcast() else { continue };
-                let link = cable.ids[side];
-                for (class, queue) in CLASSES.iter().zip(&cable.to[side]) {
+                let link = server_link.ids[side];
+                for (class, queue) in CLASSES.iter().zip(&server_link.to[side]) {
                     let Some(first) = queue.front() else { continue };
                     let eager = match (broadcast.redundancy(link, &first.frame), &*first.frame) {
                         (Some(Redundancy::Total), _) => true,
@@ -159,7 +159,7 @@ impl Cluster {
                     }
                 }
                 // The other end takes it immediately, or after the frames ahead of it.
-                let only_counts = safe && self.budget.digests == 0 && !cable.is_comparing();
+                let only_counts = safe && self.budget.digests == 0 && !server_link.is_comparing();
                 let there = self.servers[end(*pair, 1 - side)].broadcast();
                 let held = |(log, upto)| there.is_some_and(|there| there.holds(log, upto));
                 if only_counts
@@ -187,10 +187,10 @@ impl Cluster {
         }
         let outlook = self.outlook();
         let (ripe, quiet) = (&outlook.completion, outlook.quiet);
-        for (pair, cable) in &self.links {
+        for (pair, server_link) in &self.links {
             for side in 0..2 {
-                let (n, link) = (end(*pair, side), cable.ids[side]);
-                let first = cable.to[side][0].front();
+                let (n, link) = (end(*pair, side), server_link.ids[side]);
+                let first = server_link.to[side][0].front();
                 let digest = first.is_some_and(|first| matches!(&*first.frame, Frame::Digest(_)));
                 let saved = || self.servers[n].broadcast().is_some_and(Broadcast::is_saved);
                 if digest && (ripe[n] == Completion::Done || quiet && saved()) {
@@ -209,23 +209,23 @@ impl Cluster {
     /// everything.
     fn independent_steps(
         &self,
-        Outlook { completion: ripe, quiet, asks }: &Outlook,
+        Outlook { completion, quiet, asks }: &Outlook,
     ) -> Option<Vec<Action>> {
-        if *asks || !self.links.values().all(|cable| cable.intact && cable.up == [true, true]) {
+        if *asks || !self.links.values().all(|link| link.intact && link.up == [true, true]) {
             return None;
         }
-        let all_full = ripe.iter().all(|ripe| *ripe >= Completion::Full);
+        let all_full = completion.iter().all(|completion| *completion >= Completion::Full);
         let own = |n: usize| {
             let broadcast = self.servers[n].broadcast()?;
             let (mut links, mut coming) = (0, Vec::new());
-            for (pair, cable) in self.links.iter().filter(|((a, b), _)| *a == n || *b == n) {
+            for (pair, link) in self.links.iter().filter(|((a, b), _)| *a == n || *b == n) {
                 links += 1;
                 let side = usize::from(pair.1 == n);
-                let mut sent = cable.to[1 - side].iter().flatten();
+                let mut sent = link.to[1 - side].iter().flatten();
                 if sent.any(|sent| matches!(&*sent.frame, Frame::Digest(_) | Frame::Range(_))) {
                     return None;
                 }
-                let queues = CLASSES.iter().zip(&cable.to[side]);
+                let queues = CLASSES.iter().zip(&link.to[side]);
                 let heads = queues.filter(|(_, queue)| !queue.is_empty());
                 coming.extend(heads.map(|(class, _)| Action::Deliver(*pair, side, *class)));
             }
@@ -238,7 +238,7 @@ impl Cluster {
             coming.extend(timers.map(|timer| Action::Fire(n, timer)));
             Some(coming).filter(|own| !own.is_empty())
         };
-        let able = (0..self.servers.len()).filter(|n| *quiet || ripe[*n] >= Completion::Full);
+        let able = (0..self.servers.len()).filter(|n| *quiet || completion[*n] >= Completion::Full);
         able.filter_map(own).min_by_key(Vec::len)
     }
 
@@ -246,9 +246,9 @@ impl Cluster {
     pub(super) fn outlook(&self) -> Outlook {
         let left = &self.budget;
         let faults = left.crashes + left.cuts + left.early_timers + left.digests;
-        if faults > 0 || left.sends.iter().any(|says| *says > 0) {
-            let ripe = vec![Completion::Incomplete; self.servers.len()];
-            return Outlook { completion: ripe, quiet: false, asks: true };
+        if faults > 0 || left.sends.iter().any(|count| *count > 0) {
+            let completion = vec![Completion::Incomplete; self.servers.len()];
+            return Outlook { completion, quiet: false, asks: true };
         }
         let mut there: BTreeMap<Log, u64> = BTreeMap::new();
         let mut raise = |log: Log, upto: u64| {
@@ -264,8 +264,8 @@ impl Cluster {
             buffered.for_each(|(log, upto)| raise(log, upto));
         }
         let (mut sent, mut asks) = (false, false);
-        for (pair, cable) in &self.links {
-            let ways = cable.to.iter().enumerate();
+        for (pair, link) in &self.links {
+            let ways = link.to.iter().enumerate();
             let letters = ways.flat_map(|(side, to)| to.iter().flatten().map(move |l| (side, l)));
             for (side, letter) in letters {
                 match &*letter.frame {
@@ -287,21 +287,21 @@ impl Cluster {
         let all = self.servers.len();
         let mut pairs = (0..all).flat_map(|n| (n + 1..all).map(move |m| (n, m)));
         asks |= pairs.any(|(n, m)| {
-            let compare = self.links.get(&(n, m)).is_none_or(|cable| cable.is_comparing());
+            let compare = self.links.get(&(n, m)).is_none_or(|link| link.is_comparing());
             compare && !(whole(n) && whole(m))
         });
         let fed = |server: &Server| server.broadcast().is_some_and(Broadcast::has_feeds_for_all);
         let quiet = !sent
             && !asks
-            && self.links.values().all(|cable| cable.intact && cable.up == [true, true])
+            && self.links.values().all(|link| link.intact && link.up == [true, true])
             && self.servers.iter().all(fed);
-        let ripe = |n: usize| {
+        let completion = |n: usize| {
             let Some(broadcast) = self.servers[n].broadcast() else {
                 return Completion::Incomplete;
             };
             let mut own = self.links.iter().filter(|((a, b), _)| *a == n || *b == n);
             let full = broadcast.has_feeds_for_all()
-                && own.all(|(_, cable)| cable.intact && cable.up == [true, true])
+                && own.all(|(_, link)| link.intact && link.up == [true, true])
                 && whole(n)
                 && !broadcast.timers().iter().any(|timer| matches!(timer, Timer::Repair(_)));
             match full {
@@ -310,7 +310,7 @@ impl Cluster {
                 false => Completion::Incomplete,
             }
         };
-        Outlook { completion: (0..all).map(ripe).collect(), quiet, asks }
+        Outlook { completion: (0..all).map(completion).collect(), quiet, asks }
     }
 
     /// Forgets the state that has become irrelevant because fewer servers can crash.
@@ -330,8 +330,9 @@ impl Cluster {
     /// Forgets what only a digest comparison would read, on links that will have none. Also forgets
     /// the counts for unlinked servers, which the next comparison reports in full.
     fn forget_compared(&mut self) {
-        let ended = |cable: &ModelLink| self.budget.digests == 0 && !cable.is_comparing();
-        let ended = self.links.iter().filter(|(_, cable)| ended(cable));
+        let ended =
+            |server_link: &ModelLink| self.budget.digests == 0 && !server_link.is_comparing();
+        let ended = self.links.iter().filter(|(_, server_link)| ended(server_link));
         let ends = ended.flat_map(|(pair, c)| [0, 1].map(|side| (end(*pair, side), c.ids[side])));
         for (n, link) in ends.collect::<Vec<_>>() {
             if self.servers[n]
@@ -343,8 +344,9 @@ impl Cluster {
         }
         let all = 0..self.servers.len();
         for (n, m) in all.clone().flat_map(|n| all.clone().map(move |m| (n, m))) {
-            let cable = self.links.get(&(n.min(m), n.max(m)));
-            let linked = n == m || cable.is_some_and(|cable| cable.up[usize::from(n > m)]);
+            let server_link = self.links.get(&(n.min(m), n.max(m)));
+            let linked =
+                n == m || server_link.is_some_and(|server_link| server_link.up[usize::from(n > m)]);
             let counts = |broadcast: &Broadcast| broadcast.counts_for(server_of(m));
             if !linked && self.servers[n].broadcast().is_some_and(counts) {
                 let disk = self.servers[m].disk.clone();
@@ -370,7 +372,7 @@ impl Cluster {
         }
         let over = |log: Log| self.servers.iter().all(|s| s.origin().map(Log::of) != Some(log));
         let lacks = |log: Log, upto: u64| upto > 0 && over(log) && !broadcast.holds(log, upto);
-        let letters = self.links.values().flat_map(|cable| cable.to.iter().flatten().flatten());
+        let letters = self.links.values().flat_map(|link| link.to.iter().flatten().flatten());
         let mut sent = letters.filter_map(|letter| match &*letter.frame {
             Frame::Events(Events { log, base, events, .. })
             | Frame::Range(Range { log, base, events, .. }) => {

@@ -107,7 +107,7 @@ impl Scope {
 
     /// Whether receivers have more links than the feeds that they want, and see a duplicate twice.
     pub(super) fn prunes(&self) -> bool {
-        let twice = self.before > 0 || self.sends.iter().any(|says| *says > 1);
+        let twice = self.before > 0 || self.sends.iter().any(|count| *count > 1);
         self.start == InitialPush::Flooded && self.feeds.max() < self.sends.len() - 1 && twice
     }
 

@@ -139,8 +139,8 @@ impl Cluster {
             Action::Start(n) => self.start(scope, n),
             Action::Cut(pair) => {
                 self.budget.cuts -= 1;
-                if let Some(cable) = self.links.get_mut(&pair) {
-                    Arc::make_mut(cable).intact = false;
+                if let Some(link) = self.links.get_mut(&pair) {
+                    Arc::make_mut(link).intact = false;
                 }
             }
             Action::Notice(pair, side) => self.notice(scope, pair, side),
@@ -180,11 +180,11 @@ impl Cluster {
     }
 
     fn deliver(&mut self, scope: &Scope, pair: Pair, side: usize, class: Class) {
-        let Some(cable) = self.links.get_mut(&pair).map(Arc::make_mut) else { return };
-        let (link, sent_on) = (cable.ids[side], cable.ids[1 - side]);
-        let queue = &mut cable.to[side][class_index(class)];
+        let Some(server_link) = self.links.get_mut(&pair).map(Arc::make_mut) else { return };
+        let (link, sent_on) = (server_link.ids[side], server_link.ids[1 - side]);
+        let queue = &mut server_link.to[side][class_index(class)];
         let Some(InFlightFrame { frame, cost, .. }) = queue.pop_front() else { return };
-        let (from, sender_up) = (end(pair, 1 - side), cable.up[1 - side]);
+        let (from, sender_up) = (end(pair, 1 - side), server_link.up[1 - side]);
         if sender_up && scope.has_tiny_queues() {
             self.tick(scope, from, |run, _| run.broadcast.wrote(sent_on, class, cost));
         }
@@ -216,17 +216,17 @@ impl Cluster {
         self.budget.victim = None;
         self.servers[n].run = None;
         self.servers[n].mark_changed();
-        for (pair, cable) in &mut self.links {
+        for (pair, link) in &mut self.links {
             for side in 0..2 {
                 if end(*pair, side) == n {
-                    let cable = Arc::make_mut(cable);
-                    cable.intact = false;
-                    cable.up[side] = false;
-                    cable.to[side] = Default::default();
+                    let link = Arc::make_mut(link);
+                    link.intact = false;
+                    link.up[side] = false;
+                    link.to[side] = Default::default();
                 }
             }
         }
-        self.links.retain(|_, cable| cable.up != [false, false]);
+        self.links.retain(|_, link| link.up != [false, false]);
         if scope.reduced {
             self.forget();
         }
@@ -245,11 +245,11 @@ impl Cluster {
     }
 
     fn notice(&mut self, scope: &Scope, pair: Pair, side: usize) {
-        let Some(cable) = self.links.get_mut(&pair).map(Arc::make_mut) else { return };
-        cable.up[side] = false;
-        cable.to[side] = Default::default();
-        let link = cable.ids[side];
-        if cable.up == [false, false] {
+        let Some(server_link) = self.links.get_mut(&pair).map(Arc::make_mut) else { return };
+        server_link.up[side] = false;
+        server_link.to[side] = Default::default();
+        let link = server_link.ids[side];
+        if server_link.up == [false, false] {
             self.links.remove(&pair);
         }
         self.tick(scope, end(pair, side), |run, now| run.broadcast.link_down(now, link));
@@ -294,9 +294,9 @@ impl Cluster {
 
     /// The links that a server believes are up, with their pairs.
     pub(super) fn links_of(&self, n: usize) -> impl Iterator<Item = (Pair, LinkId)> {
-        self.links.iter().flat_map(move |(pair, cable)| {
-            let sides = (0..2).filter(move |side| end(*pair, *side) == n && cable.up[*side]);
-            sides.map(move |side| (*pair, cable.ids[side]))
+        self.links.iter().flat_map(move |(pair, link)| {
+            let sides = (0..2).filter(move |side| end(*pair, *side) == n && link.up[*side]);
+            sides.map(move |side| (*pair, link.ids[side]))
         })
     }
 
@@ -342,9 +342,9 @@ impl Cluster {
                 }
             }
             Output::DropQueue(link, class) => {
-                if let Some((pair, cable)) = self.link_mut(n, link) {
+                if let Some((pair, server_link)) = self.link_mut(n, link) {
                     let to = usize::from(pair.0 == n);
-                    cable.to[to][class_index(class)].clear();
+                    server_link.to[to][class_index(class)].clear();
                 }
             }
             Output::Persist(token, batch) if scope.fsync == Pace::AtOnce => {
@@ -360,8 +360,8 @@ impl Cluster {
             }
             Output::Log(Severity::Info, _) => {}
             Output::Log(_, what) => self.record_violation(format!("s{} says: {what}", n + 1)),
-            Output::Close(_, why) | Output::Damaged(why) => {
-                self.record_violation(format!("s{} gives up: {why}", n + 1));
+            Output::Close(_, reason) | Output::Damaged(reason) => {
+                self.record_violation(format!("s{} gives up: {reason}", n + 1));
             }
             Output::Password(..)
             | Output::Deliver { .. }
@@ -373,16 +373,17 @@ impl Cluster {
     }
 
     fn send(&mut self, n: usize, link: LinkId, class: Class, frame: &Arc<Frame>, cost: usize) {
-        let Some((pair, cable)) = self.link_mut(n, link) else { return };
-        if cable.intact {
+        let Some((pair, server_link)) = self.link_mut(n, link) else { return };
+        if server_link.intact {
             let to = usize::from(pair.0 == n);
-            cable.to[to][class_index(class)].push_back(InFlightFrame::new(frame.clone(), cost));
+            server_link.to[to][class_index(class)]
+                .push_back(InFlightFrame::new(frame.clone(), cost));
         }
     }
 
     fn link_mut(&mut self, n: usize, link: LinkId) -> Option<(Pair, &mut ModelLink)> {
         let (pair, _) = self.links_of(n).find(|(_, of)| *of == link)?;
-        self.links.get_mut(&pair).map(|cable| (pair, Arc::make_mut(cable)))
+        self.links.get_mut(&pair).map(|server_link| (pair, Arc::make_mut(server_link)))
     }
 
     pub(super) fn record_violation(&mut self, what: String) {

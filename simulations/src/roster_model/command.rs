@@ -28,8 +28,8 @@ impl Command {
     pub fn run(&self) -> ExitCode {
         let scopes = match self.scopes() {
             Ok(scopes) => scopes,
-            Err(why) => {
-                eprintln!("{why}");
+            Err(error) => {
+                eprintln!("{error}");
                 return ExitCode::from(2);
             }
         };

@@ -175,7 +175,7 @@ impl Run {
                     }
                     _ => broadcast.frame(NOW, link, frame),
                 };
-                effects.violation = handled.err().map(|why| format!("s{n} was cut off: {why}"));
+                effects.violation = handled.err().map(|error| format!("s{n} was cut off: {error}"));
             }
             Input::Synced => self.sync(disk, effects),
             Input::Write => {
@@ -283,9 +283,9 @@ impl Server {
 
     pub(super) fn hello(&self) -> Option<Hello> {
         let Run { broadcast, membership, .. } = self.run()?;
-        let (origin, standing) = (origin(self.n, self.runs), broadcast.disk_health());
+        let (origin, disk_health) = (origin(self.n, self.runs), broadcast.disk_health());
         let greeting = Greeting::Roster(membership.announced()?.clone());
-        Some((Peer { origin, standing, ..kit::peer(self.n) }, greeting))
+        Some((Peer { origin, standing: disk_health, ..kit::peer(self.n) }, greeting))
     }
 
     /// Takes one step.

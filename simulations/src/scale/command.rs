@@ -92,44 +92,44 @@ impl Command {
         }
         match self.measure() {
             Ok(()) => ExitCode::SUCCESS,
-            Err(why) => {
-                eprintln!("{why}");
+            Err(error) => {
+                eprintln!("{error}");
                 ExitCode::FAILURE
             }
         }
     }
 
     fn measure(&self) -> Result<(), String> {
-        let mut kept = self.load_results()?;
+        let mut saved = self.load_results()?;
         println!("{}", report::HEAD);
         for setting in self.settings() {
-            let cost = match kept.cost(&setting) {
+            let cost = match saved.cost(&setting) {
                 Some(cost) => cost.clone(),
                 None => {
-                    let cost =
-                        timed(|| measure(&setting)).map_err(|why| format!("{setting:?}: {why}"))?;
-                    kept.add_cost(cost.clone());
-                    self.save_results(&kept)?;
+                    let cost = timed(|| measure(&setting))
+                        .map_err(|cause| format!("{setting:?}: {cause}"))?;
+                    saved.add_cost(cost.clone());
+                    self.save_results(&saved)?;
                     cost
                 }
             };
             println!("{}", report::row(&cost));
         }
         for (servers, events) in self.growths() {
-            let growth = match kept.growth(servers, events) {
+            let growth = match saved.growth(servers, events) {
                 Some(growth) => growth.clone(),
                 None => {
                     let growth = timed(|| Growth::measure(servers, events))
-                        .map_err(|why| format!("{servers} servers: {why}"))?;
-                    kept.add_growth(growth.clone());
-                    self.save_results(&kept)?;
+                        .map_err(|cause| format!("{servers} servers: {cause}"))?;
+                    saved.add_growth(growth.clone());
+                    self.save_results(&saved)?;
                     growth
                 }
             };
             println!("{}", growth.line());
         }
         let Some(folder) = &self.write else { return Ok(()) };
-        let page = ScaleReport::new(&kept);
+        let page = ScaleReport::new(&saved);
         page.write(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
         eprintln!("{} is written", folder.join("scale.md").display());
         Ok(())
@@ -143,19 +143,19 @@ impl Command {
         if self.again || !file.exists() {
             return Ok(SavedResults::default().matching(fingerprints));
         }
-        let kept =
+        let saved =
             SavedResults::read(folder).map_err(|error| format!("{}: {error}", file.display()))?;
-        let before = (kept.costs().len(), kept.growths().len());
-        let kept = kept.matching(fingerprints);
-        if before != (kept.costs().len(), kept.growths().len()) {
+        let before = (saved.costs().len(), saved.growths().len());
+        let saved = saved.matching(fingerprints);
+        if before != (saved.costs().len(), saved.growths().len()) {
             eprintln!("{} is of other code: it is measured again", file.display());
         }
-        Ok(kept)
+        Ok(saved)
     }
 
-    fn save_results(&self, kept: &SavedResults) -> Result<(), String> {
+    fn save_results(&self, saved: &SavedResults) -> Result<(), String> {
         let Some(folder) = &self.write else { return Ok(()) };
-        kept.write(folder).map_err(|error| format!("{}: {error}", folder.display()))
+        saved.write(folder).map_err(|error| format!("{}: {error}", folder.display()))
     }
 
     /// The cluster sizes and event counts for the memory measurement.

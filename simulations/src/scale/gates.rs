@@ -119,8 +119,8 @@ impl Gate {
         let mut found = Vec::new();
         for servers in servers {
             match (self.check)(*servers) {
-                Ok(told) => found.push(format!("{servers}: {told}")),
-                Err(told) => return Err(format!("{servers} servers: {told}")),
+                Ok(report) => found.push(format!("{servers}: {report}")),
+                Err(report) => return Err(format!("{servers} servers: {report}")),
             }
         }
         Ok(found.join(", "))
@@ -128,8 +128,8 @@ impl Gate {
 }
 
 /// Wraps a measurement as a pass or a failure.
-fn verdict(found: String, is_kept: bool) -> GateResult {
-    if is_kept { Ok(found) } else { Err(found) }
+fn verdict(found: String, is_met: bool) -> GateResult {
+    if is_met { Ok(found) } else { Err(found) }
 }
 
 const fn feeds(n: u8) -> Feeds {
@@ -170,8 +170,8 @@ fn all_feeds(servers: usize) -> GateResult {
     let others = servers as u64 - 1;
     let least = cost.traffic.said * others;
     let prunes = cost.before.prunes.frames + cost.traffic.prunes.frames;
-    let is_kept = (least..=least * others).contains(&cost.traffic.copies) && prunes == 0;
-    verdict(copies(&cost), is_kept)
+    let is_met = (least..=least * others).contains(&cost.traffic.copies) && prunes == 0;
+    verdict(copies(&cost), is_met)
 }
 
 fn begin_pruned(servers: usize) -> GateResult {
@@ -181,9 +181,9 @@ fn begin_pruned(servers: usize) -> GateResult {
         let (first, prunes) = (cost.before, cost.before.prunes.frames);
         let least = first.said * (servers as u64 - 1);
         let each = first.copies as f64 / first.said.max(1) as f64;
-        let told = format!("{max} feeds {each:.2} copies at first, {prunes} prunes");
-        let is_kept = (least..=u64::from(max) * least).contains(&first.copies) && prunes == 0;
-        found.push(verdict(told, is_kept)?);
+        let describe = format!("{max} feeds {each:.2} copies at first, {prunes} prunes");
+        let is_met = (least..=u64::from(max) * least).contains(&first.copies) && prunes == 0;
+        found.push(verdict(describe, is_met)?);
     }
     Ok(found.join(", "))
 }
@@ -243,10 +243,10 @@ fn bytes(servers: usize) -> GateResult {
     let have = (traffic.have.bytes - 7 * traffic.have.frames) as f64 / traffic.haves.max(1) as f64;
     let all = cost.per_event(traffic.all.bytes);
     let n = servers as u64;
-    let is_kept = copy <= (TEXT_BYTES + 115) as f64
+    let is_met = copy <= (TEXT_BYTES + 115) as f64
         && have <= 31.0
         && traffic.haves <= traffic.said * n * (n - 1);
-    verdict(format!("{copy:.1} a copy, {have:.1} a Have, {all:.0} an event in all"), is_kept)
+    verdict(format!("{copy:.1} a copy, {have:.1} a Have, {all:.0} an event in all"), is_met)
 }
 
 /// Small limits, so that growth beyond them shows quickly.

@@ -63,24 +63,24 @@ impl FailoverCost {
     /// # Errors
     /// A client did not receive everything.
     pub fn measure(clients: usize) -> Result<Self, String> {
-        let mut stage = FailoverCluster::new(clients);
-        stage.start()?;
-        stage.kill();
-        let died = stage.now();
+        let mut cluster = FailoverCluster::new(clients);
+        cluster.start()?;
+        cluster.kill();
+        let died = cluster.now();
         let mut came = 0;
-        while stage.now() < died + RECONNECT_PERIOD + AFTER {
-            let since = stage.now().since(died).min(RECONNECT_PERIOD);
+        while cluster.now() < died + RECONNECT_PERIOD + AFTER {
+            let since = cluster.now().since(died).min(RECONNECT_PERIOD);
             let due = clients * millis(since) / millis(RECONNECT_PERIOD);
             for client in came..due {
-                stage.attach(1 + client % 2, client);
+                cluster.attach(1 + client % 2, client);
             }
             came = due;
-            stage.tick();
+            cluster.tick();
         }
-        stage.check()?;
+        cluster.check()?;
         let each = |all: usize| all as f64 / clients as f64;
-        let (items, bytes) = (stage.items, stage.bytes);
-        let (between, last) = (stage.servers.sent_bytes, stage.last.since(died));
+        let (items, bytes) = (cluster.items, cluster.bytes);
+        let (between, last) = (cluster.servers.sent_bytes, cluster.last.since(died));
         Ok(Self { clients, items: each(items), bytes: each(bytes), between: each(between), last })
     }
 
@@ -130,8 +130,8 @@ pub fn run() -> ExitCode {
         });
         match result {
             Ok(cost) => few = Some(cost),
-            Err(why) => {
-                eprintln!("{why}");
+            Err(error) => {
+                eprintln!("{error}");
                 return ExitCode::FAILURE;
             }
         }
@@ -308,8 +308,8 @@ impl FailoverCluster {
         let asks = std::iter::once((FollowAccount::NUMBER, Vec::new())).chain(watches);
         for (nth, (number, what)) in (1..).zip(asks) {
             let (request, mid) = (RequestId(nth), Mid::new(nth.into()));
-            let asked = Request::Feature(Asked { request, mid, number, what });
-            self.servers.input(server, Input::Request(session, asked));
+            let requested = Request::Feature(Asked { request, mid, number, what });
+            self.servers.input(server, Input::Request(session, requested));
         }
     }
 
@@ -318,13 +318,13 @@ impl FailoverCluster {
         if let Some(wrong) = self.errors.first() {
             return Err(format!("{wrong}, and {} more", self.errors.len() - 1));
         }
-        let has_all = |heard: &&ClientProgress| {
-            heard.answers == ROOMS + 1 && heard.listed >= ROOMS && heard.full >= ROOMS
+        let has_all = |progress: &&ClientProgress| {
+            progress.answers == ROOMS + 1 && progress.listed >= ROOMS && progress.full >= ROOMS
         };
-        match self.progress.iter().find(|heard| !has_all(heard)) {
-            Some(heard) => {
+        match self.progress.iter().find(|progress| !has_all(progress)) {
+            Some(progress) => {
                 let whole = self.progress.iter().filter(has_all).count();
-                Err(format!("{whole} of {} clients were told all; one: {heard:?}", self.clients))
+                Err(format!("{whole} of {} clients were told all; one: {progress:?}", self.clients))
             }
             None => Ok(()),
         }
@@ -334,11 +334,11 @@ impl FailoverCluster {
     fn tick(&mut self) {
         self.servers.advance(TICK);
         while !self.servers.delivered.is_empty() {
-            for told in std::mem::take(&mut self.servers.delivered) {
-                self.items += told.sessions.len();
-                self.bytes += wire_bytes(&*told.item) * told.sessions.len();
-                for session in told.sessions {
-                    self.on_item(told.server, session, &told.item);
+            for delivery in std::mem::take(&mut self.servers.delivered) {
+                self.items += delivery.sessions.len();
+                self.bytes += wire_bytes(&*delivery.item) * delivery.sessions.len();
+                for session in delivery.sessions {
+                    self.on_item(delivery.server, session, &delivery.item);
                 }
             }
             self.servers.settle();
@@ -355,21 +355,21 @@ impl FailoverCluster {
     }
 
     fn on_item(&mut self, server: usize, session: SessionId, item: &Item) {
-        let Some(heard) = self.progress.get_mut(session.0 as usize) else { return };
+        let Some(progress) = self.progress.get_mut(session.0 as usize) else { return };
         match item {
             // Clients make no requests at the first server.
             Item::Welcome(_) if server > 0 => self.subscribe(server, session),
             Item::Done(_) => {
-                heard.answers += 1;
-                if heard.answers == ROOMS + 1 {
+                progress.answers += 1;
+                if progress.answers == ROOMS + 1 {
                     self.last = self.servers.now.time;
                 }
             }
-            Item::Fact(fact) => {
-                if let Some(mine) = ConversationsUpdate::read(fact) {
-                    heard.listed += mine.conversations.len();
-                } else if let Some(people) = MembersUpdate::read(fact) {
-                    heard.full += usize::from(people.here as usize == ROOM_MEMBERS);
+            Item::Fact(update) => {
+                if let Some(mine) = ConversationsUpdate::read(update) {
+                    progress.listed += mine.conversations.len();
+                } else if let Some(users) = MembersUpdate::read(update) {
+                    progress.full += usize::from(users.here as usize == ROOM_MEMBERS);
                 }
             }
             Item::Refused(refused) => self.errors.push(format!("{refused:?}")),

@@ -77,9 +77,8 @@ impl MemoryCluster {
         servers.discards_writes = true;
         servers.link_all();
         let nobody = UserSession { session: SessionId(0), token: Vec::new() };
-        let people = vec![nobody; all.into()];
-        let mut memory =
-            Self { servers, users: people, sent: 0, delivered: 0, refused: Vec::new() };
+        let users = vec![nobody; all.into()];
+        let mut memory = Self { servers, users, sent: 0, delivered: 0, refused: Vec::new() };
         memory.tick();
         memory
     }
@@ -197,10 +196,12 @@ impl MemoryCluster {
         if let Some(refused) = self.refused.first() {
             return Err(format!("{refused}, and {} more", self.refused.len() - 1));
         }
-        let people = self.users.len() as u64;
-        if self.delivered != self.sent * people {
-            let (said, heard) = (self.sent, self.delivered);
-            return Err(format!("{said} messages were said, and {heard} shown to {people} people"));
+        let users = self.users.len() as u64;
+        if self.delivered != self.sent * users {
+            let (sent, delivered) = (self.sent, self.delivered);
+            return Err(format!(
+                "{sent} messages were said, and {delivered} shown to {users} people"
+            ));
         }
         Ok(())
     }
@@ -213,8 +214,8 @@ impl MemoryCluster {
     /// Advances time by one tick and processes all consequences.
     fn tick(&mut self) {
         self.servers.advance(TICK);
-        for told in std::mem::take(&mut self.servers.delivered) {
-            self.on_item(&told);
+        for delivery in std::mem::take(&mut self.servers.delivered) {
+            self.on_item(&delivery);
         }
         for (n, output) in std::mem::take(&mut self.servers.others) {
             match output {

@@ -341,8 +341,8 @@ impl Network {
             _ => {}
         }
         let Some((broadcast, clock)) = &mut self.servers[to].core else { return };
-        if let Err(why) = broadcast.frame(now, link, (**frame).clone()) {
-            panic!("s{} was sent what no server sends: {why}", to + 1);
+        if let Err(error) = broadcast.frame(now, link, (**frame).clone()) {
+            panic!("s{} was sent what no server sends: {error}", to + 1);
         }
         for stamp in broadcast.take_received() {
             clock.observe(now, stamp);
@@ -414,7 +414,7 @@ impl Network {
             }
             Output::Log(severity, what) => panic!("s{} says {severity:?}: {what}", n + 1),
             Output::Damaged(what) => panic!("s{} calls a sound disk damaged: {what}", n + 1),
-            Output::Close(_, why) => panic!("s{} closed a link: {why}", n + 1),
+            Output::Close(_, reason) => panic!("s{} closed a link: {reason}", n + 1),
             Output::DropQueue(..) => panic!("s{} dropped a queue that was empty", n + 1),
             Output::Read(..)
             | Output::Password(..)

@@ -218,14 +218,15 @@ impl Plot {
         let mut names: Vec<(f64, usize)> = Vec::new();
         for (nth, series) in self.series.iter().enumerate() {
             let class = nth % COLOURS.len();
-            let places: Vec<(f64, f64)> =
+            let positions: Vec<(f64, f64)> =
                 series.points.iter().map(|(a, b)| (self.at_x(x, *a), self.at_y(y, *b))).collect();
-            let Some(last) = places.last() else { continue };
+            let Some(last) = positions.last() else { continue };
             names.push((last.1, nth));
-            let way: Vec<String> = places.iter().map(|(a, b)| format!("{a:.1} {b:.1}")).collect();
+            let way: Vec<String> =
+                positions.iter().map(|(a, b)| format!("{a:.1} {b:.1}")).collect();
             let dash = if series.dashed { " stroke-dasharray=\"5 4\"" } else { "" };
             let _ = writeln!(svg, "<path class=\"c{class}\" d=\"M{}\"{dash}/>", way.join("L"));
-            for (a, b) in places.iter().filter(|_| !series.dashed) {
+            for (a, b) in positions.iter().filter(|_| !series.dashed) {
                 let _ = writeln!(
                     svg,
                     "<circle class=\"c{class}\" cx=\"{a:.1}\" cy=\"{b:.1}\" r=\"3\"/>"

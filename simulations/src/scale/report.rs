@@ -96,15 +96,15 @@ fn ms(duration: Duration) -> f64 {
 /// The report and its data.
 #[derive(Clone, Debug)]
 pub struct ScaleReport<'a> {
-    kept: &'a SavedResults,
+    saved: &'a SavedResults,
     costs: &'a [Cost],
     growths: &'a [Growth],
 }
 
 impl<'a> ScaleReport<'a> {
     /// Creates a report of all saved results.
-    pub fn new(kept: &'a SavedResults) -> Self {
-        Self { kept, costs: kept.costs(), growths: kept.growths() }
+    pub fn new(saved: &'a SavedResults) -> Self {
+        Self { saved, costs: saved.costs(), growths: saved.growths() }
     }
 
     /// Writes the report and its charts.
@@ -165,13 +165,13 @@ impl<'a> ScaleReport<'a> {
         let mut runs: BTreeMap<usize, (usize, usize)> = BTreeMap::new();
         for setting in whole.settings() {
             let (missing, all) = runs.entry(setting.servers).or_default();
-            *missing += usize::from(self.kept.cost(&setting).is_none());
+            *missing += usize::from(self.saved.cost(&setting).is_none());
             *all += 1;
         }
         let runs = runs.into_iter().filter(|(_, (missing, _))| *missing > 0);
         let runs =
             runs.map(|(n, (missing, all))| format!("{missing} of {all} runs of {n} servers"));
-        let memory = whole.growths().filter(|(n, events)| self.kept.growth(*n, *events).is_none());
+        let memory = whole.growths().filter(|(n, events)| self.saved.growth(*n, *events).is_none());
         let memory =
             memory.map(|(n, events)| format!("the memory of {n} servers at {events} events"));
         match runs.chain(memory).collect::<Vec<_>>() {
@@ -207,14 +207,15 @@ impl<'a> ScaleReport<'a> {
              |---|---|---|---|---|---|---|---|---|---|---|---|\n",
         );
         for cost in self.fault_free() {
-            let said = cost.traffic.said;
+            let sent = cost.traffic.said;
             let (setting, each, first) = (setting(cost), each_event(cost), at_first(cost));
-            let _ = writeln!(text, "| {setting} | {said} | {each} ms | {first} |");
+            let _ = writeln!(text, "| {setting} | {sent} | {each} ms | {first} |");
         }
-        let asked: u64 =
+        let requests: u64 =
             self.fault_free().map(|c| c.before.wants.frames + c.traffic.wants.frames).sum();
-        let asked = if asked == 0 { "nothing".into() } else { format!("{asked} times something") };
-        text.push_str(&AFTER_CALM.replace("ASKED", &asked));
+        let requests =
+            if requests == 0 { "nothing".into() } else { format!("{requests} times something") };
+        text.push_str(&AFTER_CALM.replace("ASKED", &requests));
     }
 
     fn churn(&self, text: &mut String) {

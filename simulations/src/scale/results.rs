@@ -66,15 +66,15 @@ impl SavedResults {
     /// # Errors
     /// The file cannot be read.
     pub fn read(folder: &Path) -> io::Result<Self> {
-        let mut kept = Self::default();
+        let mut saved = Self::default();
         for line in fs::read_to_string(folder.join(FILE))?.lines() {
             match serde_json::from_str(line)? {
-                Line::Fingerprints(fingerprints) => kept.fingerprints = fingerprints,
-                Line::Cost(cost) => kept.costs.push(cost),
-                Line::Growth(growth) => kept.growths.push(growth),
+                Line::Fingerprints(fingerprints) => saved.fingerprints = fingerprints,
+                Line::Cost(cost) => saved.costs.push(cost),
+                Line::Growth(growth) => saved.growths.push(growth),
             }
         }
-        Ok(kept)
+        Ok(saved)
     }
 
     /// Writes the results to this folder atomically.
@@ -246,20 +246,20 @@ mod tests {
     #[test]
     fn saved_results_round_trip() {
         let folder = folder("again");
-        let mut kept = SavedResults::default().matching(prints("abc", "def"));
-        kept.add_cost(cost(3, Feeds::DEFAULT, 0));
-        kept.add_cost(cost(3, Feeds::All, 3000));
-        kept.add_growth(Growth { servers: 3, events: 10, points: vec![(0, 1), (10, 2)] });
-        kept.write(&folder).unwrap();
+        let mut saved = SavedResults::default().matching(prints("abc", "def"));
+        saved.add_cost(cost(3, Feeds::DEFAULT, 0));
+        saved.add_cost(cost(3, Feeds::All, 3000));
+        saved.add_growth(Growth { servers: 3, events: 10, points: vec![(0, 1), (10, 2)] });
+        saved.write(&folder).unwrap();
         let read = SavedResults::read(&folder).unwrap();
-        assert_eq!(read, kept);
-        assert_eq!(read.cost(&kept.costs()[1].setting), Some(&kept.costs()[1]));
+        assert_eq!(read, saved);
+        assert_eq!(read.cost(&saved.costs()[1].setting), Some(&saved.costs()[1]));
         assert!(read.growth(3, 10).is_some() && read.growth(3, 11).is_none());
         fs::remove_dir_all(folder).unwrap();
         // Results from other code are dropped.
         let other = |network, servers| {
-            let kept = kept.clone().matching(prints(network, servers));
-            (kept.costs().len(), kept.growths().len())
+            let saved = saved.clone().matching(prints(network, servers));
+            (saved.costs().len(), saved.growths().len())
         };
         assert_eq!(other("abc", "def"), (2, 1));
         assert_eq!(other("abx", "def"), (0, 1));
@@ -268,13 +268,13 @@ mod tests {
 
     #[test]
     fn results_are_sorted_and_newest_replaces_older() {
-        let mut kept = SavedResults::default();
+        let mut saved = SavedResults::default();
         let one = Feeds::Some(NonZeroU8::MIN);
         for (servers, feeds) in [(4, one), (3, one), (4, Feeds::All), (3, Feeds::All), (4, one)] {
-            kept.add_cost(cost(servers, feeds, 0));
+            saved.add_cost(cost(servers, feeds, 0));
         }
         let stand: Vec<_> =
-            kept.costs().iter().map(|c| (c.setting.servers, c.setting.feeds)).collect();
+            saved.costs().iter().map(|c| (c.setting.servers, c.setting.feeds)).collect();
         assert_eq!(stand, [(3, Feeds::All), (3, one), (4, Feeds::All), (4, one)]);
     }
 

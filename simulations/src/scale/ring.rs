@@ -37,7 +37,7 @@ pub fn ring_opens(seed: u64) -> Result<Duration, Failure> {
     network.run_until(network.now() + second);
     close(&mut network);
 
-    let say = |network: &mut Network| {
+    let send = |network: &mut Network| {
         network.send_event(ORIGIN, true);
         network.run_until(network.now() + second);
         match network.spread.missing() {
@@ -45,7 +45,7 @@ pub fn ring_opens(seed: u64) -> Result<Duration, Failure> {
             None => Ok(network.spread.times.last().copied().unwrap_or_default()),
         }
     };
-    let took = say(&mut network)?;
+    let took = send(&mut network)?;
     let ways = Duration::from_micros(4 * LATENCY_MICROS_MAX + 2 * FSYNC_MICROS_MAX);
     let bound = timing.have_tick + timing.ihave_timeout + ways;
     if took > bound {
@@ -53,11 +53,11 @@ pub fn ring_opens(seed: u64) -> Result<Duration, Failure> {
         return Err(Failure { what, at: network.now() });
     }
     for _ in 0..SETTLED_EVENTS {
-        say(&mut network)?;
+        send(&mut network)?;
     }
     network.traffic = Default::default();
     for _ in 0..SETTLED_EVENTS {
-        say(&mut network)?;
+        send(&mut network)?;
     }
     let traffic = &network.traffic;
     let least = traffic.said * (SERVERS as u64 - 1);

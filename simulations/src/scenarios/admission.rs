@@ -40,11 +40,11 @@ impl ScenarioContext<'_> {
     /// Checks that a server that knows of the revocation has ended this session.
     pub(super) fn expect_disconnected(
         &self,
-        who: Visitor,
+        visitor: Visitor,
         n: usize,
         whose: &str,
     ) -> ScenarioResult {
-        if self.is_connected(who) {
+        if self.is_connected(visitor) {
             return Err(self.violation(format!("{whose} stays at {}", self.server_name(n))));
         }
         Ok(())
@@ -58,7 +58,7 @@ impl ScenarioContext<'_> {
         self.request(who, kit::feature_request(request, mid, &login));
         // If the login is refused, no such update arrives, and the scenario is aborted.
         let logged_in = self.wait_for_item(who, |item| match item {
-            Item::Fact(fact) => LoggedIn::read(fact),
+            Item::Fact(update) => LoggedIn::read(update),
             _ => None,
         })?;
         self.attach(who, None, &logged_in.token);
@@ -67,11 +67,11 @@ impl ScenarioContext<'_> {
     }
 
     /// The ID of a user's phone. It must be their first request for the device list.
-    pub(super) fn phone_of(&mut self, whose: &Guest) -> ScenarioResult<DeviceId> {
-        self.ask_feature(whose.id, &ListDevices {})?;
-        self.wait_for_item(whose.id, |item| match item {
-            Item::Fact(fact) => {
-                let devices = DeviceList::read(fact)?.devices;
+    pub(super) fn phone_of(&mut self, owner: &Guest) -> ScenarioResult<DeviceId> {
+        self.request_feature(owner.id, &ListDevices {})?;
+        self.wait_for_item(owner.id, |item| match item {
+            Item::Fact(update) => {
+                let devices = DeviceList::read(update)?.devices;
                 devices.into_iter().find(|device| device.name == "phone").map(|device| device.id)
             }
             _ => None,
@@ -79,10 +79,10 @@ impl ScenarioContext<'_> {
     }
 
     /// Makes a user the cluster's owner by redeeming a link.
-    pub(super) fn claim_ownership(&mut self, who: &Guest) -> ScenarioResult {
+    pub(super) fn claim_ownership(&mut self, guest: &Guest) -> ScenarioResult {
         let pass = OwnerPass { made_ms: self.wall_ms(), number: self.request_id().0 };
         let secret = pass.seal(&TokenKey::new([1; 32]), ClusterId::new(1));
-        self.perform(who.id, &ClaimOwnership { secret }).map(drop)
+        self.perform(guest.id, &ClaimOwnership { secret }).map(drop)
     }
 
     /// Makes a room private and creates an invitation to it for this many users.
@@ -90,13 +90,13 @@ impl ScenarioContext<'_> {
         &mut self,
         host: &Guest,
         room: RoomId,
-        people: u32,
+        users: u32,
     ) -> ScenarioResult<UseInvitation> {
         self.perform(host.id, &make_private(room))?;
         let until_ms = self.wall_ms() + HOUR_MS;
-        self.perform(host.id, &Invite { room: Some(room), until_ms, people })?;
+        self.perform(host.id, &Invite { room: Some(room), until_ms, people: users })?;
         let secret = self.wait_for_item(host.id, |item| match item {
-            Item::Fact(fact) => InvitationIs::read(fact).map(|invitation| invitation.secret),
+            Item::Fact(update) => InvitationIs::read(update).map(|invitation| invitation.secret),
             _ => None,
         })?;
         Ok(UseInvitation { secret })
@@ -106,101 +106,101 @@ impl ScenarioContext<'_> {
 /// Once a server knows that an account has a password, it rejects the account's guest tokens. Once
 /// it knows that a device was revoked, it rejects that device's tokens, even if it was cut off at
 /// the time.
-pub(super) fn a_device_is_taken_back(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let ann = stage.guest(a)?;
-    stage.perform(ann.id, &register(&ann.nick))?;
-    stage.wait_for_sync(&[a, b])?;
-    stage.expect_token_rejected(b, &ann.token, "a guest's token of before the password")?;
-    let (phone, token) = stage.log_in(b, &ann.nick)?;
-    stage.wait_for_sync(&[a, b])?;
-    let device = stage.phone_of(&ann)?;
-    stage.cut_off(b);
-    let taken_back = stage.perform(ann.id, &RevokeDevice { device })?;
-    stage.pause(300)?;
-    stage.heal();
-    stage.wait_for_events(b, taken_back)?;
-    stage.expect_disconnected(phone, b, "a revoked device")?;
-    stage.expect_token_rejected(b, &token, "a revoked device")
+pub(super) fn a_device_is_taken_back(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let ann = context.guest(a)?;
+    context.perform(ann.id, &register(&ann.nick))?;
+    context.wait_for_sync(&[a, b])?;
+    context.expect_token_rejected(b, &ann.token, "a guest's token of before the password")?;
+    let (phone, token) = context.log_in(b, &ann.nick)?;
+    context.wait_for_sync(&[a, b])?;
+    let device = context.phone_of(&ann)?;
+    context.cut_off(b);
+    let revoked = context.perform(ann.id, &RevokeDevice { device })?;
+    context.pause(300)?;
+    context.heal();
+    context.wait_for_events(b, revoked)?;
+    context.expect_disconnected(phone, b, "a revoked device")?;
+    context.expect_token_rejected(b, &token, "a revoked device")
 }
 
 /// A phone is lost, and its owner logs in on a new one with the same name, at a server that doesn't
 /// know of the revocation. That must not readmit the lost phone.
-pub(super) fn a_lost_device_is_named_again(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let ann = stage.guest(a)?;
-    stage.perform(ann.id, &register(&ann.nick))?;
-    stage.wait_for_sync(&[a, b])?;
-    stage.cut_off(b);
-    let (_, lost) = stage.log_in(a, &ann.nick)?;
-    let device = stage.phone_of(&ann)?;
-    stage.perform(ann.id, &RevokeDevice { device })?;
-    stage.log_in(b, &ann.nick)?;
-    stage.heal();
-    stage.wait_for_sync(&[a, b])?;
-    stage.expect_token_rejected(a, &lost, "a lost phone")?;
-    stage.expect_token_rejected(b, &lost, "a lost phone")
+pub(super) fn a_lost_device_is_named_again(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let ann = context.guest(a)?;
+    context.perform(ann.id, &register(&ann.nick))?;
+    context.wait_for_sync(&[a, b])?;
+    context.cut_off(b);
+    let (_, lost) = context.log_in(a, &ann.nick)?;
+    let device = context.phone_of(&ann)?;
+    context.perform(ann.id, &RevokeDevice { device })?;
+    context.log_in(b, &ann.nick)?;
+    context.heal();
+    context.wait_for_sync(&[a, b])?;
+    context.expect_token_rejected(a, &lost, "a lost phone")?;
+    context.expect_token_rejected(b, &lost, "a lost phone")
 }
 
 /// Once a server knows that an account is suspended, it ends the account's sessions and refuses new
 /// ones.
-pub(super) fn somebody_is_suspended(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let (owner, guest) = (stage.guest(a)?, stage.guest(b)?);
-    stage.wait_for_sync(&[a, b])?;
-    stage.claim_ownership(&owner)?;
+pub(super) fn somebody_is_suspended(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let (owner, guest) = (context.guest(a)?, context.guest(b)?);
+    context.wait_for_sync(&[a, b])?;
+    context.claim_ownership(&owner)?;
     let (account, term, reason) = (guest.account, Term::ForGood, "spam".into());
-    let suspended = stage.perform(owner.id, &Suspend { account, term, reason })?;
-    stage.wait_for_events(b, suspended)?;
-    stage.expect_disconnected(guest.id, b, "a suspended user")?;
-    stage.expect_token_rejected(b, &guest.token, "a suspended user")
+    let suspended = context.perform(owner.id, &Suspend { account, term, reason })?;
+    context.wait_for_events(b, suspended)?;
+    context.expect_disconnected(guest.id, b, "a suspended user")?;
+    context.expect_token_rejected(b, &guest.token, "a suspended user")
 }
 
 /// A single-use invitation admits one user, or one on each side of a partition.
-pub(super) fn an_invitation_is_used(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let [host, first, second] = [stage.guest(a)?, stage.guest(a)?, stage.guest(b)?];
-    let (room, _) = stage.create_room(&host)?;
-    let asked = stage.create_invitation(&host, room, 1)?;
-    stage.wait_for_sync(&[a, b])?;
-    let is_cut = stage.rng.one_in(2);
+pub(super) fn an_invitation_is_used(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let [host, first, second] = [context.guest(a)?, context.guest(a)?, context.guest(b)?];
+    let (room, _) = context.create_room(&host)?;
+    let result = context.create_invitation(&host, room, 1)?;
+    context.wait_for_sync(&[a, b])?;
+    let is_cut = context.rng.one_in(2);
     if is_cut {
-        stage.cut_off(b);
+        context.cut_off(b);
     }
-    let used = stage.perform(first.id, &asked)?;
+    let used = context.perform(first.id, &result)?;
     if !is_cut {
-        stage.wait_for_events(b, used)?;
+        context.wait_for_events(b, used)?;
     }
-    let answer = stage.ask_feature(second.id, &asked)?;
+    let answer = context.request_feature(second.id, &result)?;
     match (is_cut, answer) {
         (false, Item::Refused(_)) => Ok(()),
-        (false, _) => Err(stage.violation("an invitation for one admitted two".into())),
+        (false, _) => Err(context.violation("an invitation for one admitted two".into())),
         (true, Item::RoomOpened(_)) => {
-            stage.heal();
-            stage.wait_for_sync(&[a, b])?;
-            stage.expect_members([a, b], room, [&first, &second])
+            context.heal();
+            context.wait_for_sync(&[a, b])?;
+            context.expect_members([a, b], room, [&first, &second])
         }
         (true, _) => Err(ScenarioStop::Inconclusive),
     }
 }
 
 /// Uses on both sides of a partition add up after it heals.
-pub(super) fn an_invitation_is_used_up(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let [host, first] = [stage.guest(a)?, stage.guest(a)?];
-    let [second, late] = [stage.guest(b)?, stage.guest(b)?];
-    let (room, _) = stage.create_room(&host)?;
-    let asked = stage.create_invitation(&host, room, 2)?;
-    stage.wait_for_sync(&[a, b])?;
-    stage.cut_off(b);
-    stage.perform(first.id, &asked)?;
-    stage.perform(second.id, &asked)?;
-    stage.heal();
-    stage.wait_for_sync(&[a, b])?;
-    stage.expect_members([a, b], room, [&first, &second])?;
-    match stage.ask_feature(late.id, &asked)? {
+pub(super) fn an_invitation_is_used_up(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let [host, first] = [context.guest(a)?, context.guest(a)?];
+    let [second, late] = [context.guest(b)?, context.guest(b)?];
+    let (room, _) = context.create_room(&host)?;
+    let result = context.create_invitation(&host, room, 2)?;
+    context.wait_for_sync(&[a, b])?;
+    context.cut_off(b);
+    context.perform(first.id, &result)?;
+    context.perform(second.id, &result)?;
+    context.heal();
+    context.wait_for_sync(&[a, b])?;
+    context.expect_members([a, b], room, [&first, &second])?;
+    match context.request_feature(late.id, &result)? {
         Item::Refused(_) => Ok(()),
-        _ => Err(stage.violation("an invitation for two admitted three".into())),
+        _ => Err(context.violation("an invitation for two admitted three".into())),
     }
 }
 
@@ -210,11 +210,11 @@ impl ScenarioContext<'_> {
         &self,
         servers: [usize; 2],
         room: RoomId,
-        people: [&Guest; 2],
+        users: [&Guest; 2],
     ) -> ScenarioResult {
         for n in servers {
             let rooms = self.rooms(n)?;
-            if let Some(out) = people.iter().find(|guest| !rooms.is_member(room, guest.account)) {
+            if let Some(out) = users.iter().find(|guest| !rooms.is_member(room, guest.account)) {
                 let what = format!(
                     "{} was admitted, but is not a member on {}",
                     out.nick,

@@ -84,16 +84,16 @@ impl Script {
             scenarios: Vec::new(),
         });
         world.wait_for_clients()?;
-        let mut stage = ScenarioContext { world: &mut world, rng: Rng::new(seed) };
-        match stage.gather_users().and_then(|()| (self.play)(&mut stage)) {
+        let mut context = ScenarioContext { world: &mut world, rng: Rng::new(seed) };
+        match context.gather_users().and_then(|()| (self.play)(&mut context)) {
             Ok(()) => {}
             Err(ScenarioStop::Violation(failure)) => return Err(failure),
             Err(ScenarioStop::Inconclusive) => {
                 return Err(world.failure("a visitor's request was not served".into()));
             }
         }
-        stage.heal();
-        stage.stall(&[]);
+        context.heal();
+        context.stall(&[]);
         world.end_visits();
         world.settle()?;
         world.check_history()?;

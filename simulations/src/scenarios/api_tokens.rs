@@ -19,53 +19,56 @@ use super::{ScenarioResult, ScenarioStop};
 const API_TOKEN: u16 = 29;
 
 /// The event that last changed a user's only token, according to a server.
-fn last_write(stage: &ScenarioContext<'_>, server: usize, user: &Guest) -> Option<Key> {
-    let (rooms, own) = (stage.rooms(server).ok()?, RoomId::own(user.account));
+fn last_write(context: &ScenarioContext<'_>, server: usize, user: &Guest) -> Option<Key> {
+    let (rooms, own) = (context.rooms(server).ok()?, RoomId::own(user.account));
     let (token, ..) = rooms.features(API_TOKEN, own).next()?;
     rooms.written_by(&RegisterKey::Feature(API_TOKEN, own, token))
 }
 
-fn create(stage: &mut ScenarioContext<'_>, user: &Guest) -> ScenarioResult<(ApiTokenId, Vec<u8>)> {
-    stage.perform(user.id, &CreateApiToken::new("bot".into()))?;
-    let created = stage.facts::<CreatedApiToken>(user.id).last();
+fn create(
+    context: &mut ScenarioContext<'_>,
+    user: &Guest,
+) -> ScenarioResult<(ApiTokenId, Vec<u8>)> {
+    context.perform(user.id, &CreateApiToken::new("bot".into()))?;
+    let created = context.updates::<CreatedApiToken>(user.id).last();
     let created = created.ok_or(ScenarioStop::Inconclusive)?;
     Ok((created.info.id, created.secret.reveal().into()))
 }
 
 /// A guest's token tries to take over the account, and ends when the guest sets a password.
-pub(super) fn a_token_is_misused(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let ann = stage.guest(a)?;
-    let (_, token) = create(stage, &ann)?;
-    stage.wait_for_sync(&[a, b])?;
-    let bot = stage.connect(b);
-    stage.attach(bot, None, &token);
-    let welcome = stage.attach_result(bot)?.map_err(|_| ScenarioStop::Inconclusive)?;
-    stage.require("an API token yields no session token", welcome.token.is_empty())?;
-    let (request, mid) = (stage.request_id(), stage.mid());
-    stage.request(bot, kit::feature_request(request, mid, &register(&ann.nick)));
-    let answer = stage.answer(bot, request)?;
+pub(super) fn a_token_is_misused(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let ann = context.guest(a)?;
+    let (_, token) = create(context, &ann)?;
+    context.wait_for_sync(&[a, b])?;
+    let bot = context.connect(b);
+    context.attach(bot, None, &token);
+    let welcome = context.attach_result(bot)?.map_err(|_| ScenarioStop::Inconclusive)?;
+    context.require("an API token yields no session token", welcome.token.is_empty())?;
+    let (request, mid) = (context.request_id(), context.mid());
+    context.request(bot, kit::feature_request(request, mid, &register(&ann.nick)));
+    let answer = context.answer(bot, request)?;
     let is_refused = matches!(answer, Item::Refused(refused) if refused.code == Code::Forbidden);
-    stage.require("an API token can't set a password", is_refused)?;
-    let registered = stage.perform(ann.id, &register(&ann.nick))?;
-    stage.wait_for_events(b, registered)?;
-    stage.expect_disconnected(bot, b, "an API token from before the password")?;
-    stage.expect_token_rejected(b, &token, "an API token from before the password")
+    context.require("an API token can't set a password", is_refused)?;
+    let registered = context.perform(ann.id, &register(&ann.nick))?;
+    context.wait_for_events(b, registered)?;
+    context.expect_disconnected(bot, b, "an API token from before the password")?;
+    context.expect_token_rejected(b, &token, "an API token from before the password")
 }
 
 /// Private messages reach a server before the revocation of a token does.
-pub(super) fn a_token_is_revoked(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b, c] = stage.servers()?;
-    let ann = stage.guest(a)?;
-    let (id, token) = create(stage, &ann)?;
+pub(super) fn a_token_is_revoked(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b, c] = context.servers()?;
+    let ann = context.guest(a)?;
+    let (id, token) = create(context, &ann)?;
     // The response waits for the other servers, and by then no message could overtake.
-    let revoke = |stage: &mut ScenarioContext<'_>| {
-        let created = last_write(stage, a, &ann).ok_or(ScenarioStop::Inconclusive)?;
-        let (request, mid) = (stage.request_id(), stage.mid());
-        stage.request(ann.id, kit::feature_request(request, mid, &RevokeApiToken::new(id)));
-        stage.until(|stage| last_write(stage, a, &ann).is_some_and(|key| key != created))?;
-        last_write(stage, a, &ann).map(LogPosition::at_key).ok_or(ScenarioStop::Inconclusive)
+    let revoke = |context: &mut ScenarioContext<'_>| {
+        let created = last_write(context, a, &ann).ok_or(ScenarioStop::Inconclusive)?;
+        let (request, mid) = (context.request_id(), context.mid());
+        context.request(ann.id, kit::feature_request(request, mid, &RevokeApiToken::new(id)));
+        context.until(|context| last_write(context, a, &ann).is_some_and(|key| key != created))?;
+        last_write(context, a, &ann).map(LogPosition::at_key).ok_or(ScenarioStop::Inconclusive)
     };
-    messages_overtake(stage, [a, b, c], &ann, &token, revoke)?;
-    stage.expect_token_rejected(b, &token, "a revoked API token")
+    messages_overtake(context, [a, b, c], &ann, &token, revoke)?;
+    context.expect_token_rejected(b, &token, "a revoked API token")
 }

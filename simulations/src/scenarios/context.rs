@@ -117,20 +117,22 @@ impl ScenarioContext<'_> {
 
     /// Runs the world until a server has these events.
     pub(super) fn wait_for_events(&mut self, n: usize, news: LogPosition) -> ScenarioResult {
-        self.until(|stage| stage.knows(n, news))
+        self.until(|context| context.knows(n, news))
     }
 
     /// Runs the world until these servers have everything that each of them has written.
     pub(super) fn wait_for_sync(&mut self, servers: &[usize]) -> ScenarioResult {
         let news: Vec<LogPosition> = servers.iter().map(|n| self.log_position(*n)).collect();
-        self.until(|stage| servers.iter().all(|n| news.iter().all(|news| stage.knows(*n, *news))))
+        self.until(|context| {
+            servers.iter().all(|n| news.iter().all(|news| context.knows(*n, *news)))
+        })
     }
 
     /// Runs the world until a server is linked to all others and knows what they hold.
     pub(super) fn wait_for_all_links(&mut self, n: usize) -> ScenarioResult {
         let others = self.world.insiders().count() - 1;
-        self.until(|stage| {
-            let replica = stage.world.servers[n].replica.as_ref();
+        self.until(|context| {
+            let replica = context.world.servers[n].replica.as_ref();
             replica.is_some_and(|replica| replica.broadcast().links_announced() == others)
         })
     }
@@ -159,8 +161,8 @@ impl ScenarioContext<'_> {
     pub(super) fn unlink(&mut self, a: usize, b: usize) {
         self.cut(a, b);
         let ends = [a.min(b), a.max(b)];
-        let cables = self.world.links.iter().filter(|(_, cable)| cable.ends == ends);
-        for id in cables.map(|(id, _)| *id).collect::<Vec<_>>() {
+        let links = self.world.links.iter().filter(|(_, link)| link.ends == ends);
+        for id in links.map(|(id, _)| *id).collect::<Vec<_>>() {
             ends.into_iter()
                 .for_each(|n| self.world.notify_link(id, n, Input::LinkDown(LinkId(id))));
         }
@@ -181,19 +183,20 @@ impl ScenarioContext<'_> {
         let world = &*self.world;
         let ends = [a.min(b), a.max(b)];
         let runs = ends.map(|n| world.servers[n].run);
-        let linked = world.links.iter().filter(|(_, cable)| {
-            cable.ends == ends && cable.runs == runs && cable.up == [true, true]
-        });
+        let linked = world
+            .links
+            .iter()
+            .filter(|(_, link)| link.ends == ends && link.runs == runs && link.up == [true, true]);
         let links: Vec<u64> = linked.map(|(id, _)| *id).collect();
-        let for_now = ends.map(|n| {
+        let provisional = ends.map(|n| {
             let replica = world.servers[n].replica.as_ref();
             replica.map_or(0, |replica| replica.provisional_names())
         });
-        let is_sound = self.clocks_were_correct() && world.servers.len() == world.swarm.servers;
-        (is_sound && (a == b || !links.is_empty())).then_some(LinkState {
+        let is_healthy = self.clocks_were_correct() && world.servers.len() == world.swarm.servers;
+        (is_healthy && (a == b || !links.is_empty())).then_some(LinkState {
             links,
             runs,
-            provisional: for_now,
+            provisional,
         })
     }
 

@@ -24,37 +24,38 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 impl World {
     /// Checks the conversation lists.
     pub(crate) fn check_conversation_lists(&mut self) -> Result<(), Failure> {
-        let mut stage = ScenarioContext { world: self, rng: Rng::new(0) };
-        let checked = (0..stage.world.users.len()).try_for_each(|p| match check(&mut stage, p) {
-            Err(ScenarioStop::Violation(failure)) => Err(failure),
-            Ok(()) | Err(ScenarioStop::Inconclusive) => Ok(()),
-        });
+        let mut context = ScenarioContext { world: self, rng: Rng::new(0) };
+        let checked =
+            (0..context.world.users.len()).try_for_each(|p| match check(&mut context, p) {
+                Err(ScenarioStop::Violation(failure)) => Err(failure),
+                Ok(()) | Err(ScenarioStop::Inconclusive) => Ok(()),
+            });
         self.end_visits();
         checked
     }
 }
 
-fn check(stage: &mut ScenarioContext<'_>, p: usize) -> ScenarioResult {
-    let token = stage.world.users[p].client().token().to_vec();
+fn check(context: &mut ScenarioContext<'_>, p: usize) -> ScenarioResult {
+    let token = context.world.users[p].client().token().to_vec();
     let mut sessions = Vec::new();
-    for n in 0..stage.world.swarm.servers {
-        let session = attach(stage, n, &token)?;
-        stage.perform(session, &FollowAccount {})?;
+    for n in 0..context.world.swarm.servers {
+        let session = attach(context, n, &token)?;
+        context.perform(session, &FollowAccount {})?;
         sessions.push(session);
     }
-    let end = stage.world.time + TIMEOUT;
-    while let Some(what) = lists_differ(stage, &sessions) {
-        if stage.world.time >= end {
-            return Err(stage.violation(format!("in the conversation list of person{p}, {what}")));
+    let end = context.world.time + TIMEOUT;
+    while let Some(what) = lists_differ(context, &sessions) {
+        if context.world.time >= end {
+            return Err(context.violation(format!("in the conversation list of person{p}, {what}")));
         }
-        stage.advance(POLL_INTERVAL)?;
+        context.advance(POLL_INTERVAL)?;
     }
     Ok(())
 }
 
-fn list(stage: &ScenarioContext<'_>, session: Visitor) -> BTreeMap<RoomId, Conversation> {
+fn list(context: &ScenarioContext<'_>, session: Visitor) -> BTreeMap<RoomId, Conversation> {
     let mut list = BTreeMap::new();
-    for update in stage.facts::<ConversationsUpdate>(session) {
+    for update in context.updates::<ConversationsUpdate>(session) {
         list.retain(|room, _| !update.gone.contains(room));
         list.extend(update.conversations.into_iter().map(|it| (it.room, it)));
     }
@@ -70,10 +71,10 @@ fn is_lasting(world: &World, model: &Model, conversation: &Conversation) -> bool
         || tombstones.any(|message| !world.servers[0].disk.has_expired(message))
 }
 
-fn lists_differ(stage: &ScenarioContext<'_>, sessions: &[Visitor]) -> Option<String> {
-    let (model, mut first) = (stage.world.model(), None);
+fn lists_differ(context: &ScenarioContext<'_>, sessions: &[Visitor]) -> Option<String> {
+    let (model, mut first) = (context.world.model(), None);
     for (n, session) in sessions.iter().enumerate() {
-        let (list, server) = (list(stage, *session), stage.server_name(n));
+        let (list, server) = (list(context, *session), context.server_name(n));
         for conversation in list.values() {
             let shown = conversation.newest.as_ref().map(|last| (last.key, &last.text));
             let expected = model.timeline(conversation.room).pop();
@@ -82,7 +83,7 @@ fn lists_differ(stage: &ScenarioContext<'_>, sessions: &[Visitor]) -> Option<Str
                 return Some(format!("{server} previews {shown:?} in place of {expected:?}"));
             }
         }
-        let lasting = list.values().filter(|it| is_lasting(stage.world, &model, it));
+        let lasting = list.values().filter(|it| is_lasting(context.world, &model, it));
         let rooms: BTreeSet<RoomId> = lasting.map(|conversation| conversation.room).collect();
         if *first.get_or_insert_with(|| rooms.clone()) != rooms {
             return Some(format!("{server} has {rooms:?} in place of {first:?}"));

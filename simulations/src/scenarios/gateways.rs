@@ -14,110 +14,115 @@ use super::{ScenarioResult, ScenarioStop};
 /// How often a scenario repeats a race that the network decides.
 const ROUNDS: usize = 16;
 
-fn start_gateway(stage: &mut ScenarioContext<'_>, server: usize) -> ScenarioResult<Visitor> {
-    let session = stage.connect(server);
+fn start_gateway(context: &mut ScenarioContext<'_>, server: usize) -> ScenarioResult<Visitor> {
+    let session = context.connect(server);
     let (profile, device) = (Profile::default(), "IRC".into());
-    stage.perform(session, &StartGateway { profile, device, fetches_history: true })?;
+    context.perform(session, &StartGateway { profile, device, fetches_history: true })?;
     Ok(session)
 }
 
 /// A gateway session whose user has a unique name and has joined a room.
-fn member(stage: &mut ScenarioContext<'_>, server: usize, room: &str) -> ScenarioResult<Visitor> {
-    let session = start_gateway(stage, server)?;
-    let nick = format!("irc{}", stage.request_id().0);
-    stage.attach(session, Some(&nick), &[]);
-    stage.attach_result(session)?.map_err(|_| ScenarioStop::Inconclusive)?;
-    stage.open_room(session, room, Mode::Join)?;
-    stage.perform(session, &Synchronize)?;
+fn member(context: &mut ScenarioContext<'_>, server: usize, room: &str) -> ScenarioResult<Visitor> {
+    let session = start_gateway(context, server)?;
+    let nick = format!("irc{}", context.request_id().0);
+    context.attach(session, Some(&nick), &[]);
+    context.attach_result(session)?.map_err(|_| ScenarioStop::Inconclusive)?;
+    context.open_room(session, room, Mode::Join)?;
+    context.perform(session, &Synchronize)?;
     Ok(session)
 }
 
 /// Sends a message without waiting for its acknowledgement.
-fn post(stage: &mut ScenarioContext<'_>, who: Visitor, room: &str, text: &str) {
-    let (request, mid) = (stage.request_id(), stage.mid());
+fn post(context: &mut ScenarioContext<'_>, visitor: Visitor, room: &str, text: &str) {
+    let (request, mid) = (context.request_id(), context.mid());
     let (to, text, level) = (Target::Room(room.into()), text.into(), Level::Stored);
-    stage.request(who, Request::Send(Send { request, to, mid, text, level }));
+    context.request(visitor, Request::Send(Send { request, to, mid, text, level }));
 }
 
 /// Two users attach under the same name at the same moment.
-pub(super) fn two_attach_under_one_name(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    stage.wait_for_all_links(a)?;
-    let racers = [start_gateway(stage, a)?, start_gateway(stage, b)?];
-    let nick = format!("irc{}", stage.request_id().0);
-    racers.into_iter().for_each(|racer| stage.attach(racer, Some(&nick), &[]));
+pub(super) fn two_attach_under_one_name(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    context.wait_for_all_links(a)?;
+    let racers = [start_gateway(context, a)?, start_gateway(context, b)?];
+    let nick = format!("irc{}", context.request_id().0);
+    racers.into_iter().for_each(|racer| context.attach(racer, Some(&nick), &[]));
     let mut winners = Vec::new();
     for racer in racers {
-        winners.extend(stage.attach_result(racer)?.map(|welcome| welcome.nick));
+        winners.extend(context.attach_result(racer)?.map(|welcome| welcome.nick));
     }
-    stage.require("exactly one of two racers is welcomed, without a suffix", winners == [nick])
+    context.require("exactly one of two racers is welcomed, without a suffix", winners == [nick])
 }
 
 /// A user synchronizes after a message, and loses their connection after another.
 pub(super) fn messages_precede_what_follows_them(
-    stage: &mut ScenarioContext<'_>,
+    context: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
-    (0..ROUNDS).try_for_each(|_| check_order(stage))
+    (0..ROUNDS).try_for_each(|_| check_order(context))
 }
 
-fn check_order(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    stage.wait_for_all_links(a)?;
-    let founder = stage.guest(b)?;
-    let (_, room) = stage.create_room(&founder)?;
-    stage.wait_for_sync(&[a, b])?;
-    let (reader, writer) = (member(stage, b, &room)?, member(stage, a, &room)?);
-    post(stage, writer, &room, "first");
-    stage.perform(writer, &Synchronize)?;
-    let has_arrived = stage.has_received(reader, "first");
-    stage
+fn check_order(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    context.wait_for_all_links(a)?;
+    let founder = context.guest(b)?;
+    let (_, room) = context.create_room(&founder)?;
+    context.wait_for_sync(&[a, b])?;
+    let (reader, writer) = (member(context, b, &room)?, member(context, a, &room)?);
+    post(context, writer, &room, "first");
+    context.perform(writer, &Synchronize)?;
+    let has_arrived = context.has_received(reader, "first");
+    context
         .require("a message is delivered on linked servers by the synchronization", has_arrived)?;
 
-    post(stage, writer, &room, "last");
-    stage.disconnect(writer);
+    post(context, writer, &room, "last");
+    context.disconnect(writer);
     let is_quit = |item: &Item| {
-        let Item::Fact(fact) = item else { return false };
-        UserChanged::read(fact).is_some_and(|it| matches!(it.change, UserChange::Quit(_)))
+        let Item::Fact(update) = item else { return false };
+        UserChanged::read(update).is_some_and(|it| matches!(it.change, UserChange::Quit(_)))
     };
-    stage.wait_for_item(reader, |item| is_quit(item).then_some(()))?;
-    let before = stage.received(reader).take_while(|item| !is_quit(item));
-    let messages = before.flat_map(entries_of).filter(|line| line.identity().is_some()).count();
-    stage.require("a user quits after their last message", messages == 2)
+    context.wait_for_item(reader, |item| is_quit(item).then_some(()))?;
+    let before = context.received(reader).take_while(|item| !is_quit(item));
+    let messages =
+        before.flat_map(entries_of).filter(|message| message.identity().is_some()).count();
+    context.require("a user quits after their last message", messages == 2)
 }
 
 /// A gateway session of an account's device, once it has been sent what it missed.
-fn device(stage: &mut ScenarioContext<'_>, server: usize, token: &[u8]) -> ScenarioResult<Visitor> {
-    let session = stage.connect(server);
+fn device(
+    context: &mut ScenarioContext<'_>,
+    server: usize,
+    token: &[u8],
+) -> ScenarioResult<Visitor> {
+    let session = context.connect(server);
     let (profile, device) = (Profile::default(), "IRC".into());
-    stage.perform(session, &StartGateway { profile, device, fetches_history: false })?;
-    stage.attach(session, None, token);
-    stage.attach_result(session)?.map_err(|_| ScenarioStop::Inconclusive)?;
-    stage.perform(session, &Synchronize)?;
+    context.perform(session, &StartGateway { profile, device, fetches_history: false })?;
+    context.attach(session, None, token);
+    context.attach_result(session)?.map_err(|_| ScenarioStop::Inconclusive)?;
+    context.perform(session, &Synchronize)?;
     Ok(session)
 }
 
 /// A device confirms one message, loses its connection, and returns on another server.
-pub(super) fn device_returns_elsewhere(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    stage.wait_for_all_links(a)?;
-    let user = stage.guest(a)?;
-    let (_, room) = stage.create_room(&user)?;
-    stage.wait_for_sync(&[a, b])?;
-    let (first, writer) = (device(stage, a, &user.token)?, member(stage, b, &room)?);
-    post(stage, writer, &room, "confirmed");
-    stage.until(|stage| stage.has_received(first, "confirmed"))?;
-    stage.perform(first, &GetCursor)?;
-    let Cursor(cursor) = stage.facts(first).last().ok_or(ScenarioStop::Inconclusive)?;
-    stage.perform(first, &SaveCursor { device: "IRC".into(), cursor })?;
-    stage.perform(first, &Synchronize)?;
-    stage.disconnect(first);
+pub(super) fn device_returns_elsewhere(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    context.wait_for_all_links(a)?;
+    let user = context.guest(a)?;
+    let (_, room) = context.create_room(&user)?;
+    context.wait_for_sync(&[a, b])?;
+    let (first, writer) = (device(context, a, &user.token)?, member(context, b, &room)?);
+    post(context, writer, &room, "confirmed");
+    context.until(|context| context.has_received(first, "confirmed"))?;
+    context.perform(first, &GetCursor)?;
+    let Cursor(cursor) = context.updates(first).last().ok_or(ScenarioStop::Inconclusive)?;
+    context.perform(first, &SaveCursor { device: "IRC".into(), cursor })?;
+    context.perform(first, &Synchronize)?;
+    context.disconnect(first);
 
-    post(stage, writer, &room, "missed");
-    stage.perform(writer, &Synchronize)?;
-    let second = device(stage, b, &user.token)?;
-    stage.require("a device gets what it missed", stage.has_received(second, "missed"))?;
-    stage.require(
+    post(context, writer, &room, "missed");
+    context.perform(writer, &Synchronize)?;
+    let second = device(context, b, &user.token)?;
+    context.require("a device gets what it missed", context.has_received(second, "missed"))?;
+    context.require(
         "nothing that a device confirmed repeats",
-        !stage.has_received(second, "confirmed"),
+        !context.has_received(second, "confirmed"),
     )
 }

@@ -51,9 +51,9 @@ pub const SCRIPTS: &[Script] = &[
     script("first-disk-lost", 1, 3, counting::the_founder_is_lost_after_growing),
     script("holders-removed", 5, 5, counting::the_holders_of_a_message_are_removed),
     script("voter-replaced", 8, 8, counting::a_vote_passes_to_the_eighth_server),
-    script("opening-missed", 3, 4, |stage| counting::a_writer_misses_the_opening(stage, false)),
-    script("opening-missed-crash", 3, 4, |stage| {
-        counting::a_writer_misses_the_opening(stage, true)
+    script("opening-missed", 3, 4, |context| counting::a_writer_misses_the_opening(context, false)),
+    script("opening-missed-crash", 3, 4, |context| {
+        counting::a_writer_misses_the_opening(context, true)
     }),
     script("adopted-in-part", 3, 4, counting::a_writer_has_a_fixed_list).with_fixed_list(),
     script("marker-dies", 4, 4, counting::the_only_holder_dies_after_marking),
@@ -120,17 +120,17 @@ impl Script {
         });
         world.wait_for_clients()?;
         world.send_messages(6, Duration::from_millis(100))?;
-        let mut stage = ScenarioContext { world: &mut world, rng: Rng::new(seed) };
-        match (self.play)(&mut stage) {
+        let mut context = ScenarioContext { world: &mut world, rng: Rng::new(seed) };
+        match (self.play)(&mut context) {
             Ok(()) => {}
             Err(ScenarioStop::Violation(failure)) => return Err(failure),
             Err(ScenarioStop::Inconclusive) => {
                 return Err(world.failure("a visitor's request was not served".into()));
             }
         }
-        stage.heal();
-        stage.stall(&[]);
-        (0..self.machines).for_each(|n| stage.start(n));
+        context.heal();
+        context.stall(&[]);
+        (0..self.machines).for_each(|n| context.start(n));
         world.files.held_back.clear();
         world.end_visits();
         world.settle()?;

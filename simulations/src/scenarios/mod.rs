@@ -212,9 +212,9 @@ impl ScenarioRun {
             return Vec::new();
         }
         let mut play = || {
-            let scene = Scene::ALL[rng.below(Scene::ALL.len() as u64) as usize];
+            let scenario = Scene::ALL[rng.below(Scene::ALL.len() as u64) as usize];
             // Small enough for a TOML integer.
-            Self { scenario: scene, seed: rng.below(1 << 32) }
+            Self { scenario, seed: rng.below(1 << 32) }
         };
         let first = play();
         let more = first.seed % PLAYS_MAX;
@@ -225,13 +225,13 @@ impl ScenarioRun {
 impl World {
     /// Runs the scheduled scenarios in order.
     pub(crate) fn run_scenarios(&mut self) -> Result<(), Failure> {
-        for ScenarioRun { scenario: scene, seed: luck } in self.scenarios.clone() {
-            let mut stage = ScenarioContext { world: self, rng: Rng::new(luck) };
-            let played = stage.pause(BEFORE_MS).and_then(|()| scene.play(&mut stage));
-            stage.heal();
+        for ScenarioRun { scenario, seed } in self.scenarios.clone() {
+            let mut context = ScenarioContext { world: self, rng: Rng::new(seed) };
+            let played = context.pause(BEFORE_MS).and_then(|()| scenario.play(&mut context));
+            context.heal();
             self.end_visits();
             match played {
-                Ok(()) => *self.completed_scenarios.entry(scene).or_insert(0) += 1,
+                Ok(()) => *self.completed_scenarios.entry(scenario).or_insert(0) += 1,
                 Err(ScenarioStop::Inconclusive) => {}
                 Err(ScenarioStop::Violation(failure)) => return Err(failure),
             }
@@ -254,8 +254,8 @@ pub fn run_all_fault_free(seed: u64) -> Result<(), Failure> {
     // A timing-dependent scenario runs more than once.
     let often = std::iter::repeat_n(Scene::NameForTwo, 4);
     let all = Scene::IN_PEACE.iter().copied().chain(often);
-    let plays =
-        all.map(|scene| ScenarioRun { scenario: scene, seed: rng.below(1 << 32) }).collect();
+    let scenarios =
+        all.map(|scenario| ScenarioRun { scenario, seed: rng.below(1 << 32) }).collect();
     let (entries, redraws) = (Vec::new(), Redraws::Never);
     let mut world = World::of(&Schedule {
         swarm,
@@ -263,11 +263,13 @@ pub fn run_all_fault_free(seed: u64) -> Result<(), Failure> {
         entries,
         redraws,
         planted_fault: None,
-        scenarios: plays,
+        scenarios,
     });
     let played = world.run()?.played;
-    match Scene::IN_PEACE.iter().find(|scene| !played.contains_key(scene)) {
-        Some(scene) => Err(world.failure(format!("{} was not played to its end", scene.name()))),
+    match Scene::IN_PEACE.iter().find(|scenario| !played.contains_key(scenario)) {
+        Some(scenario) => {
+            Err(world.failure(format!("{} was not played to its end", scenario.name())))
+        }
         None => Ok(()),
     }
 }

@@ -26,14 +26,14 @@ const DELIVERY: Duration = Duration::from_millis(50);
 
 /// Creates a private room with two members. Returns its id and its name.
 fn create_group(
-    stage: &mut ScenarioContext<'_>,
+    context: &mut ScenarioContext<'_>,
     founder: &Guest,
     member: &Guest,
 ) -> ScenarioResult<(RoomId, String)> {
-    let name = format!("hush{}", stage.request_id().0);
+    let name = format!("hush{}", context.request_id().0);
     let group =
         CreateGroup { name: Some(name.clone()), people: vec![UserRef::Account(member.account)] };
-    match stage.ask_feature(founder.id, &group)? {
+    match context.request_feature(founder.id, &group)? {
         Item::RoomOpened(opened) => Ok((opened.room.id, name)),
         _ => Err(ScenarioStop::Inconclusive),
     }
@@ -41,14 +41,14 @@ fn create_group(
 
 /// Sends a message by name from a new session, as a script does. Returns the room that got it, if any did.
 fn script_sends(
-    stage: &mut ScenarioContext<'_>,
+    context: &mut ScenarioContext<'_>,
     n: usize,
     user: &Guest,
     name: &str,
 ) -> ScenarioResult<Option<RoomId>> {
-    stage.advance(CLOCK_SKEW)?;
-    let (script, mid) = (attach(stage, n, &user.token)?, stage.mid());
-    match stage.send_to_room(script, name, SECRET, mid)? {
+    context.advance(CLOCK_SKEW)?;
+    let (script, mid) = (attach(context, n, &user.token)?, context.mid());
+    match context.send_to_room(script, name, SECRET, mid)? {
         Item::Sent(sent) => Ok(Some(sent.room)),
         _ => Ok(None),
     }
@@ -56,11 +56,11 @@ fn script_sends(
 
 /// Starts a session that receives direct messages.
 pub(super) fn attach(
-    stage: &mut ScenarioContext<'_>,
+    context: &mut ScenarioContext<'_>,
     n: usize,
     token: &[u8],
 ) -> ScenarioResult<Visitor> {
-    let session = stage.connect(n);
+    let session = context.connect(n);
     let attach = Attach {
         minor: CLIENT_MINOR,
         token: token.to_vec(),
@@ -69,21 +69,21 @@ pub(super) fn attach(
         rooms: Vec::new(),
         direct: Direct::Take,
     };
-    stage.request(session, Request::Attach(attach));
-    stage.attach_result(session)?.map(|_| session).map_err(|_| ScenarioStop::Inconclusive)
+    context.request(session, Request::Attach(attach));
+    context.attach_result(session)?.map(|_| session).map_err(|_| ScenarioStop::Inconclusive)
 }
 
 /// A private room is renamed. Its former name is refused to an outsider, and keeps working for members.
-pub(super) fn an_outsider_wants_a_former_name(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let [ann, bob, eve] = [stage.guest(a)?, stage.guest(a)?, stage.guest(b)?];
-    let (room, name) = create_group(stage, &ann, &bob)?;
-    stage.perform(ann.id, &RenameRoom { room, name: format!("{name}-new") })?;
-    stage.wait_for_sync(&[a, b])?;
-    stage.ask_feature(eve.id, &MakeRoom { name: name.clone() })?;
-    stage.wait_for_sync(&[a, b])?;
-    if script_sends(stage, b, &bob, &name)? != Some(room) {
-        return Err(stage.violation("an outsider took the former name of a private room".into()));
+pub(super) fn an_outsider_wants_a_former_name(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let [ann, bob, eve] = [context.guest(a)?, context.guest(a)?, context.guest(b)?];
+    let (room, name) = create_group(context, &ann, &bob)?;
+    context.perform(ann.id, &RenameRoom { room, name: format!("{name}-new") })?;
+    context.wait_for_sync(&[a, b])?;
+    context.request_feature(eve.id, &MakeRoom { name: name.clone() })?;
+    context.wait_for_sync(&[a, b])?;
+    if script_sends(context, b, &bob, &name)? != Some(room) {
+        return Err(context.violation("an outsider took the former name of a private room".into()));
     }
     Ok(())
 }
@@ -91,108 +91,109 @@ pub(super) fn an_outsider_wants_a_former_name(stage: &mut ScenarioContext<'_>) -
 /// An outsider gets the name from a server that has not heard of the private room. After the partition, a member's
 /// message does not reach the outsider's room, even if the outsider added that member to it.
 pub(super) fn a_name_is_taken_across_a_partition(
-    stage: &mut ScenarioContext<'_>,
+    context: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let [ann, bob, eve] = [stage.guest(a)?, stage.guest(a)?, stage.guest(b)?];
-    stage.wait_for_sync(&[a, b])?;
-    stage.cut_off(b);
-    let (room, name) = create_group(stage, &ann, &bob)?;
-    if stage.rng.one_in(2) {
-        stage.perform(ann.id, &RenameRoom { room, name: format!("{name}-new") })?;
+    let [a, b] = context.servers()?;
+    let [ann, bob, eve] = [context.guest(a)?, context.guest(a)?, context.guest(b)?];
+    context.wait_for_sync(&[a, b])?;
+    context.cut_off(b);
+    let (room, name) = create_group(context, &ann, &bob)?;
+    if context.rng.one_in(2) {
+        context.perform(ann.id, &RenameRoom { room, name: format!("{name}-new") })?;
     }
-    if stage.rng.one_in(2) {
-        stage.perform(eve.id, &MakeRoom { name: name.clone() })?;
+    if context.rng.one_in(2) {
+        context.perform(eve.id, &MakeRoom { name: name.clone() })?;
     } else {
-        let people = vec![UserRef::Account(bob.account)];
-        stage.perform(eve.id, &CreateGroup { name: Some(name.clone()), people })?;
+        let users = vec![UserRef::Account(bob.account)];
+        context.perform(eve.id, &CreateGroup { name: Some(name.clone()), people: users })?;
     }
-    stage.heal();
-    stage.wait_for_sync(&[a, b])?;
-    if script_sends(stage, a, &bob, &name)?.is_some_and(|reached| reached != room) {
+    context.heal();
+    context.wait_for_sync(&[a, b])?;
+    if script_sends(context, a, &bob, &name)?.is_some_and(|reached| reached != room) {
         return Err(
-            stage.violation("a message for a private room reached an outsider's room".into())
+            context.violation("a message for a private room reached an outsider's room".into())
         );
     }
     Ok(())
 }
 
 /// Ann revokes her phone.
-pub(super) fn a_device_is_revoked(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b, c] = stage.servers()?;
-    let (ann, token) = with_phone(stage, a)?;
-    let device = stage.phone_of(&ann)?;
-    messages_overtake(stage, [a, b, c], &ann, &token, |stage| {
-        stage.perform(ann.id, &RevokeDevice { device })
+pub(super) fn a_device_is_revoked(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b, c] = context.servers()?;
+    let (ann, token) = with_phone(context, a)?;
+    let device = context.phone_of(&ann)?;
+    messages_overtake(context, [a, b, c], &ann, &token, |context| {
+        context.perform(ann.id, &RevokeDevice { device })
     })
 }
 
 /// Ann changes her password, which logs out her phone.
-pub(super) fn a_password_is_changed(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b, c] = stage.servers()?;
-    let (ann, token) = with_phone(stage, a)?;
+pub(super) fn a_password_is_changed(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b, c] = context.servers()?;
+    let (ann, token) = with_phone(context, a)?;
     let change = ChangePassword { old: Secret::new(PASSWORD), new: Secret::new("battery staple") };
-    messages_overtake(stage, [a, b, c], &ann, &token, |stage| stage.perform(ann.id, &change))
+    messages_overtake(context, [a, b, c], &ann, &token, |context| context.perform(ann.id, &change))
 }
 
 /// Ann registers, which ends her guest token.
-pub(super) fn a_guest_registers(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b, c] = stage.servers()?;
-    let ann = stage.guest(a)?;
-    let registers = |stage: &mut ScenarioContext<'_>| stage.perform(ann.id, &register(&ann.nick));
-    messages_overtake(stage, [a, b, c], &ann, &ann.token, registers)
+pub(super) fn a_guest_registers(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b, c] = context.servers()?;
+    let ann = context.guest(a)?;
+    let registers =
+        |context: &mut ScenarioContext<'_>| context.perform(ann.id, &register(&ann.nick));
+    messages_overtake(context, [a, b, c], &ann, &ann.token, registers)
 }
 
 /// A registered user, and the token of their phone.
-fn with_phone(stage: &mut ScenarioContext<'_>, n: usize) -> ScenarioResult<(Guest, Vec<u8>)> {
-    let user = stage.guest(n)?;
-    stage.perform(user.id, &register(&user.nick))?;
-    let (_, token) = stage.log_in(n, &user.nick)?;
+fn with_phone(context: &mut ScenarioContext<'_>, n: usize) -> ScenarioResult<(Guest, Vec<u8>)> {
+    let user = context.guest(n)?;
+    context.perform(user.id, &register(&user.nick))?;
+    let (_, token) = context.log_in(n, &user.nick)?;
     Ok((user, token))
 }
 
 /// A token is revoked on server `a`. Server `c` hears of that and then accepts private messages, which may reach `b`
 /// first. The token's holder on `b` gets them neither live nor from the history.
 pub(super) fn messages_overtake(
-    stage: &mut ScenarioContext<'_>,
+    context: &mut ScenarioContext<'_>,
     [a, b, c]: [usize; 3],
     user: &Guest,
     token: &[u8],
     revoke: impl FnOnce(&mut ScenarioContext<'_>) -> ScenarioResult<LogPosition>,
 ) -> ScenarioResult {
-    let writer = stage.guest(c)?;
-    stage.wait_for_sync(&[a, b, c])?;
-    let (_, name) = create_group(stage, &writer, user)?;
-    stage.wait_for_sync(&[a, b, c])?;
-    let thief = attach(stage, b, token)?;
-    let Item::RoomOpened(_) = stage.open_room(thief, &name, Mode::Watch)? else {
+    let writer = context.guest(c)?;
+    context.wait_for_sync(&[a, b, c])?;
+    let (_, name) = create_group(context, &writer, user)?;
+    context.wait_for_sync(&[a, b, c])?;
+    let thief = attach(context, b, token)?;
+    let Item::RoomOpened(_) = context.open_room(thief, &name, Mode::Watch)? else {
         return Err(ScenarioStop::Inconclusive);
     };
-    stage.cut(a, b);
-    let revoked = revoke(stage)?;
-    stage.wait_for_events(c, revoked)?;
+    context.cut(a, b);
+    let revoked = revoke(context)?;
+    context.wait_for_events(c, revoked)?;
     let room = Target::Room(name);
     let mut conversations =
         [(room.clone(), room), (Target::Account(user.account), Target::Account(writer.account))];
     // A withheld message also holds back those behind it, so each kind must sometimes be the first.
-    if stage.rng.one_in(2) {
+    if context.rng.one_in(2) {
         conversations.reverse();
     }
     for (to, of) in conversations {
-        let mid = stage.mid();
-        let Item::Sent(sent) = stage.send_message(writer.id, &to, SECRET, mid)? else {
+        let mid = context.mid();
+        let Item::Sent(sent) = context.send_message(writer.id, &to, SECRET, mid)? else {
             return Err(ScenarioStop::Inconclusive);
         };
-        stage.wait_for_events(b, LogPosition::at_key(sent.key))?;
-        let request = stage.request_id();
-        stage.request(thief, History { request, of, before: None, limit: 5 }.into());
-        stage.advance(DELIVERY)?;
+        context.wait_for_events(b, LogPosition::at_key(sent.key))?;
+        let request = context.request_id();
+        context.request(thief, History { request, of, before: None, limit: 5 }.into());
+        context.advance(DELIVERY)?;
     }
-    stage.heal();
-    stage.wait_for_events(b, revoked)?;
-    stage.advance(DELIVERY)?;
-    if stage.has_received(thief, SECRET) {
-        return Err(stage.violation("a revoked token read a later private message".into()));
+    context.heal();
+    context.wait_for_events(b, revoked)?;
+    context.advance(DELIVERY)?;
+    if context.has_received(thief, SECRET) {
+        return Err(context.violation("a revoked token read a later private message".into()));
     }
     Ok(())
 }

@@ -75,8 +75,8 @@ impl Script {
             scenarios: Vec::new(),
         });
         world.wait_for_clients()?;
-        let stage = ScenarioContext { world: &mut world, rng: Rng::new(seed) };
-        match PushScenario::new(stage).and_then(|mut scenario| (self.play)(&mut scenario)) {
+        let context = ScenarioContext { world: &mut world, rng: Rng::new(seed) };
+        match PushScenario::new(context).and_then(|mut scenario| (self.play)(&mut scenario)) {
             Ok(()) => Ok(()),
             Err(ScenarioStop::Violation(failure)) => Err(failure),
             Err(ScenarioStop::Inconclusive) => {

@@ -33,62 +33,62 @@ pub(super) fn ban(room: RoomId, guest: &Guest) -> Ban {
 }
 
 /// A non-member is refused an action that is reserved for moderators.
-pub(super) fn a_stranger_asks(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let (host, stranger) = (stage.guest(a)?, stage.guest(b)?);
-    let (room, _) = stage.create_room(&host)?;
-    stage.wait_for_sync(&[a, b])?;
-    let (door, listing) = (Some(Door::Invited), Some(Listing::Hidden));
-    let set = SetRoom { room, door, listing, writers: Some(Writers::Ops) };
-    match stage.ask_feature(stranger.id, &set)? {
+pub(super) fn a_stranger_asks(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let (host, stranger) = (context.guest(a)?, context.guest(b)?);
+    let (room, _) = context.create_room(&host)?;
+    context.wait_for_sync(&[a, b])?;
+    let (join_policy, listing) = (Some(Door::Invited), Some(Listing::Hidden));
+    let set = SetRoom { room, door: join_policy, listing, writers: Some(Writers::Ops) };
+    match context.request_feature(stranger.id, &set)? {
         Item::Refused(_) => Ok(()),
-        _ => Err(stage.violation("a stranger has closed a room".into())),
+        _ => Err(context.violation("a stranger has closed a room".into())),
     }
 }
 
 /// Once a server knows that a user is read-only in a room, it refuses their messages there.
-pub(super) fn somebody_is_quiet(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let (host, guest) = (stage.guest(a)?, stage.guest(b)?);
-    let (room, name) = stage.create_room(&host)?;
-    stage.wait_for_sync(&[a, b])?;
-    stage.open_room(guest.id, &name, Mode::Join)?;
-    let whom = UserRef::Account(guest.account);
-    let quiet = stage.perform(host.id, &SetReadOnly { room, whom, to: Switch::On })?;
-    stage.wait_for_events(b, quiet)?;
-    let mid = stage.mid();
-    match stage.send_to_room(guest.id, &name, "but", mid)? {
+pub(super) fn somebody_is_quiet(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let (host, guest) = (context.guest(a)?, context.guest(b)?);
+    let (room, name) = context.create_room(&host)?;
+    context.wait_for_sync(&[a, b])?;
+    context.open_room(guest.id, &name, Mode::Join)?;
+    let user = UserRef::Account(guest.account);
+    let quiet = context.perform(host.id, &SetReadOnly { room, whom: user, to: Switch::On })?;
+    context.wait_for_events(b, quiet)?;
+    let mid = context.mid();
+    match context.send_to_room(guest.id, &name, "but", mid)? {
         Item::Refused(_) => Ok(()),
-        _ => Err(stage.violation("a read-only user sent a message".into())),
+        _ => Err(context.violation("a read-only user sent a message".into())),
     }
 }
 
 /// A user who joins at a server that doesn't know of their ban is out once all servers know.
-pub(super) fn a_ban_meets_a_join(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let (host, guest) = (stage.guest(a)?, stage.guest(b)?);
-    let (room, name) = stage.create_room(&host)?;
-    stage.wait_for_sync(&[a, b])?;
-    stage.cut_off(b);
+pub(super) fn a_ban_meets_a_join(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let (host, guest) = (context.guest(a)?, context.guest(b)?);
+    let (room, name) = context.create_room(&host)?;
+    context.wait_for_sync(&[a, b])?;
+    context.cut_off(b);
     let joins =
-        |stage: &mut ScenarioContext<'_>| match stage.open_room(guest.id, &name, Mode::Join)? {
+        |context: &mut ScenarioContext<'_>| match context.open_room(guest.id, &name, Mode::Join)? {
             Item::RoomOpened(_) => Ok(()),
             _ => Err(ScenarioStop::Inconclusive),
         };
-    let is_first = stage.rng.one_in(2);
+    let is_first = context.rng.one_in(2);
     if is_first {
-        joins(stage)?;
+        joins(context)?;
     }
-    stage.perform(host.id, &ban(room, &guest))?;
+    context.perform(host.id, &ban(room, &guest))?;
     if !is_first {
-        joins(stage)?;
+        joins(context)?;
     }
-    stage.heal();
-    stage.wait_for_sync(&[a, b])?;
+    context.heal();
+    context.wait_for_sync(&[a, b])?;
     for n in [a, b] {
-        if stage.rooms(n)?.is_member(room, guest.account) {
-            let what = format!("on {}, a banned user is in the room", stage.server_name(n));
-            return Err(stage.violation(what));
+        if context.rooms(n)?.is_member(room, guest.account) {
+            let what = format!("on {}, a banned user is in the room", context.server_name(n));
+            return Err(context.violation(what));
         }
     }
     Ok(())
@@ -102,19 +102,19 @@ impl ScenarioContext<'_> {
         servers: [usize; 3],
     ) -> ScenarioResult<(RoomId, String, [Guest; 3])> {
         let [a, b, c] = servers;
-        let people = [self.guest(a)?, self.guest(b)?, self.guest(c)?];
-        let (room, name) = self.create_room(&people[0])?;
+        let users = [self.guest(a)?, self.guest(b)?, self.guest(c)?];
+        let (room, name) = self.create_room(&users[0])?;
         self.wait_for_sync(&servers)?;
-        for member in &people[1..] {
+        for member in &users[1..] {
             let Item::RoomOpened(_) = self.open_room(member.id, &name, Mode::Join)? else {
                 return Err(ScenarioStop::Inconclusive);
             };
         }
         self.wait_for_sync(&servers)?;
-        let closed = self.perform(people[0].id, &make_private(room))?;
+        let closed = self.perform(users[0].id, &make_private(room))?;
         self.wait_for_events(b, closed)?;
         self.wait_for_events(c, closed)?;
-        Ok((room, name, people))
+        Ok((room, name, users))
     }
 
     /// Sends the secret message.
@@ -134,12 +134,14 @@ impl ScenarioContext<'_> {
     /// checks that they don't receive it.
     pub(super) fn send_secret_and_check(
         &mut self,
-        (speaker, room): (Visitor, &str),
-        (listener, n): (&Guest, usize),
+        speaker: Visitor,
+        room: &str,
+        listener: &Guest,
+        n: usize,
         out: LogPosition,
     ) -> ScenarioResult {
-        let said = self.send_secret(speaker, room)?;
-        self.wait_for_events(n, said)?;
+        let secret = self.send_secret(speaker, room)?;
+        self.wait_for_events(n, secret)?;
         self.advance(SHOWN_WITHIN)?;
         self.expect_secret_withheld(listener, out)
     }
@@ -170,89 +172,91 @@ impl ScenarioContext<'_> {
 
 /// A user only watches a room. A server that knows that the room is now private, or that they are
 /// banned, delivers nothing more to them.
-pub(super) fn an_onlooker_is_put_out(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let (host, guest) = (stage.guest(a)?, stage.guest(b)?);
-    let (room, name) = stage.create_room(&host)?;
-    stage.wait_for_sync(&[a, b])?;
-    let Item::RoomOpened(_) = stage.open_room(guest.id, &name, Mode::Watch)? else {
+pub(super) fn an_onlooker_is_put_out(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let (host, guest) = (context.guest(a)?, context.guest(b)?);
+    let (room, name) = context.create_room(&host)?;
+    context.wait_for_sync(&[a, b])?;
+    let Item::RoomOpened(_) = context.open_room(guest.id, &name, Mode::Watch)? else {
         return Err(ScenarioStop::Inconclusive);
     };
-    let out = if stage.rng.one_in(2) {
-        stage.perform(host.id, &make_private(room))?
+    let out = if context.rng.one_in(2) {
+        context.perform(host.id, &make_private(room))?
     } else {
-        stage.perform(host.id, &ban(room, &guest))?
+        context.perform(host.id, &ban(room, &guest))?
     };
-    stage.wait_for_events(b, out)?;
-    stage.send_secret_and_check((host.id, &name), (&guest, b), out)
+    context.wait_for_events(b, out)?;
+    context.send_secret_and_check(host.id, &name, &guest, b, out)
 }
 
 /// A message reaches a server before a ban that its sender's server already knew. The banned user
 /// must not receive it there.
-pub(super) fn a_line_comes_before_a_ban(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b, c] = stage.servers()?;
-    let (room, name, [host, guest, writer]) = stage.private_room([a, b, c])?;
-    stage.cut(a, b);
-    let out = stage.perform(host.id, &ban(room, &guest))?;
-    stage.wait_for_events(c, out)?;
-    stage.send_secret_and_check((writer.id, &name), (&guest, b), out)?;
-    stage.heal();
-    stage.wait_for_events(b, out)?;
-    stage.advance(SHOWN_WITHIN)?;
-    stage.expect_secret_withheld(&guest, out)
+pub(super) fn a_line_comes_before_a_ban(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b, c] = context.servers()?;
+    let (room, name, [host, guest, writer]) = context.private_room([a, b, c])?;
+    context.cut(a, b);
+    let out = context.perform(host.id, &ban(room, &guest))?;
+    context.wait_for_events(c, out)?;
+    context.send_secret_and_check(writer.id, &name, &guest, b, out)?;
+    context.heal();
+    context.wait_for_events(b, out)?;
+    context.advance(SHOWN_WITHIN)?;
+    context.expect_secret_withheld(&guest, out)
 }
 
 /// Nor may the banned user find it in the history, although it is on that server's disk.
-pub(super) fn a_page_is_read_before_a_ban(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b, c] = stage.servers()?;
-    let (room, name, [host, guest, writer]) = stage.private_room([a, b, c])?;
-    stage.cut(a, b);
-    let out = stage.perform(host.id, &ban(room, &guest))?;
-    stage.wait_for_events(c, out)?;
-    let said = stage.send_secret(writer.id, &name)?;
-    stage.wait_for_events(b, said)?;
+pub(super) fn a_page_is_read_before_a_ban(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b, c] = context.servers()?;
+    let (room, name, [host, guest, writer]) = context.private_room([a, b, c])?;
+    context.cut(a, b);
+    let out = context.perform(host.id, &ban(room, &guest))?;
+    context.wait_for_events(c, out)?;
+    let secret = context.send_secret(writer.id, &name)?;
+    context.wait_for_events(b, secret)?;
     let page = |request| {
         let of = Target::Room(name.clone());
         Request::from(History { request, of, before: None, limit: 5 })
     };
-    match stage.ask(guest.id, page)? {
-        Item::Page(_) => stage.expect_secret_withheld(&guest, out),
+    match context.call(guest.id, page)? {
+        Item::Page(_) => context.expect_secret_withheld(&guest, out),
         _ => Err(ScenarioStop::Inconclusive),
     }
 }
 
 /// A server that was cut off gets the ban and the message together, possibly the message first. The
 /// banned user must not receive it.
-pub(super) fn a_server_catches_up_with_a_ban(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b, c] = stage.servers()?;
-    let (room, name, [host, guest, writer]) = stage.private_room([a, b, c])?;
-    stage.cut_off(b);
-    let out = stage.perform(host.id, &ban(room, &guest))?;
-    stage.wait_for_events(c, out)?;
-    let said = stage.send_secret(writer.id, &name)?;
+pub(super) fn a_server_catches_up_with_a_ban(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b, c] = context.servers()?;
+    let (room, name, [host, guest, writer]) = context.private_room([a, b, c])?;
+    context.cut_off(b);
+    let out = context.perform(host.id, &ban(room, &guest))?;
+    context.wait_for_events(c, out)?;
+    let secret = context.send_secret(writer.id, &name)?;
     // By then both are held by the partition, so they arrive together.
-    stage.advance(SHOWN_WITHIN)?;
-    stage.heal();
-    stage.wait_for_events(b, out)?;
-    stage.wait_for_events(b, said)?;
-    stage.advance(SHOWN_WITHIN)?;
-    stage.expect_secret_withheld(&guest, out)
+    context.advance(SHOWN_WITHIN)?;
+    context.heal();
+    context.wait_for_events(b, out)?;
+    context.wait_for_events(b, secret)?;
+    context.advance(SHOWN_WITHIN)?;
+    context.expect_secret_withheld(&guest, out)
 }
 
 /// A message reaches a server before a suspension that its sender's server already knew. The
 /// suspended user must not receive it.
-pub(super) fn a_line_comes_before_a_suspension(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b, c] = stage.servers()?;
-    let (_, name, [owner, guest, writer]) = stage.private_room([a, b, c])?;
-    stage.claim_ownership(&owner)?;
-    stage.cut(a, b);
+pub(super) fn a_line_comes_before_a_suspension(
+    context: &mut ScenarioContext<'_>,
+) -> ScenarioResult {
+    let [a, b, c] = context.servers()?;
+    let (_, name, [owner, guest, writer]) = context.private_room([a, b, c])?;
+    context.claim_ownership(&owner)?;
+    context.cut(a, b);
     let (account, term, reason) = (guest.account, Term::ForGood, "spam".into());
-    let out = stage.perform(owner.id, &Suspend { account, term, reason })?;
-    stage.wait_for_events(c, out)?;
-    let said = stage.send_secret(writer.id, &name)?;
-    stage.wait_for_events(b, said)?;
-    stage.heal();
-    stage.wait_for_events(b, out)?;
-    stage.advance(SHOWN_WITHIN)?;
-    stage.expect_secret_not_received(&guest, out)
+    let out = context.perform(owner.id, &Suspend { account, term, reason })?;
+    context.wait_for_events(c, out)?;
+    let secret = context.send_secret(writer.id, &name)?;
+    context.wait_for_events(b, secret)?;
+    context.heal();
+    context.wait_for_events(b, out)?;
+    context.advance(SHOWN_WITHIN)?;
+    context.expect_secret_not_received(&guest, out)
 }

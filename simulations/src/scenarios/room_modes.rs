@@ -8,38 +8,38 @@ use super::room_access::SHOWN_WITHIN;
 use super::{ScenarioResult, ScenarioStop};
 
 /// The room gets a key.
-pub(super) fn a_message_overtakes_a_key(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    a_message_overtakes(stage, |_| RoomMode::Key(Some("hardtack".into())))
+pub(super) fn a_message_overtakes_a_key(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    a_message_overtakes(context, |_| RoomMode::Key(Some("hardtack".into())))
 }
 
 /// The watcher's name is banned.
-pub(super) fn a_message_overtakes_a_mask(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    a_message_overtakes(stage, |nick| RoomMode::Mask(MaskList::Bans, nick.into(), true))
+pub(super) fn a_message_overtakes_a_mask(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    a_message_overtakes(context, |nick| RoomMode::Mask(MaskList::Bans, nick.into(), true))
 }
 
 /// A user watches a room on `b` while a mode that excludes them is set on `a`. Server `c` hears of
 /// the mode and then accepts a message, which reaches `b` first.
 fn a_message_overtakes(
-    stage: &mut ScenarioContext<'_>,
+    context: &mut ScenarioContext<'_>,
     mode_against: fn(&str) -> RoomMode,
 ) -> ScenarioResult {
-    let [a, b, c] = stage.servers()?;
-    let [host, watcher, writer] = [stage.guest(a)?, stage.guest(b)?, stage.guest(c)?];
-    let (_, name) = stage.create_room(&host)?;
-    stage.wait_for_sync(&[a, b, c])?;
+    let [a, b, c] = context.servers()?;
+    let [host, watcher, writer] = [context.guest(a)?, context.guest(b)?, context.guest(c)?];
+    let (_, name) = context.create_room(&host)?;
+    context.wait_for_sync(&[a, b, c])?;
     for (user, mode) in [(&writer, Mode::Join), (&watcher, Mode::Watch)] {
-        let Item::RoomOpened(_) = stage.open_room(user.id, &name, mode)? else {
+        let Item::RoomOpened(_) = context.open_room(user.id, &name, mode)? else {
             return Err(ScenarioStop::Inconclusive);
         };
     }
-    stage.wait_for_sync(&[a, b, c])?;
-    stage.cut(a, b);
+    context.wait_for_sync(&[a, b, c])?;
+    context.cut(a, b);
     let change = SetRoomMode { room: name.clone(), mode: mode_against(&watcher.nick) };
-    let excluded = stage.perform(host.id, &change)?;
-    stage.wait_for_events(c, excluded)?;
-    stage.send_secret_and_check((writer.id, &name), (&watcher, b), excluded)?;
-    stage.heal();
-    stage.wait_for_events(b, excluded)?;
-    stage.advance(SHOWN_WITHIN)?;
-    stage.expect_secret_withheld(&watcher, excluded)
+    let excluded = context.perform(host.id, &change)?;
+    context.wait_for_events(c, excluded)?;
+    context.send_secret_and_check(writer.id, &name, &watcher, b, excluded)?;
+    context.heal();
+    context.wait_for_events(b, excluded)?;
+    context.advance(SHOWN_WITHIN)?;
+    context.expect_secret_withheld(&watcher, excluded)
 }

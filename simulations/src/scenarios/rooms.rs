@@ -36,13 +36,19 @@ const LONG_AGO: Duration = Duration::from_secs(5);
 
 impl ScenarioContext<'_> {
     /// Grants or revokes a moderator role.
-    fn set_role(&mut self, who: &Guest, room: &str, whom: &Guest, rank: Rank) -> ScenarioResult {
+    fn set_role(
+        &mut self,
+        guest: &Guest,
+        room: &str,
+        target: &Guest,
+        rank: Rank,
+    ) -> ScenarioResult {
         let mid = self.mid();
         let role = |request| {
-            let (room, nick) = (room.to_string(), whom.nick.clone());
+            let (room, nick) = (room.to_string(), target.nick.clone());
             Role { request, room, nick, rank }.with_mid(request, mid)
         };
-        match self.ask(who.id, role)? {
+        match self.call(guest.id, role)? {
             Item::Done(_) => Ok(()),
             _ => Err(ScenarioStop::Inconclusive),
         }
@@ -51,18 +57,18 @@ impl ScenarioContext<'_> {
     /// Creates a room with its founder and a moderator at one server, and a second moderator at
     /// another.
     fn with_ops(&mut self, [a, b]: [usize; 2]) -> ScenarioResult<(RoomId, String, [Guest; 3])> {
-        let people = [self.guest(a)?, self.guest(a)?, self.guest(b)?];
-        let (room, name) = self.create_room(&people[0])?;
+        let users = [self.guest(a)?, self.guest(a)?, self.guest(b)?];
+        let (room, name) = self.create_room(&users[0])?;
         self.wait_for_sync(&[a, b])?;
-        for op in &people[1..] {
+        for op in &users[1..] {
             self.open_room(op.id, &name, Mode::Join)?;
         }
         self.wait_for_sync(&[a, b])?;
-        for op in &people[1..] {
-            self.set_role(&people[0], &name, op, Rank::Op)?;
+        for op in &users[1..] {
+            self.set_role(&users[0], &name, op, Rank::Op)?;
         }
         self.wait_for_sync(&[a, b])?;
-        Ok((room, name, people))
+        Ok((room, name, users))
     }
 
     /// The same, after the two moderators have demoted each other on opposite sides of a partition.
@@ -70,15 +76,15 @@ impl ScenarioContext<'_> {
         &mut self,
         [a, b]: [usize; 2],
     ) -> ScenarioResult<(RoomId, String, [Guest; 3])> {
-        let (room, name, people) = self.with_ops([a, b])?;
-        let [_, one, other] = &people;
+        let (room, name, users) = self.with_ops([a, b])?;
+        let [_, one, other] = &users;
         self.cut_off(b);
         self.set_role(one, &name, other, Rank::Member)?;
         self.set_role(other, &name, one, Rank::Member)?;
         self.heal();
         self.wait_for_sync(&[a, b])?;
-        self.expect_roles([a, b], room, &people, [Rank::Founder, Rank::Member, Rank::Member])?;
-        Ok((room, name, people))
+        self.expect_roles([a, b], room, &users, [Rank::Founder, Rank::Member, Rank::Member])?;
+        Ok((room, name, users))
     }
 
     /// Checks that these servers give these users these roles in a room.
@@ -86,12 +92,12 @@ impl ScenarioContext<'_> {
         &self,
         servers: [usize; 2],
         room: RoomId,
-        people: &[Guest; 3],
+        users: &[Guest; 3],
         ranks: [Rank; 3],
     ) -> ScenarioResult {
         for n in servers {
             let rooms = self.rooms(n)?;
-            let have = people.each_ref().map(|who| rooms.rank(room, who.account));
+            let have = users.each_ref().map(|who| rooms.rank(room, who.account));
             if have != ranks {
                 let what = format!("by {} people are {have:?}, not {ranks:?}", self.server_name(n));
                 return Err(self.violation(what));
@@ -103,75 +109,81 @@ impl ScenarioContext<'_> {
 
 /// Two moderators who demote each other concurrently at two servers both lose the role, and the
 /// founder remains.
-pub(super) fn two_ops_demote_each_other(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let servers = stage.servers()?;
-    stage.with_former_ops(servers).map(drop)
+pub(super) fn two_ops_demote_each_other(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let servers = context.servers()?;
+    context.with_former_ops(servers).map(drop)
 }
 
 /// The founder can then transfer the room. The cluster's owner can appoint a moderator once none is
 /// left in it, and not before.
-pub(super) fn nobody_is_left(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let (room, name, people) = stage.with_former_ops([a, b])?;
-    let [founder, next, member] = &people;
-    stage.perform(founder.id, &TransferRoom { room, to: UserRef::Account(next.account) })?;
-    stage.wait_for_sync(&[a, b])?;
-    stage.expect_roles([a, b], room, &people, [Rank::Op, Rank::Founder, Rank::Member])?;
-    let owner = stage.guest(a)?;
-    stage.claim_ownership(&owner)?;
+pub(super) fn nobody_is_left(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let (room, name, users) = context.with_former_ops([a, b])?;
+    let [founder, next, member] = &users;
+    context.perform(founder.id, &TransferRoom { room, to: UserRef::Account(next.account) })?;
+    context.wait_for_sync(&[a, b])?;
+    context.expect_roles([a, b], room, &users, [Rank::Op, Rank::Founder, Rank::Member])?;
+    let owner = context.guest(a)?;
+    context.claim_ownership(&owner)?;
     let appoint = Appoint { room, account: member.account, rank: Rank::Op };
-    let Item::Refused(_) = stage.ask_feature(owner.id, &appoint)? else {
-        return Err(stage.violation("the owner appointed an op where some are left".into()));
+    let Item::Refused(_) = context.request_feature(owner.id, &appoint)? else {
+        return Err(context.violation("the owner appointed an op where some are left".into()));
     };
-    stage.leave_room(founder.id, &name)?;
-    stage.leave_room(next.id, &name)?;
-    stage.perform(owner.id, &appoint)?;
-    stage.wait_for_sync(&[a, b])?;
-    stage.expect_roles([a, b], room, &people, [Rank::Op, Rank::Founder, Rank::Op])
+    context.leave_room(founder.id, &name)?;
+    context.leave_room(next.id, &name)?;
+    context.perform(owner.id, &appoint)?;
+    context.wait_for_sync(&[a, b])?;
+    context.expect_roles([a, b], room, &users, [Rank::Op, Rank::Founder, Rank::Op])
 }
 
 /// A founder and two moderators make random changes at two servers without waiting for answers.
 /// After healing, all servers must have the same result.
-pub(super) fn much_is_changed_at_once(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let (room, name, people) = stage.with_ops([a, b])?;
-    if stage.rng.one_in(2) {
-        stage.cut_off(b);
+pub(super) fn much_is_changed_at_once(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let (room, name, users) = context.with_ops([a, b])?;
+    if context.rng.one_in(2) {
+        context.cut_off(b);
     }
     for nth in 0..CHANGES {
-        let (request, who) = (stage.request_id(), &people[nth % 3]);
-        let whom = stage.rng.below(3) as usize;
-        let change = stage.change(request, room, &name, &people[whom]);
-        stage.request(who.id, change);
-        stage.pause(10)?;
+        let (request, who) = (context.request_id(), &users[nth % 3]);
+        let target = context.rng.below(3) as usize;
+        let change = context.change(request, room, &name, &users[target]);
+        context.request(who.id, change);
+        context.pause(10)?;
     }
-    stage.heal();
-    stage.wait_for_sync(&[a, b])
+    context.heal();
+    context.wait_for_sync(&[a, b])
 }
 
 impl ScenarioContext<'_> {
     /// A random moderation request.
     fn change(&mut self, request: RequestId, room: RoomId, name: &str, guest: &Guest) -> Request {
-        let (mid, whom) = (self.mid(), UserRef::Account(guest.account));
+        let (mid, user) = (self.mid(), UserRef::Account(guest.account));
         let rng = &mut self.rng;
         let to = if rng.one_in(2) { Switch::On } else { Switch::Off };
         match rng.below(8) {
             0 => kit::feature_request(request, mid, &ban(room, guest)),
-            1 => {
-                kit::feature_request(request, mid, &Ban { room, whom, sentence: BanAction::Lifted })
-            }
-            2 => kit::feature_request(request, mid, &SetReadOnly { room, whom, to }),
-            3 => kit::feature_request(request, mid, &AdmitUser { room, whom }),
-            4 => kit::feature_request(request, mid, &TransferRoom { room, to: whom }),
+            1 => kit::feature_request(
+                request,
+                mid,
+                &Ban { room, whom: user, sentence: BanAction::Lifted },
+            ),
+            2 => kit::feature_request(request, mid, &SetReadOnly { room, whom: user, to }),
+            3 => kit::feature_request(request, mid, &AdmitUser { room, whom: user }),
+            4 => kit::feature_request(request, mid, &TransferRoom { room, to: user }),
             5 => {
                 let name = format!("{name}-{}", rng.below(3));
                 kit::feature_request(request, mid, &RenameRoom { room, name })
             }
             _ => {
-                let door = Some(if rng.one_in(2) { Door::Open } else { Door::Invited });
+                let join_policy = Some(if rng.one_in(2) { Door::Open } else { Door::Invited });
                 let listing = Some(if rng.one_in(2) { Listing::Listed } else { Listing::Hidden });
                 let writers = Some(if rng.one_in(2) { Writers::All } else { Writers::Ops });
-                kit::feature_request(request, mid, &SetRoom { room, door, listing, writers })
+                kit::feature_request(
+                    request,
+                    mid,
+                    &SetRoom { room, door: join_policy, listing, writers },
+                )
             }
         }
     }
@@ -179,58 +191,61 @@ impl ScenarioContext<'_> {
 
 /// No room can be deleted while a server is unreachable.
 pub(super) fn a_room_is_deleted_while_a_server_is_away(
-    stage: &mut ScenarioContext<'_>,
+    context: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
-    let [a, away] = stage.servers()?;
-    let host = stage.guest(a)?;
-    let (room, _) = stage.create_room(&host)?;
-    stage.unlink(a, away);
-    let is_away = |stage: &ScenarioContext<'_>| {
-        let replica = stage.world.servers[a].replica.as_ref();
-        replica.is_some_and(|replica| replica.drain().unreachable.contains(stage.server_name(away)))
+    let [a, away] = context.servers()?;
+    let host = context.guest(a)?;
+    let (room, _) = context.create_room(&host)?;
+    context.unlink(a, away);
+    let is_away = |context: &ScenarioContext<'_>| {
+        let replica = context.world.servers[a].replica.as_ref();
+        replica
+            .is_some_and(|replica| replica.drain().unreachable.contains(context.server_name(away)))
     };
-    stage.until(is_away)?;
-    match stage.ask_feature(host.id, &DeleteRoom { room })? {
+    context.until(is_away)?;
+    match context.request_feature(host.id, &DeleteRoom { room })? {
         Item::Refused(_) => Ok(()),
-        _ if !is_away(stage) => Err(ScenarioStop::Inconclusive),
+        _ if !is_away(context) => Err(ScenarioStop::Inconclusive),
         _ => {
             let what =
-                format!("a room was deleted, and {} could not know", stage.server_name(away));
-            Err(stage.violation(what))
+                format!("a room was deleted, and {} could not know", context.server_name(away));
+            Err(context.violation(what))
         }
     }
 }
 
 /// Using a deleted room's name creates a new room, with neither the members nor the messages of the
 /// old one.
-pub(super) fn a_room_is_made_again(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let [founder, member, next] = [stage.guest(a)?, stage.guest(b)?, stage.guest(b)?];
-    let (room, name) = stage.create_room(&founder)?;
-    stage.wait_for_sync(&[a, b])?;
-    stage.open_room(member.id, &name, Mode::Join)?;
-    let mid = stage.mid();
-    let Item::Sent(_) = stage.send_to_room(member.id, &name, "hello", mid)? else {
+pub(super) fn a_room_is_made_again(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let [founder, member, next] = [context.guest(a)?, context.guest(b)?, context.guest(b)?];
+    let (room, name) = context.create_room(&founder)?;
+    context.wait_for_sync(&[a, b])?;
+    context.open_room(member.id, &name, Mode::Join)?;
+    let mid = context.mid();
+    let Item::Sent(_) = context.send_to_room(member.id, &name, "hello", mid)? else {
         return Err(ScenarioStop::Inconclusive);
     };
-    stage.wait_for_sync(&[a, b])?;
-    stage.wait_for_all_links(a)?;
-    stage.perform(founder.id, &DeleteRoom { room })?;
-    stage.wait_for_sync(&[a, b])?;
-    let again = stage.join_when_free(&next, &name)?;
-    stage.wait_for_sync(&[a, b])?;
-    let is_repeated = matches!(stage.send_to_room(member.id, &name, "hello", mid)?, Item::Sent(_));
-    if !stage.clocks_were_correct() {
+    context.wait_for_sync(&[a, b])?;
+    context.wait_for_all_links(a)?;
+    context.perform(founder.id, &DeleteRoom { room })?;
+    context.wait_for_sync(&[a, b])?;
+    let again = context.join_when_free(&next, &name)?;
+    context.wait_for_sync(&[a, b])?;
+    let is_repeated =
+        matches!(context.send_to_room(member.id, &name, "hello", mid)?, Item::Sent(_));
+    if !context.clocks_were_correct() {
         return Err(ScenarioStop::Inconclusive);
     }
     if is_repeated {
-        return Err(stage.violation("a line for a deleted room stands in the next one".into()));
+        return Err(context.violation("a line for a deleted room stands in the next one".into()));
     }
     for n in [a, b] {
-        let rooms = stage.rooms(n)?;
+        let rooms = context.rooms(n)?;
         if rooms.members(again).ne([next.account]) || rooms.founder(again) != Some(next.account) {
-            let what = format!("by {} a new room has people of the old one", stage.server_name(n));
-            return Err(stage.violation(what));
+            let what =
+                format!("by {} a new room has people of the old one", context.server_name(n));
+            return Err(context.violation(what));
         }
     }
     Ok(())
@@ -238,20 +253,22 @@ pub(super) fn a_room_is_made_again(stage: &mut ScenarioContext<'_>) -> ScenarioR
 
 /// A message reaches the room that it was written for, even if that was renamed and another room
 /// now has its old name.
-pub(super) fn a_name_is_given_on(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let [founder, next, writer] = [stage.guest(a)?, stage.guest(a)?, stage.guest(b)?];
-    let (room, name) = stage.create_room(&founder)?;
-    let mid = stage.mid();
-    stage.advance(LONG_AGO)?;
-    stage.perform(founder.id, &RenameRoom { room, name: format!("{name}-old") })?;
-    stage.perform(next.id, &MakeRoom { name: name.clone() })?;
-    stage.wait_for_sync(&[a, b])?;
-    let Item::Sent(sent) = stage.send_to_room(writer.id, &name, "hello", mid)? else {
+pub(super) fn a_name_is_given_on(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let [founder, next, writer] = [context.guest(a)?, context.guest(a)?, context.guest(b)?];
+    let (room, name) = context.create_room(&founder)?;
+    let mid = context.mid();
+    context.advance(LONG_AGO)?;
+    context.perform(founder.id, &RenameRoom { room, name: format!("{name}-old") })?;
+    context.perform(next.id, &MakeRoom { name: name.clone() })?;
+    context.wait_for_sync(&[a, b])?;
+    let Item::Sent(sent) = context.send_to_room(writer.id, &name, "hello", mid)? else {
         return Err(ScenarioStop::Inconclusive);
     };
-    if sent.room != room && stage.clocks_were_correct() {
-        return Err(stage.violation("a line stands in the next room of the name it was for".into()));
+    if sent.room != room && context.clocks_were_correct() {
+        return Err(
+            context.violation("a line stands in the next room of the name it was for".into())
+        );
     }
     Ok(())
 }
@@ -261,12 +278,17 @@ impl ScenarioContext<'_> {
     /// an outsider join a private group.
     fn expect_groups_always_private(&self, n: usize, stranger: &Guest) -> ScenarioResult {
         let server = &self.world.servers[n];
-        let (log, mut heard) = (Log::of(server.origin), Rooms::default());
+        let (log, mut received) = (Log::of(server.origin), Rooms::default());
         for entry in server.disk.logs.get(&log).into_iter().flatten() {
-            heard.apply(log, &entry.event);
+            received.apply(log, &entry.event);
             let room = entry.event.room;
-            let joins =
-                access::authorize(&heard, self.wall_ms(), stranger.account, room, Permission::Join);
+            let joins = access::authorize(
+                &received,
+                self.wall_ms(),
+                stranger.account,
+                room,
+                Permission::Join,
+            );
             if room.is_group() && joins.is_ok() {
                 let what =
                     format!("by a part of what {} says a private group is open", server.slot);
@@ -279,26 +301,26 @@ impl ScenarioContext<'_> {
 
 /// A user who joins by a private group's name, at a server that doesn't know of the group yet, ends
 /// up in a different room.
-pub(super) fn a_group_is_made_across_a_cut(stage: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let [a, b] = stage.servers()?;
-    let [founder, friend, stranger] = [stage.guest(a)?, stage.guest(a)?, stage.guest(b)?];
-    stage.wait_for_sync(&[a, b])?;
-    stage.cut_off(b);
-    let name = format!("vault{}", stage.request_id().0);
-    let people = vec![UserRef::Account(friend.account)];
-    stage.perform(founder.id, &CreateGroup { name: Some(name.clone()), people })?;
-    stage.expect_groups_always_private(a, &stranger)?;
-    let Item::RoomOpened(_) = stage.open_room(stranger.id, &name, Mode::Join)? else {
+pub(super) fn a_group_is_made_across_a_cut(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let [founder, friend, stranger] = [context.guest(a)?, context.guest(a)?, context.guest(b)?];
+    context.wait_for_sync(&[a, b])?;
+    context.cut_off(b);
+    let name = format!("vault{}", context.request_id().0);
+    let users = vec![UserRef::Account(friend.account)];
+    context.perform(founder.id, &CreateGroup { name: Some(name.clone()), people: users })?;
+    context.expect_groups_always_private(a, &stranger)?;
+    let Item::RoomOpened(_) = context.open_room(stranger.id, &name, Mode::Join)? else {
         return Err(ScenarioStop::Inconclusive);
     };
-    stage.heal();
-    stage.wait_for_sync(&[a, b])?;
+    context.heal();
+    context.wait_for_sync(&[a, b])?;
     for n in [a, b] {
-        let rooms = stage.rooms(n)?;
+        let rooms = context.rooms(n)?;
         let mut shared = rooms.memberships(founder.account);
         if shared.any(|room| rooms.is_member(room, stranger.account)) {
-            let what = format!("by {} a stranger is in a private group", stage.server_name(n));
-            return Err(stage.violation(what));
+            let what = format!("by {} a stranger is in a private group", context.server_name(n));
+            return Err(context.violation(what));
         }
     }
     Ok(())
@@ -306,10 +328,10 @@ pub(super) fn a_group_is_made_across_a_cut(stage: &mut ScenarioContext<'_>) -> S
 
 impl ScenarioContext<'_> {
     /// Joins a room with this name as soon as the name is free.
-    fn join_when_free(&mut self, who: &Guest, name: &str) -> ScenarioResult<RoomId> {
+    fn join_when_free(&mut self, guest: &Guest, name: &str) -> ScenarioResult<RoomId> {
         let until = self.world.time + FREE_WITHIN;
         while self.world.time < until {
-            if let Item::RoomOpened(opened) = self.open_room(who.id, name, Mode::Join)? {
+            if let Item::RoomOpened(opened) = self.open_room(guest.id, name, Mode::Join)? {
                 return Ok(opened.room.id);
             }
             self.advance(TRY_PERIOD)?;

@@ -87,13 +87,13 @@ impl World {
 }
 
 impl ScenarioContext<'_> {
-    fn visit_of(&self, who: Visitor) -> Option<&VisitorSession> {
-        self.world.visitors.0.get(&who.0)
+    fn visit_of(&self, visitor: Visitor) -> Option<&VisitorSession> {
+        self.world.visitors.0.get(&visitor.0)
     }
 
     /// Whether the visitor's session is alive.
-    pub(super) fn is_connected(&self, who: Visitor) -> bool {
-        self.visit_of(who).is_some_and(|visit| {
+    pub(super) fn is_connected(&self, visitor: Visitor) -> bool {
+        self.visit_of(visitor).is_some_and(|visit| {
             let server = &self.world.servers[visit.server];
             visit.up && server.is_alive() && server.run == visit.run
         })
@@ -110,22 +110,23 @@ impl ScenarioContext<'_> {
     }
 
     /// Drops a visitor's connection.
-    pub(super) fn disconnect(&mut self, who: Visitor) {
-        if let Some(server) = self.visit_of(who).map(|visit| visit.server) {
-            self.world.end_visit(server, who.0);
+    pub(super) fn disconnect(&mut self, visitor: Visitor) {
+        if let Some(server) = self.visit_of(visitor).map(|visit| visit.server) {
+            self.world.end_visit(server, visitor.0);
         }
     }
 
     /// The items that a visitor has received, in order.
-    pub(super) fn received(&self, who: Visitor) -> impl Iterator<Item = &Item> {
-        self.visit_of(who).into_iter().flat_map(|visit| &visit.received).map(|item| &**item)
+    pub(super) fn received(&self, visitor: Visitor) -> impl Iterator<Item = &Item> {
+        self.visit_of(visitor).into_iter().flat_map(|visit| &visit.received).map(|item| &**item)
     }
 
     /// Sends a request.
-    pub(super) fn request(&mut self, who: Visitor, request: Request) {
-        let here = self.visit_of(who).map(|visit| visit.server).filter(|_| self.is_connected(who));
+    pub(super) fn request(&mut self, visitor: Visitor, request: Request) {
+        let here =
+            self.visit_of(visitor).map(|visit| visit.server).filter(|_| self.is_connected(visitor));
         if let Some(n) = here {
-            self.world.send_input(n, Input::Request(SessionId(who.0), request));
+            self.world.send_input(n, Input::Request(SessionId(visitor.0), request));
         }
     }
 
@@ -146,41 +147,45 @@ impl ScenarioContext<'_> {
     }
 
     /// The updates of one kind that a visitor has received.
-    pub(super) fn facts<T: Tell>(&self, who: Visitor) -> impl Iterator<Item = T> {
-        let items = self.visit_of(who).into_iter().flat_map(|visit| &visit.received);
-        items.filter_map(|item| if let Item::Fact(fact) = &**item { T::read(fact) } else { None })
+    pub(super) fn updates<T: Tell>(&self, visitor: Visitor) -> impl Iterator<Item = T> {
+        let items = self.visit_of(visitor).into_iter().flat_map(|visit| &visit.received);
+        items.filter_map(
+            |item| if let Item::Fact(update) = &**item { T::read(update) } else { None },
+        )
     }
 
-    fn find<T>(&self, who: Visitor, pick: impl Fn(&Item) -> Option<T>) -> Option<T> {
-        self.visit_of(who)?.received.iter().find_map(|item| pick(item))
+    fn find<T>(&self, visitor: Visitor, pick: impl Fn(&Item) -> Option<T>) -> Option<T> {
+        self.visit_of(visitor)?.received.iter().find_map(|item| pick(item))
     }
 
     /// Waits for the first matching item. The scenario is inconclusive if the session ends first.
     pub(super) fn wait_for_item<T>(
         &mut self,
-        who: Visitor,
+        visitor: Visitor,
         pick: impl Fn(&Item) -> Option<T>,
     ) -> ScenarioResult<T> {
-        self.until(|stage| stage.find(who, &pick).is_some() || !stage.is_connected(who))?;
-        self.find(who, &pick).ok_or(ScenarioStop::Inconclusive)
+        self.until(|context| {
+            context.find(visitor, &pick).is_some() || !context.is_connected(visitor)
+        })?;
+        self.find(visitor, &pick).ok_or(ScenarioStop::Inconclusive)
     }
 
     /// Waits for the answer to a request.
-    pub(super) fn answer(&mut self, who: Visitor, request: RequestId) -> ScenarioResult<Item> {
-        self.wait_for_item(who, |item| (item.request() == request).then(|| item.clone()))
+    pub(super) fn answer(&mut self, visitor: Visitor, request: RequestId) -> ScenarioResult<Item> {
+        self.wait_for_item(visitor, |item| (item.request() == request).then(|| item.clone()))
     }
 
     /// Sends a request and retries it while the server is busy. The scenario is inconclusive if the
     /// server is unable to handle it.
-    pub(super) fn ask(
+    pub(super) fn call(
         &mut self,
-        who: Visitor,
-        ask: impl Fn(RequestId) -> Request,
+        visitor: Visitor,
+        build_request: impl Fn(RequestId) -> Request,
     ) -> ScenarioResult<Item> {
         for _ in 0..TRIES {
             let request = self.request_id();
-            self.request(who, ask(request));
-            let answer = self.answer(who, request)?;
+            self.request(visitor, build_request(request));
+            let answer = self.answer(visitor, request)?;
             let Item::Refused(refused) = &answer else { return Ok(answer) };
             if is_server_problem(refused) {
                 return Err(ScenarioStop::Inconclusive);
@@ -194,23 +199,23 @@ impl ScenarioContext<'_> {
     }
 
     /// The same for a feature request, which keeps its ID across retries.
-    pub(super) fn ask_feature<F: Feature>(
+    pub(super) fn request_feature<F: Feature>(
         &mut self,
-        who: Visitor,
+        visitor: Visitor,
         feature: &F,
     ) -> ScenarioResult<Item> {
         let mid = self.mid();
-        self.ask(who, |request| kit::feature_request(request, mid, feature))
+        self.call(visitor, |request| kit::feature_request(request, mid, feature))
     }
 
     /// Performs an action that should be allowed. Returns the server's log position afterwards.
     pub(super) fn perform<F: Feature>(
         &mut self,
-        who: Visitor,
+        visitor: Visitor,
         feature: &F,
     ) -> ScenarioResult<LogPosition> {
-        match self.ask_feature(who, feature)? {
-            Item::Done(_) | Item::RoomOpened(_) => self.log_position_at(who),
+        match self.request_feature(visitor, feature)? {
+            Item::Done(_) | Item::RoomOpened(_) => self.log_position_at(visitor),
             _ => Err(ScenarioStop::Inconclusive),
         }
     }
@@ -218,17 +223,19 @@ impl ScenarioContext<'_> {
     /// Opens a room.
     pub(super) fn open_room(
         &mut self,
-        who: Visitor,
+        visitor: Visitor,
         room: &str,
         mode: Mode,
     ) -> ScenarioResult<Item> {
-        self.ask(who, |request| Request::from(Open { request, room: room.into(), last: 5, mode }))
+        self.call(visitor, |request| {
+            Request::from(Open { request, room: room.into(), last: 5, mode })
+        })
     }
 
     /// Creates a room by joining it. Returns its ID and name.
-    pub(super) fn create_room(&mut self, who: &Guest) -> ScenarioResult<(RoomId, String)> {
+    pub(super) fn create_room(&mut self, guest: &Guest) -> ScenarioResult<(RoomId, String)> {
         let name = format!("vault{}", self.request_id().0);
-        match self.open_room(who.id, &name, Mode::Join)? {
+        match self.open_room(guest.id, &name, Mode::Join)? {
             Item::RoomOpened(opened) => Ok((opened.room.id, name)),
             _ => Err(ScenarioStop::Inconclusive),
         }
@@ -237,56 +244,56 @@ impl ScenarioContext<'_> {
     /// Sends a message with this ID to a room.
     pub(super) fn send_to_room(
         &mut self,
-        who: Visitor,
+        visitor: Visitor,
         room: &str,
         text: &str,
         mid: Mid,
     ) -> ScenarioResult<Item> {
-        self.send_message(who, &Target::Room(room.into()), text, mid)
+        self.send_message(visitor, &Target::Room(room.into()), text, mid)
     }
 
     /// Sends a message to a room or a user, under that id.
     pub(super) fn send_message(
         &mut self,
-        who: Visitor,
+        visitor: Visitor,
         to: &Target,
         text: &str,
         mid: Mid,
     ) -> ScenarioResult<Item> {
-        self.ask(who, |request| {
+        self.call(visitor, |request| {
             let (to, text) = (to.clone(), text.into());
             Request::Send(Send { request, to, mid, text, level: Level::Stored })
         })
     }
 
     /// Whether the visitor has ever received a message with this text.
-    pub(super) fn has_received(&self, who: Visitor, text: &str) -> bool {
-        let says = |line: &Line| match line.event.body() {
+    pub(super) fn has_received(&self, visitor: Visitor, text: &str) -> bool {
+        let has_text = |entry: &Line| match entry.event.body() {
             Some(Body::Msg(message)) => message.text == text,
             Some(Body::Direct(message)) => message.text == text,
             _ => false,
         };
-        let shows = |item: &Item| entries_of(item).iter().any(says).then_some(());
-        self.find(who, shows).is_some()
+        let shows = |item: &Item| entries_of(item).iter().any(has_text).then_some(());
+        self.find(visitor, shows).is_some()
     }
 
     /// The name that the visitor was last told they have.
-    pub(super) fn reported_name(&self, who: Visitor) -> Option<&str> {
-        self.visit_of(who)?.received.iter().rev().find_map(|item| name_in(item))
+    pub(super) fn reported_name(&self, visitor: Visitor) -> Option<&str> {
+        self.visit_of(visitor)?.received.iter().rev().find_map(|item| name_in(item))
     }
 
     /// Leaves a room, which ends the membership.
-    pub(super) fn leave_room(&mut self, who: Visitor, room: &str) -> ScenarioResult {
+    pub(super) fn leave_room(&mut self, visitor: Visitor, room: &str) -> ScenarioResult {
         let mode = CloseMode::Leave;
         let leaves = |request| Request::from(Close { request, room: room.into(), mode });
-        match self.ask(who, leaves)? {
+        match self.call(visitor, leaves)? {
             Item::Done(_) => Ok(()),
             _ => Err(ScenarioStop::Inconclusive),
         }
     }
 
     /// Sends the attach request.
-    pub(super) fn attach(&mut self, who: Visitor, nick: Option<&str>, token: &[u8]) {
+    pub(super) fn attach(&mut self, visitor: Visitor, nick: Option<&str>, token: &[u8]) {
         let attach = Attach {
             minor: CLIENT_MINOR,
             token: token.to_vec(),
@@ -295,24 +302,24 @@ impl ScenarioContext<'_> {
             rooms: Vec::new(),
             direct: Direct::Ignore,
         };
-        self.request(who, Request::Attach(attach));
+        self.request(visitor, Request::Attach(attach));
     }
 
     /// Waits for the answer to the attach request.
     pub(super) fn attach_result(
         &mut self,
-        who: Visitor,
+        visitor: Visitor,
     ) -> ScenarioResult<Result<Welcome, Refused>> {
         let at_the_door = |item: &Item| match item {
             Item::Welcome(welcome) => Some(Ok(welcome.clone())),
             Item::Refused(refused) if refused.request == RequestId(0) => Some(Err(refused.clone())),
             _ => None,
         };
-        match self.wait_for_item(who, at_the_door)? {
+        match self.wait_for_item(visitor, at_the_door)? {
             Err(refused) if refused.code == Code::Busy || is_server_problem(&refused) => {
                 Err(ScenarioStop::Inconclusive)
             }
-            told => Ok(told),
+            updates => Ok(updates),
         }
     }
 
@@ -326,8 +333,8 @@ impl ScenarioContext<'_> {
     }
 
     /// The current log position of the visitor's server.
-    fn log_position_at(&self, who: Visitor) -> ScenarioResult<LogPosition> {
-        let visit = self.visit_of(who).filter(|_| self.is_connected(who));
+    fn log_position_at(&self, visitor: Visitor) -> ScenarioResult<LogPosition> {
+        let visit = self.visit_of(visitor).filter(|_| self.is_connected(visitor));
         visit.map(|visit| self.log_position(visit.server)).ok_or(ScenarioStop::Inconclusive)
     }
 }

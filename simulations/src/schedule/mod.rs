@@ -190,15 +190,15 @@ impl Schedule {
     pub fn draw(seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let mut swarm = Swarm::draw(&mut rng);
-        let luck = rng.bits();
+        let random_seed = rng.bits();
         let span = u64::try_from(swarm.fault_period.as_micros()).unwrap_or(u64::MAX);
         let mut entries = Vec::new();
         for _ in 0..swarm.injections {
             let (fault, hard) = swarm.faults[rng.below(swarm.faults.len() as u64) as usize];
             // Leave time after the fault for it to take effect and to be followed by another.
             let at = Duration::from_micros(rng.below(span - span / 8));
-            let strike = Injection::draw(&mut rng, &swarm, fault, hard);
-            entries.push(Entry { at, what: Planned::Injection(strike) });
+            let injection = Injection::draw(&mut rng, &swarm, fault, hard);
+            entries.push(Entry { at, what: Planned::Injection(injection) });
         }
         for _ in 0..swarm.messages {
             let at = Duration::from_micros(rng.below(span));
@@ -218,14 +218,14 @@ impl Schedule {
             }
         }
         entries.sort_by_key(|entry| entry.at);
-        let plays = ScenarioRun::draw(seed);
+        let scenarios = ScenarioRun::draw(seed);
         Self {
             swarm,
-            seed: luck,
+            seed: random_seed,
             entries,
             redraws: Redraws::Again,
             planted_fault: None,
-            scenarios: plays,
+            scenarios,
         }
     }
 
@@ -287,8 +287,8 @@ fn add_later_faults(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
         for _ in 0..1 + rng.below(3) {
             swarm.injections += 1;
             let at = Duration::from_micros(rng.below(span - span / 8));
-            let strike = Injection::draw(&mut rng, swarm, *fault, hardest);
-            entries.push(Entry { at, what: Planned::Injection(strike) });
+            let injection = Injection::draw(&mut rng, swarm, *fault, hardest);
+            entries.push(Entry { at, what: Planned::Injection(injection) });
         }
     }
 }
@@ -325,20 +325,20 @@ fn add_roster_changes(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
 
 impl Injection {
     fn draw(rng: &mut Rng, swarm: &Swarm, fault: Fault, hardest: u8) -> Self {
-        let hard = 1 + rng.below(u64::from(hardest)) as u8;
-        let long = 20_000 + rng.below(60_000 * u64::from(hard));
-        let mut strike = Self {
+        let strength = 1 + rng.below(u64::from(hardest)) as u8;
+        let long = 20_000 + rng.below(60_000 * u64::from(strength));
+        let mut injection = Self {
             fault,
             server: 0,
             other: 0,
             client: 0,
             duration: Duration::from_micros(long),
-            strength: hard,
+            strength,
             // Small enough for a TOML integer.
             seed: rng.below(1 << 32),
         };
-        strike.pick_targets(rng, swarm);
-        strike
+        injection.pick_targets(rng, swarm);
+        injection
     }
 
     /// Chooses the targets at random.
@@ -361,7 +361,7 @@ impl Act {
         let (rooms, clients) = (swarm.rooms as u64, swarm.clients as u64);
         let level = if rng.one_in(2) { Level::Stored } else { Level::Replicated };
         let length = rng.below(60) as usize;
-        let does = match rng.below(20) {
+        let action = match rng.below(20) {
             0 => UserAction::Rename(rng.below(4)),
             1 => UserAction::Topic(rng.below(1000)),
             2 => UserAction::Kick(rng.below(clients) as usize),
@@ -373,7 +373,7 @@ impl Act {
             },
             _ => UserAction::Send { room: rng.below(rooms) as usize, level, length },
         };
-        Self { client, action: does }
+        Self { client, action }
     }
 }
 

@@ -65,8 +65,8 @@ impl Shrinker {
             if self.is_spent() {
                 return false;
             }
-            let luck = candidate.seed.wrapping_add(more);
-            let schedule = Schedule { seed: luck, ..candidate.clone() };
+            let seed = candidate.seed.wrapping_add(more);
+            let schedule = Schedule { seed, ..candidate.clone() };
             self.best.runs += 1;
             if let Some(failure) = fails(&schedule).filter(|failure| failure.kind() == self.kind) {
                 (self.best.schedule, self.best.failure) = (schedule, failure);
@@ -158,12 +158,13 @@ impl Shrinker {
         for nth in 0..self.best.schedule.entries.len() {
             for part in [8_u8, 2] {
                 let mut candidate = self.best.schedule.clone();
-                if let Some(Entry { what: Planned::Injection(strike), .. }) =
+                if let Some(Entry { what: Planned::Injection(injection), .. }) =
                     candidate.entries.get_mut(nth)
                 {
                     // Use whole microseconds, the precision of a schedule file.
-                    strike.duration = Duration::from_micros(strike.micros() / u64::from(part));
-                    strike.strength = (strike.strength / part).max(1);
+                    injection.duration =
+                        Duration::from_micros(injection.micros() / u64::from(part));
+                    injection.strength = (injection.strength / part).max(1);
                     self.accepts(candidate);
                 }
             }

@@ -95,12 +95,11 @@ struct Line {
 impl ScheduleFile {
     /// Serializes the file.
     pub fn write(&self) -> String {
-        let Schedule { swarm, seed: luck, entries, planted_fault: plant, scenarios: plays, .. } =
-            &self.schedule;
+        let Schedule { swarm, seed, entries, planted_fault, scenarios, .. } = &self.schedule;
         let mut out = String::new();
         // Writing to a string does not fail.
-        let _ = self.write_head(&mut out, swarm, *luck, *plant);
-        let _ = write_plays(&mut out, plays);
+        let _ = self.write_head(&mut out, swarm, *seed, *planted_fault);
+        let _ = write_plays(&mut out, scenarios);
         let _ = writeln!(out, "\nhappens = [");
         for entry in entries {
             let _ = write_entry(&mut out, entry);
@@ -113,7 +112,7 @@ impl ScheduleFile {
         &self,
         out: &mut String,
         swarm: &Swarm,
-        luck: u64,
+        seed: u64,
         plant: Option<PlantedFault>,
     ) -> std::fmt::Result {
         writeln!(out, "# A run of the simulator. Replay it: chatty-simulations replay FILE")?;
@@ -123,7 +122,7 @@ impl ScheduleFile {
         if let Some(fails) = &self.fails {
             writeln!(out, "fails = {}", toml::Value::from(fails.as_str()))?;
         }
-        writeln!(out, "luck = {luck}")?;
+        writeln!(out, "luck = {seed}")?;
         match plant {
             Some(PlantedFault::LyingDisk) => writeln!(out, "plant = \"lying-disk\"")?,
             None => {}
@@ -179,7 +178,7 @@ impl ScheduleFile {
         if file.format != FORMAT {
             return Err(format!("format {} is not known here; {FORMAT} is", file.format));
         }
-        let plant = match file.plant.as_deref() {
+        let planted_fault = match file.plant.as_deref() {
             None => None,
             Some("lying-disk") => Some(PlantedFault::LyingDisk),
             Some(other) => return Err(format!("there is no plant {other:?}")),
@@ -197,22 +196,15 @@ impl ScheduleFile {
         swarm.messages = entries.iter().filter(acts).count();
         swarm.injections = entries.len() - swarm.messages;
         for entry in &entries {
-            if let Planned::Injection(strike) = &entry.what
-                && !swarm.faults.iter().any(|(fault, _)| *fault == strike.fault)
+            if let Planned::Injection(injection) = &entry.what
+                && !swarm.faults.iter().any(|(fault, _)| *fault == injection.fault)
             {
-                swarm.faults.push((strike.fault, strike.strength));
+                swarm.faults.push((injection.fault, injection.strength));
             }
         }
-        let plays = file.plays.iter().map(|play| read_play(play)).collect::<Result<_, _>>()?;
-        let (luck, redraws) = (file.luck, Redraws::Never);
-        let schedule = Schedule {
-            swarm,
-            seed: luck,
-            entries,
-            redraws,
-            planted_fault: plant,
-            scenarios: plays,
-        };
+        let scenarios = file.plays.iter().map(|play| read_play(play)).collect::<Result<_, _>>()?;
+        let (seed, redraws) = (file.luck, Redraws::Never);
+        let schedule = Schedule { swarm, seed, entries, redraws, planted_fault, scenarios };
         Ok(Self { schedule, why: file.why, fails: file.fails })
     }
 }
@@ -257,17 +249,18 @@ fn seconds(value: f64) -> Result<Duration, String> {
 }
 
 /// Writes the scenarios with their seeds.
-fn write_plays(out: &mut String, plays: &[ScenarioRun]) -> std::fmt::Result {
-    if plays.is_empty() {
+fn write_plays(out: &mut String, scenarios: &[ScenarioRun]) -> std::fmt::Result {
+    if scenarios.is_empty() {
         return Ok(());
     }
-    let plays = plays.iter().map(|play| format!("\"{} {}\"", play.scenario.name(), play.seed));
-    writeln!(out, "plays = [{}]", plays.collect::<Vec<_>>().join(", "))
+    let scenarios =
+        scenarios.iter().map(|play| format!("\"{} {}\"", play.scenario.name(), play.seed));
+    writeln!(out, "plays = [{}]", scenarios.collect::<Vec<_>>().join(", "))
 }
 
 fn read_play(text: &str) -> Result<ScenarioRun, String> {
-    let play = text.split_once(' ').and_then(|(scene, luck)| {
-        Some(ScenarioRun { scenario: Scene::by_name(scene)?, seed: luck.parse().ok()? })
+    let play = text.split_once(' ').and_then(|(scenario, seed)| {
+        Some(ScenarioRun { scenario: Scene::by_name(scenario)?, seed: seed.parse().ok()? })
     });
     play.ok_or_else(|| format!("there is no play {text:?}"))
 }
@@ -282,27 +275,19 @@ const fn level(level: Level) -> &'static str {
 fn write_entry(out: &mut String, entry: &Entry) -> std::fmt::Result {
     write!(out, "  {{ at = {:.6}, ", entry.at.as_secs_f64())?;
     match &entry.what {
-        Planned::Injection(strike) => {
-            let Injection {
-                fault,
-                server,
-                other,
-                client,
-                duration: long,
-                strength: hard,
-                seed: luck,
-            } = strike;
+        Planned::Injection(injection) => {
+            let Injection { fault, server, other, client, duration, strength, seed } = injection;
             write!(
                 out,
                 "fault = \"{}\", server = {server}, other = {other}, client = {client}, \
-                 long = {:.6}, hard = {hard}, luck = {luck}",
+                 long = {:.6}, hard = {strength}, luck = {seed}",
                 fault.name(),
-                long.as_secs_f64()
+                duration.as_secs_f64()
             )?;
         }
-        Planned::Act(Act { client, action: does }) => {
+        Planned::Act(Act { client, action: user_action }) => {
             write!(out, "client = {client}, ")?;
-            match does {
+            match user_action {
                 UserAction::Send { room, level: at, length } => write!(
                     out,
                     "does = \"says\", room = {room}, number = {length}, level = \"{}\"",
@@ -346,7 +331,7 @@ fn write_entry(out: &mut String, entry: &Entry) -> std::fmt::Result {
 }
 
 fn write_message_action(out: &mut String, nth: usize, action: MessageAction) -> std::fmt::Result {
-    let (does, emoji) = match action {
+    let (user_action, emoji) = match action {
         MessageAction::Edit => ("edits", None),
         MessageAction::Delete => ("deletes", None),
         MessageAction::Moderate => ("moderates", None),
@@ -355,15 +340,15 @@ fn write_message_action(out: &mut String, nth: usize, action: MessageAction) -> 
         MessageAction::Reply => ("replies", None),
         MessageAction::Type => ("types", None),
     };
-    write!(out, "does = \"{does}\", number = {nth}")?;
+    write!(out, "does = \"{user_action}\", number = {nth}")?;
     emoji.map_or(Ok(()), |emoji| write!(out, ", emoji = {emoji}"))
 }
 
 impl Line {
     fn entry(&self, swarm: &Swarm) -> Result<Entry, String> {
         let what = match (&self.fault, &self.does) {
-            (Some(fault), None) => Planned::Injection(self.strike(fault, swarm)?),
-            (None, Some(does)) => Planned::Act(self.act(does, swarm)?),
+            (Some(fault), None) => Planned::Injection(self.injection(fault, swarm)?),
+            (None, Some(user_action)) => Planned::Act(self.act(user_action, swarm)?),
             _ => return Err(format!("at {}: either a fault, or something that is done", self.at)),
         };
         Ok(Entry { at: seconds(self.at)?, what })
@@ -377,7 +362,7 @@ impl Line {
         }
     }
 
-    fn strike(&self, fault: &str, swarm: &Swarm) -> Result<Injection, String> {
+    fn injection(&self, fault: &str, swarm: &Swarm) -> Result<Injection, String> {
         let known = Fault::by_name(fault);
         let fault = known.ok_or_else(|| format!("at {}: there is no fault {fault:?}", self.at))?;
         let server = self.named(self.server, "server", swarm.servers)?;
@@ -396,7 +381,7 @@ impl Line {
         })
     }
 
-    fn act(&self, does: &str, swarm: &Swarm) -> Result<Act, String> {
+    fn act(&self, action_name: &str, swarm: &Swarm) -> Result<Act, String> {
         let number = self.number.unwrap_or(0);
         let length = usize::try_from(number).unwrap_or(usize::MAX).min(1000);
         let room = || self.named(self.room, "room", swarm.rooms);
@@ -408,7 +393,7 @@ impl Line {
             Some("stored") => Level::Stored,
             Some(other) => return Err(format!("at {}: there is no level {other:?}", self.at)),
         };
-        let does = match does {
+        let action_name = match action_name {
             "says" => UserAction::Send { room: room()?, level, length },
             "tells" => UserAction::SendDirect { client: to()?, level, length },
             "reads" => {
@@ -439,7 +424,7 @@ impl Line {
             "deletes-file" => UserAction::DeleteFile,
             other => return Err(format!("at {}: nobody can do {other:?}", self.at)),
         };
-        Ok(Act { client: self.named(self.client, "client", swarm.clients)?, action: does })
+        Ok(Act { client: self.named(self.client, "client", swarm.clients)?, action: action_name })
     }
 }
 
@@ -452,8 +437,8 @@ mod tests {
         for seed in 1..200 {
             let mut schedule = Schedule::draw(seed);
             schedule.redraws = Redraws::Never;
-            let why = "a \"quoted\" reason,\nof two lines".to_string();
-            let written = ScheduleFile { schedule, why, fails: Some("a # kind".into()) };
+            let reason = "a \"quoted\" reason,\nof two lines".to_string();
+            let written = ScheduleFile { schedule, why: reason, fails: Some("a # kind".into()) };
             let mut read = ScheduleFile::parse(&written.write()).expect("a file of our own");
             // The file holds the injections, but not the list of enabled faults.
             let (drawn, again) = (&written.schedule.swarm, &mut read.schedule.swarm);
@@ -467,7 +452,7 @@ mod tests {
     fn invalid_file_is_rejected_with_reason() {
         let good =
             ScheduleFile { schedule: Schedule::draw(1), why: String::new(), fails: None }.write();
-        for (from, to, says) in [
+        for (from, to, expected) in [
             ("format = 1", "format = 2", "format 2"),
             ("does = \"says\"", "does = \"sings\"", "sings"),
             ("fault = \"", "fault = \"no-", "there is no fault"),
@@ -477,7 +462,7 @@ mod tests {
         ] {
             assert!(good.contains(from), "{from} is in the file");
             let error = ScheduleFile::parse(&good.replacen(from, to, 1)).unwrap_err();
-            assert!(error.contains(says), "{error} names {says}");
+            assert!(error.contains(expected), "{error} names {expected}");
         }
     }
 }

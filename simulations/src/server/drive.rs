@@ -84,7 +84,7 @@ impl World {
         }
         server.disk.assert_derived();
         let loaded = server.disk.load();
-        server.standing = loaded.disk_health;
+        server.disk_health = loaded.disk_health;
         server.replica = Some(Replica::new(config, &loaded, seed, now));
         server.load_files();
         self.send_certificate(n);
@@ -190,13 +190,13 @@ impl World {
         match output {
             Output::Send { links, class, frame, cost } => {
                 self.check_haves(n, &frame)?;
-                for LinkId(cable) in links {
-                    self.send_payload(cable, n, class, Payload::Frame(frame.clone()), cost);
-                    self.send_unknown(cable, n, class);
+                for LinkId(link) in links {
+                    self.send_payload(link, n, class, Payload::Frame(frame.clone()), cost);
+                    self.send_unknown(link, n, class);
                 }
             }
-            Output::DropQueue(LinkId(cable), class) => self.drop_queue(cable, n, class),
-            Output::Close(LinkId(cable), _) => self.hang_up(cable, n),
+            Output::DropQueue(LinkId(link), class) => self.drop_queue(link, n, class),
+            Output::Close(LinkId(link), _) => self.hang_up(link, n),
             Output::Persist(token, batch) => {
                 self.ledger.record_batch(self.time, &batch);
                 self.files.record_batch(&batch);
@@ -208,9 +208,9 @@ impl World {
                 let micros = least + slow + self.randomness.of(RandomStream::Disk(n)).below(jitter);
                 assert!(self.servers[n].saving.is_none(), "one write at a time");
                 if can_tear(&batch)
-                    && let Some(strike) = self.servers[n].torn_write.take()
+                    && let Some(injection) = self.servers[n].torn_write.take()
                 {
-                    self.later(micros / 2, Action::Tear { server: n, run, injection: strike });
+                    self.later(micros / 2, Action::Tear { server: n, run, injection });
                 }
                 self.servers[n].saving = Some((token, batch));
                 self.later(micros, Action::Persisted { server: n, run, token });
@@ -225,22 +225,24 @@ impl World {
             Output::Deliver { sessions, item, cost } => {
                 self.check_item(n, &sessions, &item)?;
                 self.overload.record_item(&item)?;
-                for SessionId(line) in sessions {
-                    if self.is_of_another(line, n) || self.deliver_to_visitor(n, line, &item, cost)
+                for SessionId(connection) in sessions {
+                    if self.is_of_another(connection, n)
+                        || self.deliver_to_visitor(n, connection, &item, cost)
                     {
                         continue;
                     }
-                    self.send_item(line, &item, cost);
-                    self.on_verified(line, &item)?;
+                    self.send_item(connection, &item, cost);
+                    self.on_verified(connection, &item)?;
                 }
             }
-            Output::CloseSession(SessionId(line)) | Output::DropSession(SessionId(line)) => {
-                self.end_visit(n, line);
-                if !self.is_of_another(line, n) {
-                    self.close_connection(line);
+            Output::CloseSession(SessionId(connection))
+            | Output::DropSession(SessionId(connection)) => {
+                self.end_visit(n, connection);
+                if !self.is_of_another(connection, n) {
+                    self.close_connection(connection);
                 }
             }
-            Output::Damaged(why) => self.on_damage(n, &why)?,
+            Output::Damaged(reason) => self.on_damage(n, &reason)?,
             Output::Log(_, what) if what.starts_with("FORK: ") => {
                 self.on_fork_reported(n, &what)?
             }
@@ -273,7 +275,7 @@ impl World {
         }
         let committed = match server.commit(&batch) {
             Ok(committed) => committed,
-            Err(why) => return self.on_damage(n, &why),
+            Err(error) => return self.on_damage(n, &error),
         };
         self.send_input(n, Input::Persisted(token, committed));
         self.check_unknown_stored(n, &batch)?;
@@ -300,7 +302,7 @@ impl World {
             let micros = self.randomness.of(RandomStream::Disk(n)).below(most);
             self.later(micros, Action::ReadDone { server: n, run, token, rows });
         }
-        found.map_or(Ok(()), |why| self.on_damage(n, &why))
+        found.map_or(Ok(()), |reason| self.on_damage(n, &reason))
     }
 
     /// Kills the process. A write in progress may or may not complete, and both must be safe.
@@ -332,7 +334,7 @@ impl World {
             server.disk = *before;
         }
         let run = server.run;
-        let cables: Vec<(u64, usize)> = self
+        let links: Vec<(u64, usize)> = self
             .links
             .iter()
             .filter_map(|(id, c)| {
@@ -340,27 +342,27 @@ impl World {
                 (c.runs[side] == run).then_some((*id, c.ends[1 - side]))
             })
             .collect();
-        for (cable, to) in cables {
+        for (link, to) in links {
             let rng = self.randomness.of(RandomStream::Server(n));
             if rng.one_in(2) {
                 let delay = rng.below(500_000);
-                self.later(delay, Action::LinkHint { link: cable, to });
+                self.later(delay, Action::LinkHint { link, to });
             }
         }
-        let lines: Vec<(usize, u64)> = self
+        let connections: Vec<(usize, u64)> = self
             .connections
             .values_mut()
-            .filter(|line| line.server == n && line.run == run)
-            .map(|line| {
-                line.up_at_server = false;
-                (line.user, line.conn.0)
+            .filter(|connection| connection.server == n && connection.run == run)
+            .map(|connection| {
+                connection.up_at_server = false;
+                (connection.user, connection.conn.0)
             })
             .collect();
-        for (person, conn) in lines {
+        for (user, conn) in connections {
             let rng = self.randomness.of(RandomStream::Server(n));
             if !rng.one_in(4) {
                 let delay = rng.below(120_000);
-                self.later(delay, Action::ClientHint { user: person, conn });
+                self.later(delay, Action::ClientHint { user, conn });
             }
         }
     }

@@ -26,7 +26,7 @@ impl Server {
             generation: self.generation,
             server: self.id,
             origin: self.origin,
-            standing: self.standing,
+            standing: self.disk_health,
             minor: self.minor,
         }
     }

@@ -17,41 +17,39 @@ impl World {
     pub(crate) fn act_first(&mut self, p: usize) -> Result<(), String> {
         let all = self.users.len() as u64;
         let rooms = self.swarm.rooms as u64;
-        let person = &mut self.users[p];
-        let does = match person.rng.below(20) {
-            0 => Some(UserAction::Rename(person.rng.below(4))),
-            1 if person.opened.contains(BUSY_ROOM) => {
-                Some(UserAction::Topic(person.rng.below(1000)))
-            }
-            2 => Some(UserAction::Kick(person.rng.below(all) as usize)),
+        let user = &mut self.users[p];
+        let user_action = match user.rng.below(20) {
+            0 => Some(UserAction::Rename(user.rng.below(4))),
+            1 if user.opened.contains(BUSY_ROOM) => Some(UserAction::Topic(user.rng.below(1000))),
+            2 => Some(UserAction::Kick(user.rng.below(all) as usize)),
             3 => Some(UserAction::JoinBusy),
             _ => None,
         };
-        if let Some(does) = does {
-            return self.act(p, &does);
+        if let Some(user_action) = user_action {
+            return self.act(p, &user_action);
         }
-        let rng = &mut person.rng;
+        let rng = &mut user.rng;
         let direct = rng.one_in(8);
         let to = rng.below(if direct { all } else { rooms }) as usize;
         let level = if rng.one_in(2) { Level::Stored } else { Level::Replicated };
         let length = rng.below(60) as usize;
-        let does = if direct {
+        let user_action = if direct {
             UserAction::SendDirect { client: to, level, length }
         } else {
             UserAction::Send { room: to, level, length }
         };
-        self.act(p, &does)
+        self.act(p, &user_action)
     }
 
     /// Performs an action, if the user's client is running.
-    pub(crate) fn act(&mut self, p: usize, does: &UserAction) -> Result<(), String> {
-        if !self.users[p].running || self.try_ui_action(p, does)? {
+    pub(crate) fn act(&mut self, p: usize, user_action: &UserAction) -> Result<(), String> {
+        if !self.users[p].running || self.try_ui_action(p, user_action)? {
             return Ok(());
         }
         let now = self.time;
-        let person = &mut self.users[p];
-        let ticket = person.ticket();
-        let ask = match does {
+        let user = &mut self.users[p];
+        let ticket = user.ticket();
+        let request = match user_action {
             UserAction::Send { room, level, length } => {
                 return self.send_with_ticket(
                     p,
@@ -67,7 +65,7 @@ impl World {
             }
             UserAction::Read { room, lines } => {
                 let name = room_name(*room);
-                person.reads.insert(ticket, (RoomId::public(&name), now));
+                user.reads.insert(ticket, (RoomId::public(&name), now));
                 Ask::History { of: Target::Room(name), before: None, limit: *lines }
             }
             UserAction::Rename(name) => Ask::Nick { nick: format!("name{name}") },
@@ -83,19 +81,19 @@ impl World {
                 return self.send_with_ticket(p, ticket, to, *level, *length);
             }
             UserAction::ReadBusy(lines) => {
-                person.reads.insert(ticket, (RoomId::public(BUSY_ROOM), now));
+                user.reads.insert(ticket, (RoomId::public(BUSY_ROOM), now));
                 Ask::History { of: Target::Room(BUSY_ROOM.into()), before: None, limit: *lines }
             }
             UserAction::JoinBusy => {
-                person.rooms.insert(BUSY_ROOM.into());
-                person.opens.insert(ticket, BUSY_ROOM.into());
+                user.rooms.insert(BUSY_ROOM.into());
+                user.opens.insert(ticket, BUSY_ROOM.into());
                 Ask::Open { room: BUSY_ROOM.into(), last: 5, mode: Mode::Join }
             }
             UserAction::JoinPrivate => {
-                person.rooms.insert(PRIVATE_ROOM.into());
-                person.opens.insert(ticket, PRIVATE_ROOM.into());
-                let ask = Ask::Open { room: PRIVATE_ROOM.into(), last: 5, mode: Mode::Join };
-                self.drive(p, Some(Input::Command(Command::Ask { ticket, ask })))?;
+                user.rooms.insert(PRIVATE_ROOM.into());
+                user.opens.insert(ticket, PRIVATE_ROOM.into());
+                let request = Ask::Open { room: PRIVATE_ROOM.into(), last: 5, mode: Mode::Join };
+                self.drive(p, Some(Input::Command(Command::Ask { ticket, ask: request })))?;
                 return self.open_initial_room(p, PRIVATE_ROOM.into());
             }
             UserAction::SendPrivate(length) => {
@@ -103,23 +101,23 @@ impl World {
                 return self.send_with_ticket(p, ticket, to, Level::Stored, *length);
             }
             UserAction::MakePrivate => {
-                return self.ask_feature(p, &make_private(RoomId::public(PRIVATE_ROOM)));
+                return self.request_feature(p, &make_private(RoomId::public(PRIVATE_ROOM)));
             }
             UserAction::Ban(client) => {
                 let Some(account) = self.users[*client].account() else { return Ok(()) };
-                let (room, whom) = (RoomId::public(PRIVATE_ROOM), UserRef::Account(account));
+                let (room, target) = (RoomId::public(PRIVATE_ROOM), UserRef::Account(account));
                 let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
-                return self.ask_feature(p, &Ban { room, whom, sentence });
+                return self.request_feature(p, &Ban { room, whom: target, sentence });
             }
             UserAction::DeleteAccount => {
-                let Some(account) = person.account() else { return Ok(()) };
-                return self.ask_feature(p, &DeleteAccount::new(account, true));
+                let Some(account) = user.account() else { return Ok(()) };
+                return self.request_feature(p, &DeleteAccount::new(account, true));
             }
             UserAction::Upload(plan, pieces) => return self.send_file(p, *plan, *pieces),
             UserAction::DeleteFile => return self.delete_file(p),
             UserAction::Annotate { nth, action } => return self.annotate(p, *nth, *action),
         };
-        self.drive(p, Some(Input::Command(Command::Ask { ticket, ask })))
+        self.drive(p, Some(Input::Command(Command::Ask { ticket, ask: request })))
     }
 
     /// Sends a message of random length.
@@ -142,13 +140,13 @@ impl World {
         level: Level,
         length: usize,
     ) -> Result<(), String> {
-        let person = &mut self.users[p];
-        let text = format!("{}-{}-{}", person.n, ticket.0, "x".repeat(length));
+        let user = &mut self.users[p];
+        let text = format!("{}-{}-{}", user.n, ticket.0, "x".repeat(length));
         let room = match &to {
             Target::Room(name) => Some(RoomId::public(name)),
             Target::Nick(_) | Target::Account(_) => None,
         };
-        person.record_sent(ticket, text.clone(), room, TextOrigin::Unique);
+        user.record_sent(ticket, text.clone(), room, TextOrigin::Unique);
         self.record_client_ops(p);
         self.drive(p, Some(Input::Command(Command::Send { ticket, to, text, level })))
     }

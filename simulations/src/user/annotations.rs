@@ -25,10 +25,10 @@ pub(super) struct KnownDeletions {
 }
 
 impl KnownDeletions {
-    pub(super) fn learn(&mut self, fact: &Fact) {
-        let deleted = MessageUpdate::read(fact).filter(|update| update.annotations.is_deleted);
+    pub(super) fn learn(&mut self, payload: &Fact) {
+        let deleted = MessageUpdate::read(payload).filter(|update| update.annotations.is_deleted);
         self.messages.extend(deleted.map(|update| update.message));
-        self.accounts.extend(MessagesStale::read(fact).and_then(|stale| stale.erased));
+        self.accounts.extend(MessagesStale::read(payload).and_then(|stale| stale.erased));
     }
 
     pub(super) fn includes(&self, message: &Identity) -> bool {
@@ -78,23 +78,27 @@ impl World {
             return self.annotate_on_screen(p, message, action, text);
         }
         match action {
-            MessageAction::Edit => self.ask_feature(p, &EditMessage::new(message, text)),
+            MessageAction::Edit => self.request_feature(p, &EditMessage::new(message, text)),
             MessageAction::Delete | MessageAction::Moderate => {
-                self.ask_feature(p, &DeleteMessage::new(message))
+                self.request_feature(p, &DeleteMessage::new(message))
             }
             MessageAction::React(emoji) => {
-                self.ask_feature(p, &React::new(message, EMOJI[emoji].into(), true))
+                self.request_feature(p, &React::new(message, EMOJI[emoji].into(), true))
             }
             MessageAction::Unreact(emoji) => {
-                self.ask_feature(p, &React::new(message, EMOJI[emoji].into(), false))
+                self.request_feature(p, &React::new(message, EMOJI[emoji].into(), false))
             }
-            MessageAction::Type => self.ask_feature(p, &StartTyping::new(message.room)),
+            MessageAction::Type => self.request_feature(p, &StartTyping::new(message.room)),
             MessageAction::Reply => self.send_reply(p, message, text),
         }
     }
 
     /// Has a program make a request. Does nothing for a user with a front end.
-    pub(super) fn ask_feature(&mut self, p: usize, feature: &impl Feature) -> Result<(), String> {
+    pub(super) fn request_feature(
+        &mut self,
+        p: usize,
+        feature: &impl Feature,
+    ) -> Result<(), String> {
         let (now, ticket) = (self.time, self.users[p].ticket());
         let Some(client) = self.users[p].front_end.bare() else { return Ok(()) };
         client.ask(now, ticket, feature);

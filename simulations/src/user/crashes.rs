@@ -27,14 +27,14 @@ impl World {
         life: u64,
         batch: u64,
     ) -> Result<(), String> {
-        let person = &mut self.users[p];
-        if person.crashes != life || !person.running {
+        let user = &mut self.users[p];
+        if user.crashes != life || !user.running {
             return Ok(());
         }
-        let kept = person.writing.iter().take_while(|(nth, _)| *nth <= batch).count();
-        for (_, notes) in person.writing.drain(..kept) {
+        let stored = user.writing.iter().take_while(|(nth, _)| *nth <= batch).count();
+        for (_, notes) in user.writing.drain(..stored) {
             notes.into_iter().for_each(|note| {
-                if let Some(journal) = &mut person.journal {
+                if let Some(journal) = &mut user.journal {
                     journal.apply(note);
                 }
             });
@@ -44,50 +44,51 @@ impl World {
 
     /// Crashes a client. A message whose outcome the program never learned is judged by the
     /// journal.
-    pub(crate) fn kill_client(&mut self, p: usize, loses: CrashLoss) {
-        let person = &mut self.users[p];
-        person.running = false;
-        person.timer_at = None;
-        person.dials.clear();
-        person.writing.clear();
-        person.opened.clear();
-        person.opens.clear();
-        person.reads.clear();
-        person.recorded_ops.push(ClientOp::Ended);
-        person.config.token = person.client().token().to_vec();
-        person.config.servers = person.client().servers();
-        if loses == CrashLoss::All {
-            person.config.token = Vec::new();
-            person.journal = person.journal.is_some().then(Journal::default);
+    pub(crate) fn kill_client(&mut self, p: usize, loss: CrashLoss) {
+        let user = &mut self.users[p];
+        user.running = false;
+        user.timer_at = None;
+        user.dials.clear();
+        user.writing.clear();
+        user.opened.clear();
+        user.opens.clear();
+        user.reads.clear();
+        user.recorded_ops.push(ClientOp::Ended);
+        user.config.token = user.client().token().to_vec();
+        user.config.servers = user.client().servers();
+        if loss == CrashLoss::All {
+            user.config.token = Vec::new();
+            user.journal = user.journal.is_some().then(Journal::default);
         }
-        person.ui_state.on_crash(loses);
-        let account = person.account();
-        let kept: BTreeMap<String, Ticket> = person
+        user.ui_state.on_crash(loss);
+        let account = user.account();
+        let stored: BTreeMap<String, Ticket> = user
             .journal
             .iter()
             .flat_map(|journal| journal.messages())
             .map(|(nth, waiting)| (waiting.text.clone(), Ticket::restored(*nth)))
             .collect();
-        let writes = person.journal.is_some() && loses == CrashLoss::Memory;
+        let writes = user.journal.is_some() && loss == CrashLoss::Memory;
         let mut lost = false;
-        for (_, mut said) in std::mem::take(&mut person.sent) {
-            let settled =
-                said.refused.is_some() || said.was_kicked || said.level == Some(Level::Replicated);
-            if let Some(ticket) = kept.get(&said.text) {
+        for (_, mut message) in std::mem::take(&mut user.sent) {
+            let settled = message.refused.is_some()
+                || message.was_kicked
+                || message.level == Some(Level::Replicated);
+            if let Some(ticket) = stored.get(&message.text) {
                 // The restarted client reports it again, because its completion may not be in the
                 // journal yet.
-                said.level = None;
-                person.sent.insert(*ticket, said);
+                message.level = None;
+                user.sent.insert(*ticket, message);
                 continue;
             }
-            said.after_crash = match (settled, writes) {
+            message.after_crash = match (settled, writes) {
                 (true, _) => CrashOutcome::Settled,
                 (false, true) => CrashOutcome::NotJournaled,
                 (false, false) => CrashOutcome::Unknown,
             };
-            lost |= said.after_crash == CrashOutcome::Unknown;
-            said.account = said.account.or(account);
-            person.sent_before_crash.push(said);
+            lost |= message.after_crash == CrashOutcome::Unknown;
+            message.account = message.account.or(account);
+            user.sent_before_crash.push(message);
         }
         if lost {
             self.orphans.extend(account);
@@ -99,21 +100,21 @@ impl World {
     pub(crate) fn restart_client(&mut self, p: usize) -> Result<(), String> {
         let seed = self.randomness.of(RandomStream::Client(p)).bits();
         let session = self.new_session(p);
-        let person = &mut self.users[p];
-        person.crashes += 1;
-        person.running = true;
-        person.asked = false;
-        person.session = session;
-        person.received.clear();
-        person.config.journal = person.journal.clone();
-        person.restart_front_end(seed);
-        for (ticket, said) in person.sent.iter().filter(|(_, said)| !said.direct) {
-            if let Some(waiting) = person.journal.as_ref().and_then(|journal| {
-                journal.messages().values().find(|waiting| waiting.text == said.text)
+        let user = &mut self.users[p];
+        user.crashes += 1;
+        user.running = true;
+        user.has_requested_rooms = false;
+        user.session = session;
+        user.received.clear();
+        user.config.journal = user.journal.clone();
+        user.restart_front_end(seed);
+        for (ticket, message) in user.sent.iter().filter(|(_, message)| !message.direct) {
+            if let Some(waiting) = user.journal.as_ref().and_then(|journal| {
+                journal.messages().values().find(|waiting| waiting.text == message.text)
             }) && let Target::Room(name) = &waiting.to
             {
                 let sent = ClientOp::Sent { ticket: ticket.0, room: RoomId::public(name) };
-                person.recorded_ops.push(sent);
+                user.recorded_ops.push(sent);
             }
         }
         self.record_client_ops(p);

@@ -65,25 +65,25 @@ impl World {
                 Output::Request(conn, request) => {
                     self.users[p].sends.extend(match &request {
                         Request::Send(send) => Some((send.request, send.mid)),
-                        Request::Feature(asked) if asked.number == SendReply::NUMBER => {
-                            Some((asked.request, asked.mid))
+                        Request::Feature(feature) if feature.number == SendReply::NUMBER => {
+                            Some((feature.request, feature.mid))
                         }
                         _ => None,
                     });
                     let conn = self.users[p].world_conn(conn);
-                    if let Some(line) = self.connection_of(p, conn) {
-                        self.send_request(line, request);
+                    if let Some(connection) = self.connection_of(p, conn) {
+                        self.send_request(connection, request);
                     }
                 }
                 Output::Hangup(conn) => {
                     let conn = self.users[p].world_conn(conn);
                     self.users[p].dials.remove(&conn.0);
-                    if let Some(line) = self.connection_of(p, conn) {
-                        self.client_hung_up(line);
+                    if let Some(connection) = self.connection_of(p, conn) {
+                        self.client_hung_up(connection);
                     }
                 }
                 Output::Keep(batch, notes) => self.write_journal(p, batch, notes),
-                Output::Tell(fact) => self.users[p].on_fact(now, &fact)?,
+                Output::Tell(update) => self.users[p].on_update(now, &update)?,
                 // The user of a deleted account starts again with nothing, and never learns what
                 // became of their messages.
                 Output::Emit(ClientEvent::Failed { failure, .. })
@@ -97,9 +97,9 @@ impl World {
                 Output::Emit(event) => {
                     self.users[p].connection_history.note(now, &event);
                     self.users[p].follow_event(now, &event)?;
-                    let told = self.users[p].on_event(event);
+                    let handled = self.users[p].on_event(event);
                     self.record_client_ops(p);
-                    told?;
+                    handled?;
                 }
             }
         }
@@ -126,12 +126,12 @@ impl World {
         if self.users[p].timer_at.is_some_and(|at| at != self.time) || !self.users[p].running {
             return Ok(()); // another deadline took its place
         }
-        if !self.users[p].asked {
+        if !self.users[p].has_requested_rooms {
             if !self.adopt_account(p) {
                 self.later(SECOND_DEVICE_RETRY_MICROS, Action::Timer { user: p });
                 return Ok(());
             }
-            self.users[p].asked = true;
+            self.users[p].has_requested_rooms = true;
             let rooms: Vec<String> = self.users[p].rooms.iter().cloned().collect();
             for room in rooms {
                 let ticket = self.users[p].ticket();
@@ -141,8 +141,8 @@ impl World {
                 } else {
                     Mode::Watch
                 };
-                let ask = Ask::Open { room: room.clone(), last: 0, mode };
-                self.drive(p, Some(Input::Command(Command::Ask { ticket, ask })))?;
+                let request = Ask::Open { room: room.clone(), last: 0, mode };
+                self.drive(p, Some(Input::Command(Command::Ask { ticket, ask: request })))?;
                 if mode == Mode::Join {
                     self.open_initial_room(p, room)?;
                 }
@@ -160,11 +160,11 @@ impl World {
             return false; // the first has none yet
         }
         let seed = self.randomness.of(RandomStream::Client(p)).bits();
-        let person = &mut self.users[p];
-        person.device_of = None;
+        let user = &mut self.users[p];
+        user.device_of = None;
         // It keeps the account's existing name.
-        (person.config.token, person.config.nick) = (token, None);
-        person.restart_front_end(seed);
+        (user.config.token, user.config.nick) = (token, None);
+        user.restart_front_end(seed);
         true
     }
 
@@ -186,20 +186,20 @@ impl World {
             }
             Item::Refused(refused) => self.users[p].on_refused(refused),
             Item::Moved(moved) => self.users[p].ui_state.record_move(&moved.shown.line),
-            Item::Fact(fact) if fact.number == ConversationsUpdate::NUMBER => {
+            Item::Fact(update) if update.number == ConversationsUpdate::NUMBER => {
                 self.users[p].ui_state.is_followed = true;
             }
-            Item::Fact(fact) => self.users[p].deletions.learn(fact),
+            Item::Fact(update) => self.users[p].deletions.learn(update),
             _ => {}
         }
         self.drive(p, Some(Input::Item(conn, item)))
     }
 
     pub(crate) fn on_disconnected(&mut self, p: usize, conn: u64) -> Result<(), String> {
-        if let Some(line) = self.connection_of(p, Conn(conn))
-            && let Some(line) = self.connections.get_mut(&line)
+        if let Some(connection) = self.connection_of(p, Conn(conn))
+            && let Some(connection) = self.connections.get_mut(&connection)
         {
-            line.up_at_client = false;
+            connection.up_at_client = false;
         }
         match self.users[p].own_conn(conn) {
             Some(conn) => self.drive(p, Some(Input::Disconnected(conn, "gone".into()))),

@@ -14,24 +14,24 @@ impl SimUser {
     /// Handles an event. `Err` describes the violated guarantee.
     pub(super) fn on_event(&mut self, event: ClientEvent) -> Result<(), String> {
         match event {
-            ClientEvent::Line { line, late } => {
-                self.recorded_ops.extend(recorder::line(&line, late));
-                self.ui_state.record_entry(&line);
-                self.on_line(&line)
+            ClientEvent::Line { line: message, late } => {
+                self.recorded_ops.extend(recorder::line(&message, late));
+                self.ui_state.record_entry(&message);
+                self.on_line(&message)
             }
-            ClientEvent::Direct { line, .. } => self.on_line(&line),
+            ClientEvent::Direct { line: message, .. } => self.on_line(&message),
             ClientEvent::Message(state) => self.on_state(&state),
             ClientEvent::Answered { ticket, answer } => {
                 self.on_answer(ticket, answer);
                 Ok(())
             }
             ClientEvent::Failed { ticket, failure } => {
-                if let Some(said) = self.sent.get_mut(&ticket) {
-                    if said.level.is_some() {
-                        return Err(format!("{:?} was acknowledged, then failed", said.text));
+                if let Some(output) = self.sent.get_mut(&ticket) {
+                    if output.level.is_some() {
+                        return Err(format!("{:?} was acknowledged, then failed", output.text));
                     }
-                    said.refused = Some(failure.to_string());
-                    if !said.direct {
+                    output.refused = Some(failure.to_string());
+                    if !output.direct {
                         self.recorded_ops.push(recorder::failed(ticket, &failure));
                     }
                 }
@@ -71,17 +71,17 @@ impl SimUser {
 
     fn on_state(&mut self, state: &MessageState) -> Result<(), String> {
         let account = self.account();
-        let Some(said) = self.sent.get_mut(&state.ticket) else {
+        let Some(output) = self.sent.get_mut(&state.ticket) else {
             return Err(format!("person{} heard of a message it never said", self.n));
         };
-        said.mid = Some(state.mid);
-        said.room = state.room;
-        said.account = account;
-        if said.level.is_some_and(|level| level > state.level) {
-            return Err(format!("person{}: {:?} became less safe", self.n, said.text));
+        output.mid = Some(state.mid);
+        output.room = state.room;
+        output.account = account;
+        if output.level.is_some_and(|level| level > state.level) {
+            return Err(format!("person{}: {:?} became less safe", self.n, output.text));
         }
-        said.level = Some(state.level);
-        if !said.direct {
+        output.level = Some(state.level);
+        if !output.direct {
             self.recorded_ops.push(recorder::answered(state));
         }
         Ok(())
@@ -93,9 +93,9 @@ impl SimUser {
         let Some(mid) = self.sends.get(&refused.request) else { return };
         let is_outside = matches!(refused.code, Code::Unknown | Code::Forbidden);
         let is_final = refused.code == Code::Kicked || refused.reason.contains("was deleted");
-        for said in self.sent.values_mut().filter(|said| said.mid == Some(*mid)) {
-            let is_private = said.room == Some(RoomId::public(PRIVATE_ROOM));
-            said.was_kicked |= is_final || (is_private && is_outside);
+        for message in self.sent.values_mut().filter(|message| message.mid == Some(*mid)) {
+            let is_private = message.room == Some(RoomId::public(PRIVATE_ROOM));
+            message.was_kicked |= is_final || (is_private && is_outside);
         }
     }
 
@@ -113,25 +113,25 @@ impl SimUser {
                 self.recorded_ops.push(ClientOp::Opened { room, since });
             }
             Answer::Page(page) => {
-                if let Some((room, asked)) = self.reads.remove(&ticket) {
-                    self.recorded_ops.push(recorder::page(room, asked, &page));
+                if let Some((room, requested_at)) = self.reads.remove(&ticket) {
+                    self.recorded_ops.push(recorder::page(room, requested_at, &page));
                 }
             }
             _ => {}
         }
     }
 
-    fn on_line(&mut self, line: &Line) -> Result<(), String> {
-        let Some(identity) = line.identity() else { return Ok(()) };
-        let body = line.event.body();
+    fn on_line(&mut self, message: &Line) -> Result<(), String> {
+        let Some(identity) = message.identity() else { return Ok(()) };
+        let body = message.event.body();
         if let Some(Body::Direct(direct)) = &body {
-            let ours = self.account().is_some_and(|a| a == direct.to || a == line.event.actor);
+            let ours = self.account().is_some_and(|a| a == direct.to || a == message.event.actor);
             if !ours {
                 return Err(format!("person{} was shown another's direct message", self.n));
             }
         }
-        let room = self.received.entry(line.event.room).or_default();
-        if room.insert(identity, line.key()).is_some() {
+        let room = self.received.entry(message.event.room).or_default();
+        if room.insert(identity, message.key()).is_some() {
             return Err(format!("person{} was told {body:?} twice", self.n));
         }
         Ok(())

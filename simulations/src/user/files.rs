@@ -32,6 +32,6 @@ impl World {
     /// Has a program delete the message of its newest file.
     pub(super) fn delete_file(&mut self, p: usize) -> Result<(), String> {
         let newest = self.users[p].account().and_then(|account| self.files.newest_of(account));
-        newest.map_or(Ok(()), |message| self.ask_feature(p, &DeleteMessage::new(message)))
+        newest.map_or(Ok(()), |message| self.request_feature(p, &DeleteMessage::new(message)))
     }
 }

@@ -14,17 +14,17 @@ pub(super) enum FrontEnd {
 }
 
 impl FrontEnd {
-    /// `landing` is the room for a user who is in none, and `kept` is the state that an earlier
+    /// `landing` is the room for a user who is in none, and `saved` is the state that an earlier
     /// front end saved.
     pub(super) fn new(
         has_view: bool,
         client: client::Config,
         seed: u64,
         landing: String,
-        kept: Vec<u8>,
+        saved: Vec<u8>,
     ) -> Self {
         if has_view {
-            Self::WithView(Box::new(View::new(Config { client, seed, landing, kept })))
+            Self::WithView(Box::new(View::new(Config { client, seed, landing, kept: saved })))
         } else {
             Self::Bare(Client::new(client, seed))
         }

@@ -15,8 +15,8 @@ use crate::world::World;
 impl World {
     /// Describes what a user is still waiting for, if anything.
     pub(crate) fn users_pending(&self) -> Option<String> {
-        let Some(waiting) = self.users.iter().find(|person| !person.is_settled()) else {
-            return self.users.iter().find_map(|person| self.delivery_mismatch(person));
+        let Some(waiting) = self.users.iter().find(|user| !user.is_settled()) else {
+            return self.users.iter().find_map(|user| self.delivery_mismatch(user));
         };
         let (unanswered, unsafe_) = waiting.client().outstanding();
         Some(format!(
@@ -28,101 +28,107 @@ impl World {
 
     /// Checks that every sent message is stored exactly once and matches its answers.
     pub(crate) fn check_users(&self) -> Result<(), String> {
-        for person in &self.users {
-            for said in person.sent.values().chain(&person.sent_before_crash) {
-                let account = said.account.or(person.account());
-                self.check_message(said, account)?;
+        for user in &self.users {
+            for message in user.sent.values().chain(&user.sent_before_crash) {
+                let account = message.account.or(user.account());
+                self.check_message(message, account)?;
             }
         }
         Ok(())
     }
 
-    fn check_message(&self, said: &SentMessage, account: Option<AccountId>) -> Result<(), String> {
+    fn check_message(
+        &self,
+        message: &SentMessage,
+        account: Option<AccountId>,
+    ) -> Result<(), String> {
         let disk = &self.servers[0].disk;
-        if said.after_crash == CrashOutcome::NotJournaled && said.mid.is_none() {
-            let is_there = |room| disk.timeline(room).iter().any(|e| has_text(e, &said.text));
-            return if said.words == TextOrigin::Unique && disk.rooms().any(is_there) {
-                Err(format!("{:?} left before it was written down", said.text))
+        if message.after_crash == CrashOutcome::NotJournaled && message.mid.is_none() {
+            let is_there = |room| disk.timeline(room).iter().any(|e| has_text(e, &message.text));
+            return if message.text_origin == TextOrigin::Unique && disk.rooms().any(is_there) {
+                Err(format!("{:?} left before it was written down", message.text))
             } else {
                 Ok(())
             };
         }
-        if said.after_crash == CrashOutcome::NotJournaled {
-            return Err(format!("{:?} was acknowledged and is not written down", said.text));
+        if message.after_crash == CrashOutcome::NotJournaled {
+            return Err(format!("{:?} was acknowledged and is not written down", message.text));
         }
-        if let Some(why) = &said.refused {
-            if said.direct || why.contains("in time") || why.contains("older than") {
+        if let Some(reason) = &message.refused {
+            if message.direct || reason.contains("in time") || reason.contains("older than") {
                 return Ok(()); // no such user, or the outcome is unknown
             }
-            if why.contains("removed you from") {
+            if reason.contains("removed you from") {
                 return Ok(()); // the history records the kick
             }
-            return Err(format!("{:?} was refused: {why}", said.text));
+            return Err(format!("{:?} was refused: {reason}", message.text));
         }
-        let (Some(mid), Some(room), Some(account)) = (said.mid, said.room, account) else {
-            return match said.after_crash {
+        let (Some(mid), Some(room), Some(account)) = (message.mid, message.room, account) else {
+            return match message.after_crash {
                 CrashOutcome::Unknown => Ok(()),
-                _ => Err(format!("{:?} was never answered", said.text)),
+                _ => Err(format!("{:?} was never answered", message.text)),
             };
         };
         let identity = Identity { room, account, mid };
-        let lines = disk.timeline(room);
-        let times = lines.iter().filter(|e| e.event.identity() == Some(identity)).count();
+        let messages = disk.timeline(room);
+        let times = messages.iter().filter(|e| e.event.identity() == Some(identity)).count();
         let due = usize::from(mid.unix_ms() > disk.floor_ms(room));
         // A sender doesn't resend a message reported as replicated. A message that was only stored
         // isn't accepted again from a kicked user. The history knows whether that disk was lost.
-        let gone = match said.level {
+        let gone = match message.level {
             Some(Level::Replicated) => {
                 self.forked_messages().get(&(room, mid)) == Some(&ForkOutcome::Wiped)
             }
-            _ => said.was_kicked,
+            _ => message.was_kicked,
         };
         // The model decides whether a deletion is final.
         let gone = gone || self.ledger.hidden_since(&identity).is_some();
-        if times != due && !((said.after_crash == CrashOutcome::Unknown || gone) && times < due) {
-            return Err(format!("{:?} is {times} times in its room", said.text));
+        if times != due && !((message.after_crash == CrashOutcome::Unknown || gone) && times < due)
+        {
+            return Err(format!("{:?} is {times} times in its room", message.text));
         }
         Ok(())
     }
 
     /// Describes the messages that a room's member missed or wrongly received.
-    fn delivery_mismatch(&self, person: &SimUser) -> Option<String> {
+    fn delivery_mismatch(&self, user: &SimUser) -> Option<String> {
         let disk = &self.servers[0].disk;
         // Users are removed from two rooms, so they may miss messages there.
         let is_calm = |room: &&String| ![BUSY_ROOM, PRIVATE_ROOM].contains(&room.as_str());
-        let is_kept = |identity: &&Identity| self.ledger.hidden_since(identity).is_none();
-        person.opened.iter().filter(is_calm).find_map(|room| {
+        let is_retained = |identity: &&Identity| self.ledger.hidden_since(identity).is_none();
+        user.opened.iter().filter(is_calm).find_map(|room| {
             let id = RoomId::public(room);
             let there: BTreeSet<Identity> =
                 disk.timeline(id).iter().filter_map(|e| e.event.identity()).collect();
-            let floor_ms = disk.floor_ms(id);
-            let told: BTreeSet<Identity> = person
+            let cutoff_ms = disk.floor_ms(id);
+            let received: BTreeSet<Identity> = user
                 .received
                 .get(&id)
                 .into_iter()
                 .flat_map(|t| t.keys().copied())
-                .filter(|identity| identity.mid.unix_ms() > floor_ms)
+                .filter(|identity| identity.mid.unix_ms() > cutoff_ms)
                 .collect();
             // A restarted client only receives what was sent since. A message that was only stored
             // on a lost disk is gone if its sender is too.
             let twins = self.forked_messages();
-            let made = |identity: &Identity| twins.get(&(identity.room, identity.mid)).copied();
+            let created = |identity: &Identity| twins.get(&(identity.room, identity.mid)).copied();
             // A client that heard one run of a cloned machine believes that it has the other's
             // messages too. And a message that came with opening its room is not delivered again.
-            let is_due = |id: &&Identity| made(id).is_none() && !person.ui_state.read.contains(*id);
-            let missed = there.difference(&told).filter(is_due).filter(is_kept).count();
-            let missed = if person.crashes == 0 { missed } else { 0 };
+            let is_due =
+                |id: &&Identity| created(id).is_none() && !user.ui_state.read.contains(*id);
+            let missed = there.difference(&received).filter(is_due).filter(is_retained).count();
+            let missed = if user.crashes == 0 { missed } else { 0 };
             let is_wrong = |identity: &&Identity| {
                 !self.orphans.contains(&identity.account)
-                    && made(identity) != Some(ForkOutcome::Wiped)
+                    && created(identity) != Some(ForkOutcome::Wiped)
             };
-            let wrong = told.difference(&there).filter(is_wrong).filter(is_kept).count();
+            let wrong = received.difference(&there).filter(is_wrong).filter(is_retained).count();
             (missed > 0 || wrong > 0).then(|| {
                 format!(
                     "person{} at {:?} missed {missed} lines of {room} and was told {wrong} that \
                      are not there",
-                    person.n,
-                    person.client().server()
+                    user.n,
+                    user.client().server()
                 )
             })
         })
@@ -130,7 +136,7 @@ impl World {
 }
 
 fn has_text(entry: &Entry, text: &str) -> bool {
-    text_of(entry).is_some_and(|said| said == text)
+    text_of(entry).is_some_and(|stored| stored == text)
 }
 
 pub(super) fn text_of(entry: &Entry) -> Option<String> {

@@ -51,9 +51,9 @@ impl Program {
 
 impl SimUser {
     /// Handles an update that the client passes on.
-    pub(super) fn on_fact(&mut self, now: Time, fact: &Fact) -> Result<(), String> {
+    pub(super) fn on_update(&mut self, now: Time, payload: &Fact) -> Result<(), String> {
         let Some(program) = &mut self.program else { return Ok(()) };
-        if let Some(update) = MessageUpdate::read(fact) {
+        if let Some(update) = MessageUpdate::read(payload) {
             if !update.annotations.is_deleted && self.deletions.includes(&update.message) {
                 return Err(format!("person{} got an update after a deletion: {update:?}", self.n));
             }
@@ -63,7 +63,7 @@ impl SimUser {
                 return Err(format!("person{} was told of an action twice: {cause:?}", self.n));
             }
             program.apply(&update.message, &update.annotations);
-        } else if let Some(stale) = MessagesStale::read(fact) {
+        } else if let Some(stale) = MessagesStale::read(payload) {
             program.messages.retain(|message, _| Some(message.account) != stale.erased);
             program.stale(stale).into_iter().for_each(|read| self.reread(now, read));
         }
@@ -80,24 +80,25 @@ impl SimUser {
 
     /// Checks the messages in a client's event, and keeps them if this is a program.
     pub(super) fn follow_event(&mut self, now: Time, event: &ClientEvent) -> Result<(), String> {
-        let (lines, is_new): (&[Line], bool) = match event {
-            ClientEvent::Line { line, .. } | ClientEvent::Direct { line, .. } => {
-                (std::slice::from_ref(line), true)
+        let (messages, is_new): (&[Line], bool) = match event {
+            ClientEvent::Line { line: entry, .. } | ClientEvent::Direct { line: entry, .. } => {
+                (std::slice::from_ref(entry), true)
             }
             ClientEvent::Answered { answer: Answer::Opened(opened), .. } => (&opened.lines, true),
             ClientEvent::Answered { answer: Answer::Page(page), .. } => (&page.lines, false),
             _ => (&[], false),
         };
-        for (message, line) in lines.iter().filter_map(|line| Some((line.identity()?, line))) {
+        for (message, entry) in messages.iter().filter_map(|entry| Some((entry.identity()?, entry)))
+        {
             if self.deletions.includes(&message) {
-                let text = line.event.text();
+                let text = entry.event.text();
                 return Err(format!("person{} got a message after its deletion: {text:?}", self.n));
             }
             let Some(program) = &mut self.program else { continue };
             if is_new && !program.messages.contains_key(&message) {
-                program.messages.insert(message, (*line.event).clone());
+                program.messages.insert(message, (*entry.event).clone());
             } else {
-                program.apply(&message, &line.event.details().annotations.unwrap_or_default());
+                program.apply(&message, &entry.event.details().annotations.unwrap_or_default());
             }
         }
         let Some(program) = &mut self.program else { return Ok(()) };

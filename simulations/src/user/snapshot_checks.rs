@@ -39,11 +39,12 @@ struct VisibleEntries {
 impl SimUser {
     /// Whether a message of this user was refused, initially or when it was resent.
     fn was_refused(&self, text: &str) -> bool {
-        let is_refused = |said: &super::SentMessage| said.refused.is_some() || said.was_kicked;
+        let is_refused =
+            |message: &super::SentMessage| message.refused.is_some() || message.was_kicked;
         self.sent
             .values()
             .chain(&self.sent_before_crash)
-            .any(|said| said.text == text && is_refused(said))
+            .any(|message| message.text == text && is_refused(message))
     }
 }
 
@@ -51,8 +52,8 @@ impl SimUser {
 fn opens_a_room(output: &Output) -> bool {
     match output {
         Output::Net(client::Output::Request(_, Request::Open(_))) => true,
-        Output::Net(client::Output::Request(_, Request::Feature(asked))) => {
-            asked.number == Open::NUMBER
+        Output::Net(client::Output::Request(_, Request::Feature(feature))) => {
+            feature.number == Open::NUMBER
         }
         _ => false,
     }
@@ -65,9 +66,9 @@ impl World {
     /// Checks a user's active conversation and returns its last entry.
     pub(super) fn check_glance(&self, p: usize) -> Result<Option<EntryId>, String> {
         let Some(view) = self.users[p].front_end.view() else { return Ok(None) };
-        let Some(front) = view.snapshot(&GLANCE).active else { return Ok(None) };
-        self.check_conversation(p, view, &front)?;
-        Ok(front.entries.last().map(|line| line.id))
+        let Some(active) = view.snapshot(&GLANCE).active else { return Ok(None) };
+        self.check_conversation(p, view, &active)?;
+        Ok(active.entries.last().map(|message| message.id))
     }
 
     /// Checks that the entries are in key order, appear once, and were sent to this room, and that
@@ -76,43 +77,44 @@ impl World {
         &self,
         p: usize,
         view: &View,
-        front: &ActiveConversation,
+        active: &ActiveConversation,
     ) -> Result<VisibleEntries, String> {
-        let (person, room) = (&self.users[p], self.room_of(p, front.id));
-        let wrong = |line: &TimelineEntry, what: &str| {
-            Err(format!("person{p} sees {:?} {what} {}", line.plain_text(), front.name))
+        let (user, room) = (&self.users[p], self.room_of(p, active.id));
+        let wrong = |entry: &TimelineEntry, what: &str| {
+            Err(format!("person{p} sees {:?} {what} {}", entry.plain_text(), active.name))
         };
-        let (mut sight, mut last) = (VisibleEntries::default(), None);
-        for line in &front.entries {
-            let Some((key, mid)) = view.place(line.id) else { continue };
+        let (mut visible, mut last) = (VisibleEntries::default(), None);
+        for entry in &active.entries {
+            let Some((key, mid)) = view.place(entry.id) else { continue };
             if last.replace(key).is_some_and(|last| last >= key) {
-                return wrong(line, "below a line that comes after it in");
+                return wrong(entry, "below a line that comes after it in");
             }
-            sight.first.get_or_insert(key);
-            let (Some(who), Some(mid)) = (&line.author, mid) else { continue };
+            visible.first.get_or_insert(key);
+            let (Some(who), Some(mid)) = (&entry.author, mid) else { continue };
             let identity = Identity { room, account: who.account, mid };
-            if !sight.messages.insert(identity) {
-                return wrong(line, "twice in");
+            if !visible.messages.insert(identity) {
+                return wrong(entry, "twice in");
             }
             let parent = self.reply_of(&identity).map(|reply| reply.parent.in_room(room));
-            let is_quoted = line.quote.as_ref().is_some_and(|it| it.state == MessageStatus::Loaded);
+            let is_quoted =
+                entry.quote.as_ref().is_some_and(|it| it.state == MessageStatus::Loaded);
             let mut shown = parent.filter(|_| is_quoted).into_iter().chain([identity]);
-            if shown.any(|message| person.deletions.includes(&message)) {
-                return wrong(line, "or its quote after its deletion in");
+            if shown.any(|message| user.deletions.includes(&message)) {
+                return wrong(entry, "or its quote after its deletion in");
             }
             let was_there = self.servers.iter().any(|server| server.ever_had(&identity));
             if !was_there && !self.is_expired(room, mid) {
-                return wrong(line, "that was never said in");
+                return wrong(entry, "that was never said in");
             }
         }
-        let typed = person.ui_state.drafts.get(&front.id).map_or("", String::as_str);
-        if front.draft != typed && !front.is_draft_pending {
+        let typed = user.ui_state.drafts.get(&active.id).map_or("", String::as_str);
+        if active.draft != typed && !active.is_draft_pending {
             return Err(format!(
                 "person{p} finds {:?} in the box of {}, and left {typed:?} there",
-                front.draft, front.name
+                active.draft, active.name
             ));
         }
-        Ok(sight)
+        Ok(visible)
     }
 
     /// Whether a message is below a retention cutoff that its room has or once had.
@@ -122,13 +124,12 @@ impl World {
 
     /// Checks every conversation of every user after convergence.
     pub(crate) fn check_snapshots(&self) -> Result<(), String> {
-        for (p, person) in self.users.iter().enumerate() {
-            let Some(view) = person.front_end.view().filter(|_| person.running) else { continue };
+        for (p, user) in self.users.iter().enumerate() {
+            let Some(view) = user.front_end.view().filter(|_| user.running) else { continue };
             let mut view = view.clone();
             let list = view.snapshot(&NO_ENTRIES).conversations;
             let is_listed = |conv: &ConversationId| list.iter().any(|entry| entry.id == *conv);
-            if let Some((_, draft)) =
-                person.ui_state.drafts.iter().find(|(conv, _)| !is_listed(conv))
+            if let Some((_, draft)) = user.ui_state.drafts.iter().find(|(conv, _)| !is_listed(conv))
             {
                 return Err(format!("person{p} typed {draft:?} where there is nothing any more"));
             }
@@ -136,15 +137,15 @@ impl World {
                 view.handle(self.time, Input::Action(Action::Open(entry.id)));
                 let outputs = std::iter::from_fn(|| view.poll_output());
                 let is_opened_now = outputs.filter(opens_a_room).count() > 0;
-                let Some(front) = view.snapshot(&LAST).active else { continue };
-                let sight = self.check_conversation(p, &view, &front)?;
+                let Some(active) = view.snapshot(&LAST).active else { continue };
+                let visible = self.check_conversation(p, &view, &active)?;
                 // A user who was kicked and has rejoined finds the room in their list. Its messages
                 // load when they open it.
                 if !is_opened_now {
-                    self.check_received_are_shown(p, &front, &sight)?;
-                    self.check_topic(p, &view, &front)?;
+                    self.check_received_are_shown(p, &active, &visible)?;
+                    self.check_topic(p, &view, &active)?;
                 }
-                self.check_delivery_states(p, &view, &front)?;
+                self.check_delivery_states(p, &view, &active)?;
             }
         }
         self.check_drafts_unsent()
@@ -155,59 +156,64 @@ impl World {
     fn check_received_are_shown(
         &self,
         p: usize,
-        front: &ActiveConversation,
-        sight: &VisibleEntries,
+        active: &ActiveConversation,
+        observation: &VisibleEntries,
     ) -> Result<(), String> {
-        let ConversationId::Room(room) = front.id else { return Ok(()) };
-        let told = self.users[p].ui_state.received.get(&room).into_iter().flatten();
-        let is_due = |key: &Key| sight.first.is_none_or(|first| first < *key);
+        let ConversationId::Room(room) = active.id else { return Ok(()) };
+        let received = self.users[p].ui_state.received.get(&room).into_iter().flatten();
+        let is_due = |key: &Key| observation.first.is_none_or(|first| first < *key);
         // A message that was accepted twice may since have moved to an earlier key, above the first
         // entry.
         let has_moved_out = |message: &Identity| {
             let keys = self.servers.iter().filter_map(|server| server.disk.keys.get(message));
-            keys.flatten().any(|key| sight.first.is_some_and(|first| *key < first))
+            keys.flatten().any(|key| observation.first.is_some_and(|first| *key < first))
         };
         let is_missing = |(message, key): &(&Identity, &Key)| {
             is_due(key)
-                && !sight.messages.contains(*message)
+                && !observation.messages.contains(*message)
                 && !has_moved_out(message)
                 && self.ledger.hidden_since(message).is_none()
         };
-        let missing = told.filter(is_missing);
+        let missing = received.filter(is_missing);
         match missing.count() {
             0 => Ok(()),
             missing => Err(format!(
                 "person{p} was told {missing} lines of {} that it does not see there",
-                front.name
+                active.name
             )),
         }
     }
 
     /// Checks that a user who sees the entry that set the current topic also sees that topic in the
     /// header.
-    fn check_topic(&self, p: usize, view: &View, front: &ActiveConversation) -> Result<(), String> {
+    fn check_topic(
+        &self,
+        p: usize,
+        view: &View,
+        active: &ActiveConversation,
+    ) -> Result<(), String> {
         // A user who is out of a room gets no updates about it.
-        let (ConversationId::Room(room), None) = (front.id, &front.read_only_reason) else {
+        let (ConversationId::Room(room), None) = (active.id, &active.read_only_reason) else {
             return Ok(());
         };
         let disk = &self.servers[0].disk;
         let register = disk.registers().get(&RegisterKey::Topic(room));
         let Some(Register::Topic { key: set_at, text }) = register else { return Ok(()) };
         let set_at = *set_at;
-        let happened = front.entries.iter().filter(|line| line.kind == EntryKind::Event);
+        let happened = active.entries.iter().filter(|message| message.kind == EntryKind::Event);
         let happened: BTreeSet<Key> =
-            happened.filter_map(|line| Some(view.place(line.id)?.0)).collect();
+            happened.filter_map(|message| Some(view.place(message.id)?.0)).collect();
         // A topic that was only on a lost disk is not set on any server.
         let is_there = |key: &Key| {
             let event = key.event();
             let entries = disk.logs().get(&event.log).map_or(&[][..], Vec::as_slice);
             entries.iter().any(|entry| entry.event.seq == event.seq && entry.event.hlc == key.hlc)
         };
-        let is_told = happened.contains(&set_at) && happened.range(set_at..).all(is_there);
-        if is_told && front.topic != *text {
+        let is_reported = happened.contains(&set_at) && happened.range(set_at..).all(is_there);
+        if is_reported && active.topic != *text {
             return Err(format!(
                 "person{p} sees the topic {:?} in {}, and was told that it is {text:?}",
-                front.topic, front.name
+                active.topic, active.name
             ));
         }
         Ok(())
@@ -219,13 +225,15 @@ impl World {
         &self,
         p: usize,
         view: &View,
-        front: &ActiveConversation,
+        active: &ActiveConversation,
     ) -> Result<(), String> {
-        let (person, room) = (&self.users[p], self.room_of(p, front.id));
-        for line in front.entries.iter().filter(|line| line.delivery != DeliveryState::Replicated) {
-            let text = line.plain_text();
-            let was_refused = person.was_refused(&text);
-            let is_right = match (&line.delivery, view.place(line.id)) {
+        let (user, room) = (&self.users[p], self.room_of(p, active.id));
+        for message in
+            active.entries.iter().filter(|message| message.delivery != DeliveryState::Replicated)
+        {
+            let text = message.plain_text();
+            let was_refused = user.was_refused(&text);
+            let is_right = match (&message.delivery, view.place(message.id)) {
                 (DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_), _) => was_refused,
                 // It was stored and then refused, or it has expired. Either way its state is no
                 // longer updated.
@@ -237,7 +245,7 @@ impl World {
             if !is_right {
                 return Err(format!(
                     "person{p} sees {text:?} in {} as {:?} when all that was said is settled",
-                    front.name, line.delivery
+                    active.name, message.delivery
                 ));
             }
         }
@@ -246,17 +254,17 @@ impl World {
 
     /// Checks that no unsent draft is on a disk.
     fn check_drafts_unsent(&self) -> Result<(), String> {
-        let mut unsaid: BTreeMap<&str, usize> = BTreeMap::new();
-        for (p, person) in self.users.iter().enumerate() {
-            unsaid.extend(person.ui_state.unsent.iter().map(|text| (text.as_str(), p)));
+        let mut unsent: BTreeMap<&str, usize> = BTreeMap::new();
+        for (p, user) in self.users.iter().enumerate() {
+            unsent.extend(user.ui_state.unsent.iter().map(|text| (text.as_str(), p)));
         }
-        if unsaid.is_empty() {
+        if unsent.is_empty() {
             return Ok(());
         }
         let disk = &self.servers[0].disk;
         for entry in disk.rooms().flat_map(|room| disk.timeline(room)) {
             if let Some(text) = text_of(&entry)
-                && let Some(p) = unsaid.get(text.as_str())
+                && let Some(p) = unsent.get(text.as_str())
             {
                 return Err(format!("{text:?} is there, and person{p} typed it and never said it"));
             }
@@ -290,8 +298,8 @@ impl World {
 
     /// The unread and mention counts of each conversation, if the user's server tracks them.
     fn unread_counts(&self, p: usize) -> Option<UnreadCounts> {
-        let person = &self.users[p];
-        let mut view = person.front_end.view().filter(|_| person.ui_state.is_followed)?.clone();
+        let user = &self.users[p];
+        let mut view = user.front_end.view().filter(|_| user.ui_state.is_followed)?.clone();
         // A visible conversation has no unread messages.
         view.handle(self.time, Input::Visibility(Visibility::Hidden));
         let list = view.snapshot(&NO_ENTRIES).conversations.into_iter();

@@ -51,33 +51,34 @@ pub(super) struct UiModel {
 }
 
 impl UiModel {
-    pub(super) fn new(luck: u64) -> Self {
-        Self { seed: luck, ..Self::default() }
+    pub(super) fn new(seed: u64) -> Self {
+        Self { seed, ..Self::default() }
     }
 
     /// Records that the front end opened a room, which replaces that room's earlier messages.
     pub(super) fn opened(&mut self, opened: &RoomOpened) {
-        let messages = opened.lines.iter().filter_map(|line| Some((line.identity()?, line.key())));
-        let told: BTreeMap<Identity, Key> = messages.collect();
-        self.read.extend(told.keys().copied());
-        self.received.insert(opened.room.id, told);
+        let messages =
+            opened.lines.iter().filter_map(|message| Some((message.identity()?, message.key())));
+        let received: BTreeMap<Identity, Key> = messages.collect();
+        self.read.extend(received.keys().copied());
+        self.received.insert(opened.room.id, received);
     }
 
     /// Records an entry that the client received.
-    pub(super) fn record_entry(&mut self, line: &Line) {
-        if let Some(identity) = line.identity()
-            && let Some(told) = self.received.get_mut(&line.event.room)
+    pub(super) fn record_entry(&mut self, message: &Line) {
+        if let Some(identity) = message.identity()
+            && let Some(output) = self.received.get_mut(&message.event.room)
         {
-            told.insert(identity, line.key());
+            output.insert(identity, message.key());
         }
     }
 
     /// Records that a received message has moved to an earlier key. Retention may erase it from all
     /// disks before the final checks.
-    pub(super) fn record_move(&mut self, line: &Line) {
-        let told = self.received.get_mut(&line.event.room).zip(line.identity());
-        if let Some(key) = told.and_then(|(told, identity)| told.get_mut(&identity)) {
-            *key = line.key().min(*key);
+    pub(super) fn record_move(&mut self, message: &Line) {
+        let received = self.received.get_mut(&message.event.room).zip(message.identity());
+        if let Some(key) = received.and_then(|(received, identity)| received.get_mut(&identity)) {
+            *key = message.key().min(*key);
         }
     }
 
@@ -95,8 +96,8 @@ impl UiModel {
     }
 
     /// Discards everything that the front end had not saved.
-    pub(super) fn on_crash(&mut self, loses: CrashLoss) {
-        if loses == CrashLoss::All {
+    pub(super) fn on_crash(&mut self, loss: CrashLoss) {
+        if loss == CrashLoss::All {
             self.saved = Default::default();
         }
         self.drafts.clone_from(&self.saved.1);
@@ -111,8 +112,8 @@ impl SimUser {
     /// The active conversation. It is `None` during a user lookup, because the draft then belongs
     /// to the user being looked up.
     fn active_conversation(&self) -> Option<ConversationId> {
-        let front = self.front_end.view()?.snapshot(&NO_ENTRIES).active?;
-        (!front.is_draft_pending).then_some(front.id)
+        let active = self.front_end.view()?.snapshot(&NO_ENTRIES).active?;
+        (!active.is_draft_pending).then_some(active.id)
     }
 
     /// The ticket of a message that the front end has just submitted and that is not recorded yet.
@@ -134,13 +135,13 @@ impl World {
 
     /// Lets a user interact with their front end, if they have one. Returns whether that performed
     /// the action itself.
-    pub(super) fn try_ui_action(&mut self, p: usize, does: &UserAction) -> Result<bool, String> {
-        let person = &self.users[p];
-        let Some(view) = person.front_end.view() else { return Ok(false) };
-        let mut rng = Rng::new(person.ui_state.seed ^ self.time.as_micros());
+    pub(super) fn try_ui_action(&mut self, p: usize, action: &UserAction) -> Result<bool, String> {
+        let user = &self.users[p];
+        let Some(view) = user.front_end.view() else { return Ok(false) };
+        let mut rng = Rng::new(user.ui_state.seed ^ self.time.as_micros());
         let list: Vec<ConversationId> =
             view.snapshot(&NO_ENTRIES).conversations.iter().map(|entry| entry.id).collect();
-        if let Some((conv, length)) = self.typed_target(does)
+        if let Some((conv, length)) = self.typed_target(action)
             && list.contains(&conv)
             && !rng.one_in(3)
         {
@@ -155,9 +156,9 @@ impl World {
 
     /// The conversation and length of an action's message, if it can be typed. A front end only
     /// waits for `Stored`, so the program performs actions that ask for more.
-    fn typed_target(&self, does: &UserAction) -> Option<(ConversationId, usize)> {
+    fn typed_target(&self, action: &UserAction) -> Option<(ConversationId, usize)> {
         let room = |name: &str| ConversationId::Room(RoomId::public(name));
-        match does {
+        match action {
             UserAction::Send { room: nth, level: Level::Stored, length } => {
                 Some((room(&room_name(*nth)), *length))
             }
@@ -184,9 +185,10 @@ impl World {
         let ticket = self.users[p].ticket();
         let text = format!("{p}-{}-{}", ticket.0, "x".repeat(length));
         let other = self.other_device(p).filter(|_| rng.one_in(2));
-        let words = if other.is_some() { TextOrigin::BothDevices } else { TextOrigin::Unique };
+        let text_origin =
+            if other.is_some() { TextOrigin::BothDevices } else { TextOrigin::Unique };
         for device in [Some(p), other].into_iter().flatten() {
-            self.type_and_submit(device, conv, &text, words)?;
+            self.type_and_submit(device, conv, &text, text_origin)?;
         }
         Ok(())
     }
@@ -194,11 +196,11 @@ impl World {
     /// Another running device of the same account.
     fn other_device(&self, p: usize) -> Option<usize> {
         let account = self.users[p].account()?;
-        let is_his = |q: &usize| {
+        let is_own = |q: &usize| {
             let other = &self.users[*q];
             *q != p && other.is_running() && other.account() == Some(account)
         };
-        (0..self.users.len()).find(is_his)
+        (0..self.users.len()).find(is_own)
     }
 
     /// Opens a conversation, types a text and submits it. The message is recorded before anything
@@ -208,30 +210,30 @@ impl World {
         p: usize,
         conv: ConversationId,
         text: &str,
-        words: TextOrigin,
+        text_origin: TextOrigin,
     ) -> Result<(), String> {
         self.ui_input(p, Input::Action(Action::Open(conv)))?;
         if self.users[p].active_conversation() != Some(conv) {
             return Ok(()); // not in the list of this device
         }
         self.ui_input(p, Input::Action(Action::SetDraft(text.to_owned())))?;
-        let (now, person) = (self.time, &mut self.users[p]);
-        person.front_end.act(now, Input::Action(Action::Submit));
-        match person.newest_unrecorded_ticket() {
+        let (now, user) = (self.time, &mut self.users[p]);
+        user.front_end.act(now, Input::Action(Action::Submit));
+        match user.newest_unrecorded_ticket() {
             Some(ticket) => {
                 let room = match conv {
                     ConversationId::Room(room) => Some(room),
                     ConversationId::Person(_) => None,
                 };
-                person.ui_state.drafts.remove(&conv);
-                person.ui_state.typed += 1;
-                person.record_sent(ticket, text.to_owned(), room, words);
+                user.ui_state.drafts.remove(&conv);
+                user.ui_state.typed += 1;
+                user.record_sent(ticket, text.to_owned(), room, text_origin);
             }
             // The user was kicked, so nothing is sent and the text stays in the composer.
             None => {
-                person.ui_state.drafts.insert(conv, text.to_owned());
-                if words == TextOrigin::Unique {
-                    person.ui_state.unsent.insert(text.to_owned());
+                user.ui_state.drafts.insert(conv, text.to_owned());
+                if text_origin == TextOrigin::Unique {
+                    user.ui_state.unsent.insert(text.to_owned());
                 }
             }
         }
@@ -263,11 +265,11 @@ impl World {
     }
 
     fn type_draft(&mut self, p: usize) -> Result<(), String> {
-        let person = &mut self.users[p];
-        let Some(front) = person.active_conversation() else { return Ok(()) };
-        let text = format!("{p}-{}-half", person.ticket().0);
-        person.ui_state.unsent.insert(text.clone());
-        person.ui_state.drafts.insert(front, text.clone());
+        let user = &mut self.users[p];
+        let Some(active) = user.active_conversation() else { return Ok(()) };
+        let text = format!("{p}-{}-half", user.ticket().0);
+        user.ui_state.unsent.insert(text.clone());
+        user.ui_state.drafts.insert(active, text.clone());
         self.ui_input(p, Input::Action(Action::SetDraft(text)))
     }
 

@@ -32,20 +32,20 @@ impl World {
         let settled = self.settle()?;
         self.check_history()?;
         let compared = self.check_front_ends()?;
-        let mut fates = self.injection_outcomes();
-        let mut of = |fate| fates.remove(&fate).unwrap_or_default();
-        let (faults, idle, missed) = (
+        let mut outcomes = self.injection_outcomes();
+        let mut of = |outcome| outcomes.remove(&outcome).unwrap_or_default();
+        let (faults, ineffective, missed) = (
             of(InjectionOutcome::Effective),
             of(InjectionOutcome::Ineffective),
             of(InjectionOutcome::Missed),
         );
-        let faces = self.users.iter().map(SimUser::ui_usage);
-        let (looks, typed) = faces.fold((0, 0), |all, one| (all.0 + one.0, all.1 + one.1));
+        let front_ends = self.users.iter().map(SimUser::ui_usage);
+        let (looks, typed) = front_ends.fold((0, 0), |all, one| (all.0 + one.0, all.1 + one.1));
         Ok(Report {
             steps: self.steps,
             trace_hash: self.step_hasher.finish(),
             faults,
-            ineffective: idle,
+            ineffective,
             missed,
             messages: self.overload.messages,
             operations: self.history.ops.len() as u64,
@@ -88,15 +88,21 @@ impl World {
     /// server is gone, an item is in flight, or it is refetching what it missed or repeating a
     /// request.
     pub(crate) fn is_behind(&self) -> bool {
-        let is_up = |line: &ClientConnection| {
-            line.up_at_server && line.up_at_client && self.servers[line.server].run == line.run
+        let is_up = |connection: &ClientConnection| {
+            connection.up_at_server
+                && connection.up_at_client
+                && self.servers[connection.server].run == connection.run
         };
-        let has_line = |person: usize| {
-            self.connections.values().rev().find(|line| line.user == person).is_some_and(is_up)
+        let has_line = |user: usize| {
+            self.connections
+                .values()
+                .rev()
+                .find(|connection| connection.user == user)
+                .is_some_and(is_up)
         };
         !(0..self.users.len()).all(has_line)
-            || self.users.iter().any(|person| person.client().is_rereading())
-            || self.users.iter().any(|person| person.retrying_until > self.time)
+            || self.users.iter().any(|user| user.client().is_rereading())
+            || self.users.iter().any(|user| user.retrying_until > self.time)
             || self.queue.values().any(|action| matches!(action, Action::Item { .. }))
     }
 
@@ -115,8 +121,8 @@ impl World {
     pub(crate) fn send_messages(&mut self, things: usize, span: Duration) -> Result<(), Failure> {
         let step = u64::try_from(span.as_micros()).unwrap_or(u64::MAX) / things.max(1) as u64;
         for nth in 0..things {
-            let person = nth % self.users.len();
-            self.later(nth as u64 * step, Action::ActFirst { user: person });
+            let user = nth % self.users.len();
+            self.later(nth as u64 * step, Action::ActFirst { user });
         }
         let end = self.time + span + Duration::from_secs(1);
         self.run_to(end)
@@ -126,10 +132,10 @@ impl World {
         for Entry { at, what } in std::mem::take(&mut self.entries) {
             let then = self.began + at;
             match &what {
-                Planned::Injection(strike) => self.schedule_injection(then, strike.clone()),
-                Planned::Act(Act { client, action: does }) => {
+                Planned::Injection(injection) => self.schedule_injection(then, injection.clone()),
+                Planned::Act(Act { client, action }) => {
                     if *client < self.users.len() {
-                        self.at(then, Action::Act { user: *client, action: does.clone() });
+                        self.at(then, Action::Act { user: *client, action: action.clone() });
                     }
                 }
             }
@@ -147,9 +153,9 @@ impl World {
         }
         for _ in 0..self.swarm.messages {
             let rng = self.randomness.of(RandomStream::Injection);
-            let person = rng.below(self.users.len() as u64) as usize;
+            let user = rng.below(self.users.len() as u64) as usize;
             let at = rng.below(span);
-            self.later(at, Action::ActFirst { user: person });
+            self.later(at, Action::ActFirst { user });
         }
     }
 
@@ -157,6 +163,6 @@ impl World {
     fn heal(&mut self) {
         self.faults_active = false;
         self.servers.iter_mut().for_each(|server| server.torn_write = None);
-        self.users.iter_mut().for_each(|person| person.loses_answer = None);
+        self.users.iter_mut().for_each(|user| user.loses_answer = None);
     }
 }

@@ -144,12 +144,12 @@ impl World {
     fn record_step(&mut self, action: &Action) {
         (self.time, std::mem::discriminant(action)).hash(&mut self.step_hasher);
         match action {
-            Action::Frame { link: cable, to, payload: said, .. } => {
-                (cable, to, said).hash(&mut self.step_hasher)
+            Action::Frame { link, to, payload, .. } => {
+                (link, to, payload).hash(&mut self.step_hasher)
             }
-            Action::Item { connection: line, item, .. } => (line, item).hash(&mut self.step_hasher),
-            Action::Request { connection: line, request, .. } => {
-                (line, request).hash(&mut self.step_hasher)
+            Action::Item { connection, item, .. } => (connection, item).hash(&mut self.step_hasher),
+            Action::Request { connection, request, .. } => {
+                (connection, request).hash(&mut self.step_hasher)
             }
             _ => {}
         }
@@ -173,14 +173,12 @@ impl World {
                 }
             }
             Action::Start { server } => self.start_server(server),
-            Action::Frame { link: cable, to, class, payload: said, cost, sent } => {
-                return self.on_frame(cable, to, class, said, cost, sent);
+            Action::Frame { link, to, class, payload, cost, sent } => {
+                return self.on_frame(link, to, class, payload, cost, sent);
             }
-            Action::LinkUp { link: cable, to } => self.on_link_up(cable, to),
-            Action::LinkDown { link: cable, to } => self.on_link_down(cable, to),
-            Action::LinkHint { link: cable, to } => {
-                self.notify_link(cable, to, Input::Hint(LinkId(cable)))
-            }
+            Action::LinkUp { link, to } => self.on_link_up(link, to),
+            Action::LinkDown { link, to } => self.on_link_down(link, to),
+            Action::LinkHint { link, to } => self.notify_link(link, to, Input::Hint(LinkId(link))),
             Action::Redial => {
                 self.redial();
                 if self.is_current_edition() {
@@ -190,32 +188,32 @@ impl World {
                 self.move_files()?;
                 return self.check_liveness();
             }
-            Action::Dial { user: person, conn, server, sent } => {
-                self.on_dial(person, conn, server, sent);
+            Action::Dial { user, conn, server, sent } => {
+                self.on_dial(user, conn, server, sent);
             }
-            Action::Request { connection: line, request, sent } => {
-                self.on_request(line, request, sent)
+            Action::Request { connection, request, sent } => {
+                self.on_request(connection, request, sent)
             }
-            Action::Item { connection: line, item, cost, sent } => {
-                return self.on_item(line, &item, cost, sent);
+            Action::Item { connection, item, cost, sent } => {
+                return self.on_item(connection, &item, cost, sent);
             }
-            Action::Disconnected { user: person, conn } => {
-                return self.on_disconnected(person, conn);
+            Action::Disconnected { user, conn } => {
+                return self.on_disconnected(user, conn);
             }
-            Action::SessionDown { connection: line } => self.on_session_down(line),
-            Action::ClientHint { user: person, conn } => return self.on_client_hint(person, conn),
-            Action::Timer { user: person } => return self.on_timer(person),
-            Action::JournalWritten { user: person, life, batch } => {
-                return self.on_journal_written(person, life, batch);
+            Action::SessionDown { connection } => self.on_session_down(connection),
+            Action::ClientHint { user, conn } => return self.on_client_hint(user, conn),
+            Action::Timer { user } => return self.on_timer(user),
+            Action::JournalWritten { user, life, batch } => {
+                return self.on_journal_written(user, life, batch);
             }
-            Action::Act { user: person, action: does } => return self.act(person, &does),
-            Action::ActFirst { user: person } => return self.act_first(person),
-            Action::Send { user: person } => {
-                return self.send_message(person, Target::Room(room_name(0)), Level::Replicated);
+            Action::Act { user, action: user_action } => return self.act(user, &user_action),
+            Action::ActFirst { user } => return self.act_first(user),
+            Action::Send { user } => {
+                return self.send_message(user, Target::Room(room_name(0)), Level::Replicated);
             }
             Action::Inject(nth) => self.on_injection(nth),
             Action::LateInject(fault) => self.on_late_injection(fault),
-            Action::Tear { server, run, injection: strike } => self.on_tear(server, run, strike),
+            Action::Tear { server, run, injection } => self.on_tear(server, run, injection),
             Action::FaultStep(relent) => return self.advance_fault(relent),
         }
         Ok(())

@@ -132,16 +132,16 @@ impl Seeds {
             authority.fingerprint()
         );
         self.keep("client_files", client.as_bytes());
-        let kept = format!("{{\"account\":\"{}\",\"token\":\"00ff\"}}", AccountId::new(1));
-        self.keep("client_files", kept.as_bytes());
-        let said = Note::Said {
+        let stored = format!("{{\"account\":\"{}\",\"token\":\"00ff\"}}", AccountId::new(1));
+        self.keep("client_files", stored.as_bytes());
+        let note = Note::Said {
             nth: 1,
             to: Target::Room("lobby".into()),
             text: "hello".into(),
             level: Level::Stored,
         };
         let named = Note::Named { nth: 1, mid: Mid::at(5, 6) };
-        let notes = Note::encode(&vec![Note::Account(AccountId::new(1)), said, named]);
+        let notes = Note::encode(&vec![Note::Account(AccountId::new(1)), note, named]);
         self.keep("client_files", &notes);
         let mut outbox = vec![0, 0, u8::try_from(notes.len()).expect("short notes")];
         outbox.extend(&notes);

@@ -34,8 +34,8 @@ struct World {
     /// The previous dial.
     before: Option<Conn>,
     /// Its most recent requests, newest last.
-    asked: Vec<Request>,
-    kept: u64,
+    requests: Vec<Request>,
+    stored: u64,
     tickets: u64,
 }
 
@@ -58,8 +58,8 @@ pub(crate) fn run(bytes: &[u8]) {
         now: Time::from_micros(0),
         conn: None,
         before: None,
-        asked: Vec::new(),
-        kept: 0,
+        requests: Vec::new(),
+        stored: 0,
         tickets: 0,
     };
     world.pass(1);
@@ -77,22 +77,22 @@ impl World {
             0..=1 => {
                 let (kind, body) = (input.byte(), input.piece());
                 if let Ok(item) = Item::decode(kind, body) {
-                    self.tell(item);
+                    self.deliver(item);
                 }
             }
             2..=9 => {
                 let item = self.item(input);
-                self.tell(item);
+                self.deliver(item);
             }
             10..=11 => self.command(input),
             12 => self.pass(u64::from(input.byte()) * 50),
             13 => self.connection(input),
-            14 => self.give(Happened::Kept(self.kept)),
+            14 => self.give(Happened::Kept(self.stored)),
             _ => {
                 let welcome = Item::Welcome(welcome(input));
                 if let Some(conn) = self.conn {
                     self.give(Happened::Connected(conn));
-                    self.tell(welcome);
+                    self.deliver(welcome);
                 }
             }
         }
@@ -103,12 +103,12 @@ impl World {
         // An earlier dial may continue in parallel with the last one.
         let conn = if what < 128 { self.conn } else { self.before };
         let Some(conn) = conn else { return };
-        let why = String::from("gone");
+        let reason = String::from("gone");
         self.give(match what % 6 {
-            0 => Happened::Disconnected(conn, why),
-            1 => Happened::Stranger(conn, why),
+            0 => Happened::Disconnected(conn, reason),
+            1 => Happened::Stranger(conn, reason),
             2 => Happened::Hint(conn),
-            3 => Happened::Unkept(why),
+            3 => Happened::Unkept(reason),
             4 => Happened::Heard(conn),
             _ => Happened::Connected(conn),
         });
@@ -118,7 +118,7 @@ impl World {
         self.tickets += 1;
         let ticket = Ticket(self.tickets);
         let room = || String::from("lobby");
-        let ask = |ask| Command::Ask { ticket, ask };
+        let request = |request| Command::Ask { ticket, ask: request };
         let command = match input.byte() % 8 {
             0..=2 => {
                 let level = input.one(&[Level::Stored, Level::Replicated]);
@@ -129,22 +129,22 @@ impl World {
                 ]);
                 Command::Send { ticket, to, text: "hello".into(), level }
             }
-            3..=4 => ask(Ask::Open { room: room(), last: 5, mode: Mode::Join }),
-            5 => ask(Ask::History { of: Target::Room(room()), before: None, limit: 3 }),
-            6 => ask(Ask::Status),
-            _ => ask(Ask::Who { room: room() }),
+            3..=4 => request(Ask::Open { room: room(), last: 5, mode: Mode::Join }),
+            5 => request(Ask::History { of: Target::Room(room()), before: None, limit: 3 }),
+            6 => request(Ask::Status),
+            _ => request(Ask::Who { room: room() }),
         };
         self.give(Happened::Command(command));
     }
 
     fn request(&self, input: &mut Input<'_>) -> RequestId {
         let nth = input.below(4);
-        let asked = self.asked.iter().rev().nth(nth);
-        asked.map_or(RequestId(nth as u64), request_of)
+        let request = self.requests.iter().rev().nth(nth);
+        request.map_or(RequestId(nth as u64), request_of)
     }
 
     fn mid(&self, input: &mut Input<'_>) -> Mid {
-        let mut sends = self.asked.iter().rev().filter_map(|request| match request {
+        let mut sends = self.requests.iter().rev().filter_map(|request| match request {
             Request::Send(send) => Some(send.mid),
             _ => None,
         });
@@ -171,7 +171,8 @@ impl World {
 
     fn item(&self, input: &mut Input<'_>) -> Item {
         let request = self.request(input);
-        let lines = |input: &mut Input<'_>| (0..input.below(3)).map(|_| self.line(input)).collect();
+        let messages =
+            |input: &mut Input<'_>| (0..input.below(3)).map(|_| self.line(input)).collect();
         match input.byte() % 16 {
             0..=2 => Item::Sent(Sent {
                 request,
@@ -187,8 +188,8 @@ impl World {
                 Item::Replicated(Replicated { mids })
             }
             4..=6 => {
-                let (line, late) = (self.line(input), input.byte().is_multiple_of(2));
-                Item::Event(Shown { line, late })
+                let (message, late) = (self.line(input), input.byte().is_multiple_of(2));
+                Item::Event(Shown { line: message, late })
             }
             7 => {
                 let shown = Shown { line: self.line(input), late: false };
@@ -197,7 +198,7 @@ impl World {
             8 => Item::RoomOpened(RoomOpened {
                 request,
                 room: opened(input),
-                lines: lines(input),
+                lines: messages(input),
                 complete: true,
                 unreachable: Vec::new(),
             }),
@@ -216,7 +217,7 @@ impl World {
             13 => Item::Pong(Pong { request, clock_ms: input.number(CLOCK_MS) }),
             _ => Item::Page(Page {
                 request,
-                lines: lines(input),
+                lines: messages(input),
                 more: input.byte().is_multiple_of(2),
                 complete: true,
                 unreachable: Vec::new(),
@@ -224,7 +225,7 @@ impl World {
         }
     }
 
-    fn tell(&mut self, item: Item) {
+    fn deliver(&mut self, item: Item) {
         if let Some(conn) = self.conn {
             self.give(Happened::Item(conn, item));
         }
@@ -252,16 +253,16 @@ impl World {
                     let read =
                         Request::decode(request.kind(), &body).and_then(features::validate_body);
                     assert_eq!(read.as_ref(), Ok(&request));
-                    self.asked.push(request);
-                    if self.asked.len() > 16 {
-                        self.asked.remove(0);
+                    self.requests.push(request);
+                    if self.requests.len() > 16 {
+                        self.requests.remove(0);
                     }
                 }
                 Output::Hangup(conn) => {
                     self.conn.take_if(|held| *held == conn);
                 }
                 Output::Keep(nth, notes) => {
-                    self.kept = nth;
+                    self.stored = nth;
                     assert!(notes.len() < 10_000);
                 }
                 Output::Emit(_) | Output::Tell(_) => {}

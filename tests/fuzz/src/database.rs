@@ -64,11 +64,11 @@ fn room() -> RoomId {
 
 /// Events as a server writes them.
 fn written() -> Vec<Entry> {
-    let said = |seq: u64| {
+    let sent = |seq: u64| {
         let message = Msg { nick: "ann".into(), text: format!("line {seq}") };
         (LOG, event_of(seq, message.into()))
     };
-    Disk::default().batch(&(1..=EVENTS).map(said).collect::<Vec<_>>()).entries
+    Disk::default().batch(&(1..=EVENTS).map(sent).collect::<Vec<_>>()).entries
 }
 
 /// A file of a healthy database, without its trailing zeros. A journal is preallocated to 64 MiB,
@@ -221,42 +221,42 @@ fn damage(path: &Path, input: &mut Input<'_>) {
 /// wrong, and nothing may exist that was not written unless its chain proves it.
 fn check_recovery(db: &Path) {
     for _ in 0..3 {
-        let begun = match open_for_run(db, Origin::new(100), 0) {
-            Ok(begun) => begun,
+        let opened = match open_for_run(db, Origin::new(100), 0) {
+            Ok(opened) => opened,
             // Another version's database is reported and left alone.
             Err(StoreError::Unusable(_)) => {
                 assert_no_own_panic();
                 return;
             }
             // The underlying disk never fails here.
-            Err(StoreError::Corrupt(why) | StoreError::Io(why)) => {
-                panic!("a start does not mend: {why}")
+            Err(StoreError::Corrupt(reason) | StoreError::Io(reason)) => {
+                panic!("a start does not mend: {reason}")
             }
         };
-        let found = find_damage(&begun);
+        let found = find_damage(&opened);
         assert_no_own_panic();
-        let Some(why) = found else { return };
-        drop(begun);
-        note_damage(db, &why).expect("noted");
+        let Some(reason) = found else { return };
+        drop(opened);
+        note_damage(db, &reason).expect("noted");
     }
     panic!("still damaged after three repairs");
 }
 
 /// Reads everything and describes any damage.
-fn find_damage(begun: &OpenedStore) -> Option<String> {
+fn find_damage(opened: &OpenedStore) -> Option<String> {
     let within: Arc<Vector> =
-        Arc::new(begun.loaded.logs.iter().map(|held| (held.log, held.upto)).collect());
-    let rooms: Arc<[RoomId]> = begun.loaded.sums.iter().map(|(room, _)| *room).collect();
+        Arc::new(opened.loaded.logs.iter().map(|held| (held.log, held.upto)).collect());
+    let rooms: Arc<[RoomId]> = opened.loaded.sums.iter().map(|(room, _)| *room).collect();
     let mut at = scrub::start(&within, &rooms);
     while let Some(piece) = at {
         let query = Query::Scrub { at: piece, within: within.clone(), rooms: rooms.clone() };
-        match ask(begun, &query) {
+        match run_query(opened, &query) {
             Ok(Rows::Scrubbed(piece)) => match piece.problem() {
-                Some(why) => return Some(why.into()),
+                Some(reason) => return Some(reason.into()),
                 None => at = piece.next,
             },
             Ok(other) => panic!("{other:?}"),
-            Err(why) => return Some(why),
+            Err(reason) => return Some(reason),
         }
     }
     let page = Query::Page { room: room(), before: Key::MAX, limit: 50, within: within.clone() };
@@ -272,11 +272,11 @@ fn find_damage(begun: &OpenedStore) -> Option<String> {
     [Some(page), message, Some(count), Some(since)]
         .into_iter()
         .flatten()
-        .find_map(|query| ask(begun, &query).err())
+        .find_map(|query| run_query(opened, &query).err())
 }
 
-fn ask(begun: &OpenedStore, query: &Query) -> Result<Rows, String> {
-    let reader = begun.store.reader();
+fn run_query(opened: &OpenedStore, query: &Query) -> Result<Rows, String> {
+    let reader = opened.store.reader();
     match catch_unwind(AssertUnwindSafe(|| reader.read(query))) {
         Ok(Ok(rows)) => Ok(rows),
         Ok(Err(error)) => Err(error.to_string()),

@@ -58,9 +58,9 @@ pub(crate) fn config(bytes: &[u8]) {
 
 pub(crate) fn client_files(bytes: &[u8]) {
     if let Ok(text) = std::str::from_utf8(bytes) {
-        if let Some(kept) = Kept::parse(text) {
-            let token = kept.token();
-            assert_eq!(Kept::new(kept.account, &token).token(), token);
+        if let Some(stored) = Kept::parse(text) {
+            let token = stored.token();
+            assert_eq!(Kept::new(stored.account, &token).token(), token);
         }
         if let Ok(cluster) = Cluster::parse_file(Path::new("/nowhere"), text) {
             for server in &cluster.servers {

@@ -18,7 +18,7 @@ static COUNTING: Mutex<()> = Mutex::new(());
 /// # Panics
 /// If it ever allocates more than `bytes_max` beyond what was already in use.
 pub fn within<T>(bytes_max: usize, run: impl FnOnce() -> T) -> T {
-    let _turn = COUNTING.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+    let _guard = COUNTING.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
     COUNTED.reset_peak_usage();
     let before = COUNTED.current_usage();
     let done = run();

@@ -152,10 +152,10 @@ impl World {
         }
         self.session_up(0);
         self.attach(0, Vector::new());
-        self.ask(0, |request| {
+        self.send_request(0, |request| {
             Request::from(Open { request, room: "lobby".into(), last: 10, mode: Mode::Join })
         });
-        self.ask(0, |request| {
+        self.send_request(0, |request| {
             Request::Send(Send {
                 request,
                 to: Target::Room("lobby".into()),
@@ -164,12 +164,12 @@ impl World {
                 level: Level::Stored,
             })
         });
-        self.ask(0, |request| {
+        self.send_request(0, |request| {
             let of = Target::Room("lobby".into());
             Request::from(History { request, of, before: None, limit: 50 })
         });
-        self.ask(0, |request| Request::from(Who { request, room: "lobby".into() }));
-        self.ask(0, |request| Request::Status(Plain { request }));
+        self.send_request(0, |request| Request::from(Who { request, room: "lobby".into() }));
+        self.send_request(0, |request| Request::Status(Plain { request }));
         for _ in 0..8 {
             self.advance(700);
         }
@@ -241,18 +241,18 @@ impl World {
             1 => Origin::at(WALL_MS, u128::from(input.byte())),
             _ => peer_origin(nth),
         };
-        let standing = input.one(&[Standing::Sound, Standing::Lossy, Standing::RolledBack]);
-        self.link_up(nth, origin, u64::from(input.byte() % 3), standing);
+        let disk_health = input.one(&[Standing::Sound, Standing::Lossy, Standing::RolledBack]);
+        self.link_up(nth, origin, u64::from(input.byte() % 3), disk_health);
     }
 
-    fn link_up(&mut self, nth: usize, origin: Origin, generation: u64, standing: Standing) {
+    fn link_up(&mut self, nth: usize, origin: Origin, generation: u64, disk_health: Standing) {
         self.last_link += 1;
         let link = LinkId(self.last_link);
         self.links[nth] = Some(link);
         let slot = slots()[nth + 1].clone();
         let server = ServerId::new(10 * (nth as u128 + 1) + u128::from(generation));
         let minor = SERVER_MINOR;
-        let peer = Peer { slot, generation, server, origin, standing, minor };
+        let peer = Peer { slot, generation, server, origin, standing: disk_health, minor };
         self.input(Happened::LinkUp(link, peer));
     }
 
@@ -273,7 +273,7 @@ impl World {
         self.input(Happened::Request(self.session(nth), Request::Attach(attach)));
     }
 
-    fn ask(&mut self, nth: usize, request: impl FnOnce(RequestId) -> Request) {
+    fn send_request(&mut self, nth: usize, request: impl FnOnce(RequestId) -> Request) {
         let request = request(self.server.request());
         self.input(Happened::Request(self.session(nth), request));
     }
@@ -390,7 +390,7 @@ impl World {
         }
         for output in self.server.others.drain(..) {
             match output {
-                Output::Damaged(why) => panic!("a sound disk is called damaged: {why}"),
+                Output::Damaged(reason) => panic!("a sound disk is called damaged: {reason}"),
                 Output::Close(link, _) => forget(&mut self.links, link),
                 _ => {}
             }

@@ -48,7 +48,7 @@ fn load(loaded: &mut LoadedState, found: DecodedRow) {
         }
         DecodedRow::Disk(server, log, upto) => loaded.disks.push((server, log, upto)),
         DecodedRow::Slot(holder) => loaded.slots.push(holder),
-        DecodedRow::Health(standing) => loaded.disk_health = standing,
+        DecodedRow::Health(disk_health) => loaded.disk_health = disk_health,
         DecodedRow::Time(time) => loaded.time = Some(time),
         DecodedRow::Events(entries) => assert!(entries.iter().all(|entry| entry.event.cost() > 0)),
         DecodedRow::Keys(_, keys) => assert!(keys.len() <= 8),

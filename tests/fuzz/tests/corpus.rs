@@ -73,7 +73,7 @@ fn every_target_has_a_small_corpus() {
 }
 
 /// The per-kind inputs in a target's corpus, by file name.
-fn kept_kinds(target: &str) -> Vec<(String, Vec<u8>)> {
+fn stored_kinds(target: &str) -> Vec<(String, Vec<u8>)> {
     let name = |file: &PathBuf| file.file_name().unwrap().to_string_lossy().into_owned();
     let all = inputs(target).into_iter().map(|file| (name(&file), std::fs::read(&file).unwrap()));
     all.filter(|(name, _)| kinds::is_name(name)).collect()
@@ -82,9 +82,9 @@ fn kept_kinds(target: &str) -> Vec<(String, Vec<u8>)> {
 #[test]
 fn corpora_contain_every_kind() {
     for target in kinds::TARGETS {
-        let kept = kept_kinds(target);
+        let stored = stored_kinds(target);
         let present: BTreeSet<String> =
-            kept.iter().flat_map(|(_, bytes)| kinds::of(target, bytes)).collect();
+            stored.iter().flat_map(|(_, bytes)| kinds::of(target, bytes)).collect();
         assert_eq!(present, kinds::known(target), "kinds in the corpus of {target}");
     }
 }
@@ -98,12 +98,12 @@ fn corpus_kinds_match_current_encoding() {
         let names = |kinds: &[(String, Vec<u8>)]| -> Vec<String> {
             kinds.iter().map(|(name, _)| name.clone()).collect()
         };
-        let kept = kept_kinds(target);
+        let stored = stored_kinds(target);
         let again = "cargo run -p chatty-fuzz --example kinds writes them";
-        assert_eq!(names(&kept), names(&written), "{target}: {again}");
-        for (kept, written) in kept.iter().zip(&written) {
-            assert!(!kinds::of(target, &kept.1).is_empty(), "{target}/{} is nothing", kept.0);
-            assert_eq!(kept, written, "{target}: {again}");
+        assert_eq!(names(&stored), names(&written), "{target}: {again}");
+        for (stored, written) in stored.iter().zip(&written) {
+            assert!(!kinds::of(target, &stored.1).is_empty(), "{target}/{} is nothing", stored.0);
+            assert_eq!(stored, written, "{target}: {again}");
         }
     }
 }

@@ -47,7 +47,8 @@ impl Index {
     /// Adds a record of this many bytes, which became these messages.
     pub(super) fn add(
         &mut self,
-        (file, number): (u32, u64),
+        file: u32,
+        number: u64,
         parts: &[Message],
         bytes: usize,
     ) -> Result<(), String> {

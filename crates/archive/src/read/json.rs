@@ -152,13 +152,13 @@ fn without_lone_surrogates(json: &str) -> String {
     let (mut repaired, mut rest) = (String::new(), json);
     while let Some(at) = rest.find('\\') {
         let (before, escape) = rest.split_at(at);
-        let (kept, length) = match (unit(escape), escape.get(6..).and_then(unit)) {
+        let (replacement, length) = match (unit(escape), escape.get(6..).and_then(unit)) {
             (Some(0xd800..=0xdbff), Some(0xdc00..=0xdfff)) => (&escape[..12], 12),
             (Some(0xd800..=0xdfff), _) => ("\u{fffd}", 6),
             _ if escape.starts_with("\\\\") => ("\\\\", 2),
             _ => ("\\", 1),
         };
-        repaired.extend([before, kept]);
+        repaired.extend([before, replacement]);
         rest = &escape[length..];
     }
     repaired + rest

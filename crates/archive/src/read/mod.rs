@@ -166,7 +166,7 @@ impl Archive {
             let mut problem = None;
             self.split(name, |number, record| {
                 if problem.is_none() {
-                    problem = self.scan_record((file, number), record, catalog, &mut index).err();
+                    problem = self.scan_record(file, number, record, catalog, &mut index).err();
                 }
             })?;
             problem.map_or(Ok(()), |problem| Err(self.source.invalid(problem)))?;
@@ -184,7 +184,8 @@ impl Archive {
     /// Adds a record to the catalog or the index. Fails if the whole export must be refused.
     fn scan_record(
         &self,
-        (file, number): (u32, u64),
+        file: u32,
+        number: u64,
         record: &[u8],
         catalog: &mut Catalog,
         index: &mut Index,
@@ -227,7 +228,7 @@ impl Archive {
                         catalog.mention_user(user, "", false);
                     }
                 }
-                index.add((file, number), &parts, record.len())?;
+                index.add(file, number, &parts, record.len())?;
                 notes.into_iter().for_each(|note| catalog.notes.add(note, position));
             }
             Err((reason, detail)) if detail.is_empty() => catalog.skipped.add(reason, position),

@@ -53,7 +53,7 @@ impl<'a> Converter<'a> {
                 continue;
             }
             rest = &rest[c.len_utf8()..];
-            emphasis.observe(out.len(), (before, c, rest.chars().next()));
+            emphasis.observe(out.len(), before, c, rest.chars().next());
             out.push(c);
         }
         block_quote(emphasis.apply(&out))
@@ -128,7 +128,7 @@ struct Emphasis {
 }
 
 impl Emphasis {
-    fn observe(&mut self, at: usize, (before, c, after): (Option<char>, char, Option<char>)) {
+    fn observe(&mut self, at: usize, before: Option<char>, c: char, after: Option<char>) {
         let open = match c {
             '*' => &mut self.open[0],
             '~' => &mut self.open[1],

@@ -30,7 +30,7 @@ impl Chat {
             Some(nick) => self.account_of(nick).await?,
             None => own,
         };
-        self.ask_feature(DeleteAccount::new(account, messages)).await?;
+        self.request_feature(DeleteAccount::new(account, messages)).await?;
         if account == own {
             // An error means that the session has ended.
             let _ = self.state.clone().wait_for(|state| state.ended.is_some()).await;
@@ -55,7 +55,7 @@ pub(super) fn deleted_account(event: &ClientEvent, client: &Client) -> Option<Ac
 /// Those of these files that store the account, with their outboxes and drafts.
 pub(super) fn files_of(account: AccountId, candidates: Vec<IdentityFile>) -> Vec<PathBuf> {
     let stores =
-        |file: &IdentityFile| matches!(file.load(), Ok(Some(kept)) if kept.account == account);
+        |file: &IdentityFile| matches!(file.load(), Ok(Some(stored)) if stored.account == account);
     let with_data = |file: IdentityFile| {
         let path = file.path();
         [path.with_extension("outbox"), path.with_extension("drafts"), path.to_owned()]

@@ -87,8 +87,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn reset_link(&self, nick: &str) -> Result<ResetLink, Failure> {
         let account = self.account_of(nick).await?;
-        let told = self.query_updates(MakeResetLink { account }).await?;
-        told.into_iter().next_back().ok_or_else(unexpected_answer)
+        let updates = self.query_updates(MakeResetLink { account }).await?;
+        updates.into_iter().next_back().ok_or_else(unexpected_answer)
     }
 
     /// The latest resets of this account's password, newest first.
@@ -96,8 +96,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn password_resets(&self) -> Result<Vec<PasswordReset>, Failure> {
-        let told: Vec<PasswordResets> = self.query_updates(ListDevices {}).await?;
-        Ok(told.into_iter().next_back().map(|told| told.resets).unwrap_or_default())
+        let updates: Vec<PasswordResets> = self.query_updates(ListDevices {}).await?;
+        Ok(updates.into_iter().next_back().map(|updates| updates.resets).unwrap_or_default())
     }
 
     /// Registers the account with a name and a password. If it is already registered, this renames
@@ -108,7 +108,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn register(&self, name: &str, password: Secret) -> Result<(), Failure> {
         let (name, device) = (name.to_owned(), device_name(self.identity.as_ref()));
-        self.ask_feature(RegisterAccount { name, password, device }).await?;
+        self.request_feature(RegisterAccount { name, password, device }).await?;
         self.renewed().await
     }
 
@@ -117,7 +117,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn change_password(&self, old: Secret, new: Secret) -> Result<(), Failure> {
-        self.ask_feature(ChangePassword { old, new }).await?;
+        self.request_feature(ChangePassword { old, new }).await?;
         self.renewed().await
     }
 
@@ -126,8 +126,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn devices(&self) -> Result<Vec<Device>, Failure> {
-        let told: Vec<DeviceList> = self.query_updates(ListDevices {}).await?;
-        told.into_iter().next_back().map(|told| told.devices).ok_or_else(unexpected_answer)
+        let updates: Vec<DeviceList> = self.query_updates(ListDevices {}).await?;
+        updates.into_iter().next_back().map(|updates| updates.devices).ok_or_else(unexpected_answer)
     }
 
     /// Revokes a device, which then needs the password to log in again.
@@ -135,7 +135,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn take_back(&self, device: DeviceId) -> Result<(), Failure> {
-        self.ask_feature(RevokeDevice { device }).await.map(drop)
+        self.request_feature(RevokeDevice { device }).await.map(drop)
     }
 
     async fn renewed(&self) -> Result<(), Failure> {

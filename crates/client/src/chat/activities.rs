@@ -22,10 +22,12 @@ pub(super) struct ActivityDecoder {
 
 impl ActivityDecoder {
     pub(super) fn event(&mut self, event: ClientEvent, client: &Client) -> Option<Activity> {
-        if let ClientEvent::Line { line, late } | ClientEvent::Direct { line, late } = &event {
-            let room = client.known_room_name(line.event.room);
+        if let ClientEvent::Line { line: entry, late } | ClientEvent::Direct { line: entry, late } =
+            &event
+        {
+            let room = client.known_room_name(entry.event.room);
             let me = client.account().unwrap_or_default();
-            if let Some(message) = DetailedMessage::of(line, *late, room, me) {
+            if let Some(message) = DetailedMessage::of(entry, *late, room, me) {
                 if message.to.is_some() {
                     self.remember(message.room_id, message.room.clone());
                 }

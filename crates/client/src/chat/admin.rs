@@ -25,7 +25,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn own(&self, secret: Secret) -> Result<(), Failure> {
-        self.ask_feature(ClaimOwnership { secret }).await.map(drop)
+        self.request_feature(ClaimOwnership { secret }).await.map(drop)
     }
 
     /// Creates links that admit up to `people` users to the cluster, and to a room if one is given.
@@ -49,7 +49,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn accept(&self, secret: Secret) -> Result<Option<RoomOpened>, Failure> {
-        match self.ask_feature(UseInvitation { secret }).await? {
+        match self.request_feature(UseInvitation { secret }).await? {
             Answer::Opened(opened) => Ok(Some(opened)),
             _ => Ok(None),
         }
@@ -62,7 +62,7 @@ impl Chat {
     pub async fn people_of_cluster(&self) -> Result<Vec<Resident>, Failure> {
         let first = GetCensus::People(AccountId::new(0));
         let behind = |last: &Resident| GetCensus::People(last.account);
-        self.fetch_all_pages(first, |told| told.people, behind).await
+        self.fetch_all_pages(first, |page| page.people, behind).await
     }
 
     /// Lists all rooms. Only the cluster's owner can do this.
@@ -72,7 +72,7 @@ impl Chat {
     pub async fn rooms_of_cluster(&self) -> Result<Vec<Place>, Failure> {
         let first = GetCensus::Rooms(RoomId::new(0));
         let behind = |last: &Place| GetCensus::Rooms(last.room);
-        self.fetch_all_pages(first, |told| told.rooms, behind).await
+        self.fetch_all_pages(first, |page| page.rooms, behind).await
     }
 
     /// Fetches a paginated list. `read` extracts the entries of one page, and `behind` builds the
@@ -83,13 +83,13 @@ impl Chat {
         read: fn(CensusPage) -> Vec<T>,
         behind: fn(&T) -> GetCensus,
     ) -> Result<Vec<T>, Failure> {
-        let (mut all, mut ask) = (Vec::<T>::new(), first);
+        let (mut all, mut request) = (Vec::<T>::new(), first);
         loop {
-            let told: Vec<CensusPage> = self.query_updates(ask).await?;
+            let updates: Vec<CensusPage> = self.query_updates(request).await?;
             let before = all.len();
-            all.extend(told.into_iter().flat_map(read));
+            all.extend(updates.into_iter().flat_map(read));
             match all.last() {
-                Some(last) if all.len() - before >= LIST_ENTRIES_MAX => ask = behind(last),
+                Some(last) if all.len() - before >= LIST_ENTRIES_MAX => request = behind(last),
                 _ => return Ok(all),
             }
         }
@@ -101,7 +101,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn suspend(&self, nick: &str, term: Term, reason: &str) -> Result<(), Failure> {
         let (account, reason) = (self.account_of(nick).await?, reason.to_owned());
-        self.ask_feature(Suspend { account, term, reason }).await.map(drop)
+        self.request_feature(Suspend { account, term, reason }).await.map(drop)
     }
 
     /// Releases the name of an offline guest. Only the cluster's owner can do this.
@@ -110,7 +110,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn free_name(&self, nick: &str) -> Result<(), Failure> {
         let account = self.account_of(nick).await?;
-        self.ask_feature(FreeName { account }).await.map(drop)
+        self.request_feature(FreeName { account }).await.map(drop)
     }
 
     /// Assigns a role in a room that has no moderators left, or in the cluster: see [`Appoint`].
@@ -124,7 +124,7 @@ impl Chat {
             None => RoomId::cluster(),
         };
         let account = self.account_of(nick).await?;
-        self.ask_feature(Appoint { room, account, rank }).await.map(drop)
+        self.request_feature(Appoint { room, account, rank }).await.map(drop)
     }
 
     /// Finds a room by name in the owner's list of all rooms. Returns `None` for anyone but the
@@ -138,7 +138,7 @@ impl Chat {
     async fn any_room(&self, name: &str) -> Result<RoomId, Failure> {
         check_room_ref(name)?;
         match self.find_in_all_rooms(name).await? {
-            Some(place) => Ok(place.room),
+            Some(listed) => Ok(listed.room),
             None => self.room_id(name).await,
         }
     }
@@ -150,7 +150,7 @@ impl Chat {
 
     /// Resolves a name to an account. The name may include a disambiguating suffix.
     pub(super) async fn account_of(&self, nick: &str) -> Result<AccountId, Failure> {
-        match self.ask(Ask::Who { room: format!("@{nick}") }).await? {
+        match self.request(Ask::Who { room: format!("@{nick}") }).await? {
             Answer::Who(who) => {
                 who.people.first().map(|who| who.account).ok_or_else(unexpected_answer)
             }

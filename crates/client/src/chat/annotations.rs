@@ -34,7 +34,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn edit(&self, message: Identity, text: &str) -> Result<(), Failure> {
         check_text(text).map_err(invalid)?;
-        self.ask_feature(EditMessage::new(message, text.to_owned())).await.map(drop)
+        self.request_feature(EditMessage::new(message, text.to_owned())).await.map(drop)
     }
 
     /// Deletes a message with its edits and reactions. Succeeds if it is already deleted.
@@ -42,7 +42,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can delete other users' messages.
     pub async fn delete_message(&self, message: Identity) -> Result<(), Failure> {
-        self.ask_feature(DeleteMessage::new(message)).await.map(drop)
+        self.request_feature(DeleteMessage::new(message)).await.map(drop)
     }
 
     /// Reacts to a message with an emoji or `:name:`. Repeating this changes nothing.
@@ -51,7 +51,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn react(&self, message: Identity, emoji: &str) -> Result<(), Failure> {
         let emoji = parse_emoji(emoji).map_err(invalid)?;
-        self.ask_feature(React::new(message, emoji, true)).await.map(drop)
+        self.request_feature(React::new(message, emoji, true)).await.map(drop)
     }
 
     /// Removes this account's reaction, if it has one.
@@ -60,7 +60,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn remove_reaction(&self, message: Identity, emoji: &str) -> Result<(), Failure> {
         let emoji = parse_emoji(emoji).map_err(invalid)?;
-        self.ask_feature(React::new(message, emoji, false)).await.map(drop)
+        self.request_feature(React::new(message, emoji, false)).await.map(drop)
     }
 
     /// Shows for five seconds that this account is typing in a room or an existing direct
@@ -70,7 +70,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn start_typing(&self, conversation: &Target) -> Result<(), Failure> {
         let room = self.conversation_id(conversation).await?;
-        self.ask_feature(StartTyping::new(room)).await.map(drop)
+        self.request_feature(StartTyping::new(room)).await.map(drop)
     }
 }
 

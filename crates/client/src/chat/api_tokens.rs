@@ -35,6 +35,6 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn revoke_api_token(&self, id: ApiTokenId) -> Result<(), Failure> {
-        self.ask_feature(RevokeApiToken::new(id)).await.map(drop)
+        self.request_feature(RevokeApiToken::new(id)).await.map(drop)
     }
 }

@@ -43,7 +43,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn check_upload(&self, size: u64) -> Result<(), Failure> {
-        self.ask_feature(CheckUpload::new(size)).await.map(drop)
+        self.request_feature(CheckUpload::new(size)).await.map(drop)
     }
 
     /// Sends a file's message, which shows as unfinished until [`Self::upload_file`] has sent the

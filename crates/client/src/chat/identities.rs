@@ -36,6 +36,6 @@ impl Chat {
         identity: AccountId,
         account: Option<AccountId>,
     ) -> Result<(), Failure> {
-        self.ask_feature(AssignIdentity::new(identity, account)).await.map(drop)
+        self.request_feature(AssignIdentity::new(identity, account)).await.map(drop)
     }
 }

@@ -46,7 +46,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn revoke_invitations(&self, which: RevokeInvitations) -> Result<(), Failure> {
-        self.ask_feature(which).await.map(drop)
+        self.request_feature(which).await.map(drop)
     }
 
     /// The chat's name, and whether this user is its owner or can invite people to it.
@@ -62,6 +62,6 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn set_chat_name(&self, name: &str) -> Result<(), Failure> {
-        self.ask_feature(SetChatName { name: name.to_owned() }).await.map(drop)
+        self.request_feature(SetChatName { name: name.to_owned() }).await.map(drop)
     }
 }

@@ -88,11 +88,11 @@ impl Chat {
         let (room, name) = self.locate(conversation).await?;
         let mut retries = 0;
         loop {
-            let lines = match self.select(room, Selection::WithId(mid)).await {
+            let messages = match self.select(room, Selection::WithId(mid)).await {
                 Err(Failure::Refused(Code::Unknown, _)) => self.scan(conversation, mid).await?,
                 page => page?.lines,
             };
-            let found = self.decode(&lines, name.as_deref());
+            let found = self.decode(&messages, name.as_deref());
             if let Some(message) = self.choose(found, author).await? {
                 return Ok(message);
             }
@@ -103,17 +103,17 @@ impl Chat {
             retries += 1;
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
-        let place = match conversation {
+        let location = match conversation {
             Target::Room(room) => id_and_name(room).1.to_owned(),
             Target::Nick(nick) => format!("@{nick}"),
             Target::Account(_) => "the conversation".to_owned(),
         };
         let by = author.map(|author| format!(" by {author}")).unwrap_or_default();
-        let why = format!(
-            "{place} has no message {mid}{by}; it may have been deleted. `history --json` shows \
+        let reason = format!(
+            "{location} has no message {mid}{by}; it may have been deleted. `history --json` shows \
              each message's mid"
         );
-        Err(Failure::Refused(Code::Unknown, why))
+        Err(Failure::Refused(Code::Unknown, reason))
     }
 
     /// A thread: its first message, unless that was deleted, and its `last` most recent replies.
@@ -154,8 +154,8 @@ impl Chat {
         let authors =
             messages.iter().map(|message| format!("{} ({})", message.nick, message.account));
         let authors = Vec::from_iter(authors).join(", ");
-        let why = format!("several authors have a message {}: {authors}", first.mid);
-        Err(Failure::Refused(Code::Conflict, why))
+        let reason = format!("several authors have a message {}: {authors}", first.mid);
+        Err(Failure::Refused(Code::Conflict, reason))
     }
 
     /// The account that has this name now.
@@ -173,7 +173,7 @@ impl Chat {
     }
 
     pub(super) async fn select(&self, room: RoomId, selection: Selection) -> Result<Page, Failure> {
-        match self.ask_feature(ReadMessages::new(room, selection)).await? {
+        match self.request_feature(ReadMessages::new(room, selection)).await? {
             Answer::Page(page) => Ok(page),
             _ => Err(unexpected_answer()),
         }
@@ -189,7 +189,7 @@ impl Chat {
             for _ in 0..PAGES_MAX {
                 let mut page = self.page(conversation.clone(), before, PAGE_LINES_MAX).await?;
                 before = page.lines.first().map(Line::key);
-                page.lines.retain(|line| line.event.mid == mid);
+                page.lines.retain(|message| message.event.mid == mid);
                 if !page.lines.is_empty() {
                     return Ok(page.lines);
                 }

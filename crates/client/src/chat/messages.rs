@@ -60,7 +60,7 @@ impl Chat {
     async fn open(&self, room: &str, last: u32, mode: Mode) -> Result<RoomOpened, Failure> {
         check_room_ref(room)?;
         let room = room.to_owned();
-        match self.ask(Ask::Open { room, last: last.min(PAGE_LINES_MAX), mode }).await? {
+        match self.request(Ask::Open { room, last: last.min(PAGE_LINES_MAX), mode }).await? {
             Answer::Opened(opened) => Ok(opened),
             _ => Err(unexpected_answer()),
         }
@@ -72,7 +72,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn leave(&self, room: &str) -> Result<(), Failure> {
         check_room_ref(room)?;
-        self.ask(Ask::Close { room: room.to_owned(), mode: CloseMode::Leave }).await.map(drop)
+        self.request(Ask::Close { room: room.to_owned(), mode: CloseMode::Leave }).await.map(drop)
     }
 
     /// Sends a message to a room. Returns once it is replicated, or once it is stored if
@@ -218,9 +218,12 @@ impl Chat {
     }
 
     /// The messages among these entries. `room` is the room's name.
-    pub(super) fn decode(&self, lines: &[Line], room: Option<&str>) -> Vec<DetailedMessage> {
+    pub(super) fn decode(&self, messages: &[Line], room: Option<&str>) -> Vec<DetailedMessage> {
         let me = self.state.borrow().account.unwrap_or_default();
-        lines.iter().filter_map(|line| DetailedMessage::of(line, false, room, me)).collect()
+        messages
+            .iter()
+            .filter_map(|message| DetailedMessage::of(message, false, room, me))
+            .collect()
     }
 
     /// Collects the `last` most recent messages. `read` fetches the page before a position.
@@ -243,7 +246,7 @@ impl Chat {
                     history.unreachable.push(slot);
                 }
             }
-            before = page.lines.first().map(|line| line.key());
+            before = page.lines.first().map(|entry| entry.key());
             for message in self.decode(&page.lines, room).into_iter().rev() {
                 // A message may have moved to an earlier position between two pages.
                 if left > 0 && seen.insert((message.account, message.mid)) {
@@ -264,7 +267,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn page(&self, of: Target, before: Option<Key>, limit: u32) -> Result<Page, Failure> {
-        match self.ask(Ask::History { of, before, limit }).await? {
+        match self.request(Ask::History { of, before, limit }).await? {
             Answer::Page(page) => Ok(page),
             _ => Err(unexpected_answer()),
         }
@@ -278,7 +281,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn mark(&self, shown: &[(RoomId, Key)]) -> Result<(), Failure> {
         for shown in shown.chunks(MARKS_MAX) {
-            self.ask(Ask::Mark { shown: shown.to_vec() }).await?;
+            self.request(Ask::Mark { shown: shown.to_vec() }).await?;
         }
         Ok(())
     }

@@ -36,7 +36,7 @@ impl Chat {
         let for_ms = time.map_or(0, |time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
         let sentence = BanAction::Banned { for_ms, reason: reason.to_owned() };
         let ban = Ban { room: self.room_id(room).await?, whom: by_nick(nick), sentence };
-        self.ask_feature(ban).await.map(drop)
+        self.request_feature(ban).await.map(drop)
     }
 
     /// Lifts a ban, so that the user can join again.
@@ -44,8 +44,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn unban(&self, room: &str, nick: &str) -> Result<(), Failure> {
-        let (room, whom) = (self.room_id(room).await?, by_nick(nick));
-        self.ask_feature(Ban { room, whom, sentence: BanAction::Lifted }).await.map(drop)
+        let (room, user) = (self.room_id(room).await?, by_nick(nick));
+        self.request_feature(Ban { room, whom: user, sentence: BanAction::Lifted }).await.map(drop)
     }
 
     /// Makes a user read-only in a room, or lets them post again.
@@ -53,8 +53,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn quiet(&self, room: &str, nick: &str, to: Switch) -> Result<(), Failure> {
-        let (room, whom) = (self.room_id(room).await?, by_nick(nick));
-        self.ask_feature(SetReadOnly { room, whom, to }).await.map(drop)
+        let (room, user) = (self.room_id(room).await?, by_nick(nick));
+        self.request_feature(SetReadOnly { room, whom: user, to }).await.map(drop)
     }
 
     /// Sets who can join a room, who sees it in the list, and who can post. `None` leaves a setting
@@ -65,12 +65,12 @@ impl Chat {
     pub async fn set_room(
         &self,
         room: &str,
-        door: Option<Door>,
+        join_policy: Option<Door>,
         listing: Option<Listing>,
         writers: Option<Writers>,
     ) -> Result<(), Failure> {
         let room = self.room_id(room).await?;
-        self.ask_feature(SetRoom { room, door, listing, writers }).await.map(drop)
+        self.request_feature(SetRoom { room, door: join_policy, listing, writers }).await.map(drop)
     }
 
     /// Allows a user to join a private room.
@@ -78,8 +78,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn let_in(&self, room: &str, nick: &str) -> Result<(), Failure> {
-        let (room, whom) = (self.room_id(room).await?, by_nick(nick));
-        self.ask_feature(AdmitUser { room, whom }).await.map(drop)
+        let (room, user) = (self.room_id(room).await?, by_nick(nick));
+        self.request_feature(AdmitUser { room, whom: user }).await.map(drop)
     }
 
     /// Transfers a room to one of its members, who becomes its founder.
@@ -88,7 +88,7 @@ impl Chat {
     /// See [`Failure`]. Only the founder can do this.
     pub async fn make_founder(&self, room: &str, nick: &str) -> Result<(), Failure> {
         let (room, to) = (self.room_id(room).await?, by_nick(nick));
-        self.ask_feature(TransferRoom { room, to }).await.map(drop)
+        self.request_feature(TransferRoom { room, to }).await.map(drop)
     }
 
     /// Creates a private room with these users. Returns its name, which is derived from theirs if
@@ -98,7 +98,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn group(&self, name: Option<&str>, people: &[String]) -> Result<String, Failure> {
         let people = people.iter().map(|nick| by_nick(nick)).collect();
-        match self.ask_feature(CreateGroup { name: name.map(str::to_owned), people }).await? {
+        match self.request_feature(CreateGroup { name: name.map(str::to_owned), people }).await? {
             Answer::Opened(opened) => Ok(opened.room.name),
             _ => Err(unexpected_answer()),
         }
@@ -111,7 +111,7 @@ impl Chat {
     pub async fn topic(&self, room: &str, text: Option<&str>) -> Result<String, Failure> {
         check_room_ref(room)?;
         let (room, text) = (room.to_owned(), text.map(str::to_owned));
-        match self.ask(Ask::Topic { room, text }).await? {
+        match self.request(Ask::Topic { room, text }).await? {
             Answer::Topic(topic) => Ok(topic.topic),
             _ => Err(unexpected_answer()),
         }
@@ -128,7 +128,7 @@ impl Chat {
         topic: &str,
     ) -> Result<Option<(String, u64)>, Failure> {
         let room = self.room_id(room).await?;
-        match self.ask_feature(TopicLine { room }).await? {
+        match self.request_feature(TopicLine { room }).await? {
             Answer::Page(page) => Ok(TopicLine::read(&page.lines, topic)),
             _ => Err(unexpected_answer()),
         }
@@ -141,7 +141,7 @@ impl Chat {
     pub async fn kick(&self, room: &str, nick: &str, reason: &str) -> Result<(), Failure> {
         check_room_ref(room)?;
         let (room, nick, reason) = (room.to_owned(), nick.to_owned(), reason.to_owned());
-        self.ask(Ask::Kick { room, nick, reason }).await.map(drop)
+        self.request(Ask::Kick { room, nick, reason }).await.map(drop)
     }
 
     /// Grants or revokes a user's moderator role in a room.
@@ -151,15 +151,15 @@ impl Chat {
     pub async fn role(&self, room: &str, nick: &str, rank: Rank) -> Result<(), Failure> {
         check_room_ref(room)?;
         let (room, nick) = (room.to_owned(), nick.to_owned());
-        self.ask(Ask::Role { room, nick, rank }).await.map(drop)
+        self.request(Ask::Role { room, nick, rank }).await.map(drop)
     }
 
     /// Sets how long a room's messages are retained.
     ///
     /// # Errors
     /// See [`Failure`].
-    pub async fn keep(&self, room: &str, keep: Retention) -> Result<(), Failure> {
+    pub async fn keep(&self, room: &str, retention: Retention) -> Result<(), Failure> {
         check_room_ref(room)?;
-        self.ask(Ask::Keep { room: room.to_owned(), keep }).await.map(drop)
+        self.request(Ask::Keep { room: room.to_owned(), keep: retention }).await.map(drop)
     }
 }

@@ -26,7 +26,7 @@ impl Chat {
     pub async fn detailed_pins(&self, room: &str) -> Result<Vec<DetailedMessage>, Failure> {
         let name = self.room_name(room).await?;
         let id = self.room_id(room).await?;
-        let Answer::Page(page) = self.ask_feature(ListPins { room: id }).await? else {
+        let Answer::Page(page) = self.request_feature(ListPins { room: id }).await? else {
             return Err(unexpected_answer());
         };
         Ok(self.decode(&page.lines, Some(&name)))
@@ -36,8 +36,8 @@ impl Chat {
     ///
     /// # Errors
     /// As [`Self::pin_by`].
-    pub async fn pin(&self, room: &str, line: Mid) -> Result<(), Failure> {
-        self.pin_by(room, line, None).await
+    pub async fn pin(&self, room: &str, mid: Mid) -> Result<(), Failure> {
+        self.pin_by(room, mid, None).await
     }
 
     /// Like [`Self::pin`], for an ID that several authors may share: see [`Self::find_message`].
@@ -53,19 +53,19 @@ impl Chat {
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
-    pub async fn unpin(&self, room: &str, line: Mid) -> Result<(), Failure> {
-        let pinned = self.pins(room).await?.into_iter().find(|message| message.mid == line);
+    pub async fn unpin(&self, room: &str, mid: Mid) -> Result<(), Failure> {
+        let pinned = self.pins(room).await?.into_iter().find(|message| message.mid == mid);
         let Some(pinned) = pinned else {
             let room = id_and_name(room).1;
-            let why =
-                format!("{line} is not pinned in {room}; `pins {room} --json` lists the pins");
-            return Err(Failure::Refused(Code::Unknown, why));
+            let reason =
+                format!("{mid} is not pinned in {room}; `pins {room} --json` lists the pins");
+            return Err(Failure::Refused(Code::Unknown, reason));
         };
         self.set_pin(pinned.id(), Place::Down).await
     }
 
-    async fn set_pin(&self, message: Identity, place: Place) -> Result<(), Failure> {
-        let Identity { room, account: author, mid: line } = message;
-        self.ask_feature(Pin { room, author, line, place }).await.map(drop)
+    async fn set_pin(&self, message: Identity, state: Place) -> Result<(), Failure> {
+        let Identity { room, account: author, mid } = message;
+        self.request_feature(Pin { room, author, line: mid, place: state }).await.map(drop)
     }
 }

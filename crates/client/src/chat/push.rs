@@ -23,7 +23,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn subscribe_push(&self, subscription: Subscription) -> Result<(), Failure> {
-        self.ask_feature(SubscribePush::new(subscription)).await.map(drop)
+        self.request_feature(SubscribePush::new(subscription)).await.map(drop)
     }
 
     /// Ends the subscription with this endpoint.
@@ -31,6 +31,6 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn unsubscribe_push(&self, endpoint: &str) -> Result<(), Failure> {
-        self.ask_feature(UnsubscribePush::new(endpoint.to_owned())).await.map(drop)
+        self.request_feature(UnsubscribePush::new(endpoint.to_owned())).await.map(drop)
     }
 }

@@ -27,7 +27,7 @@ impl Removals {
     /// Whether [`Self::note`] has anything to remember about an event.
     pub(super) fn concerns(event: &ClientEvent) -> bool {
         match event {
-            ClientEvent::Line { line, .. } => line.event.is_ban(),
+            ClientEvent::Line { line: message, .. } => message.event.is_ban(),
             event => matches!(event, ClientEvent::RoomClosed(_)),
         }
     }
@@ -41,8 +41,8 @@ impl Removals {
             self.bans.pop_first();
         }
         match event {
-            ClientEvent::Line { line, .. } => {
-                self.bans.insert(line.key());
+            ClientEvent::Line { line: message, .. } => {
+                self.bans.insert(message.key());
             }
             ClientEvent::RoomClosed(closed) => {
                 self.rooms.insert(closed.room, client.rejoin(closed.room));
@@ -59,7 +59,7 @@ impl Chat {
     }
 
     /// Whether a [`What::Kicked`](crate::What::Kicked) that this session received was a ban.
-    pub fn is_ban(&self, happening: &Happening) -> bool {
-        self.removals.borrow().bans.contains(&happening.key)
+    pub fn is_ban(&self, room_event: &Happening) -> bool {
+        self.removals.borrow().bans.contains(&room_event.key)
     }
 }

@@ -25,7 +25,7 @@ impl Chat {
     ) -> Result<RoomOpened, Failure> {
         check_room_ref(room)?;
         let (room, key, last) = (room.to_owned(), key.to_owned(), last.min(PAGE_LINES_MAX));
-        match self.ask_feature(JoinRoom { room, key, last }).await? {
+        match self.request_feature(JoinRoom { room, key, last }).await? {
             Answer::Opened(opened) => Ok(opened),
             _ => Err(unexpected_answer()),
         }
@@ -110,6 +110,6 @@ impl Chat {
 
     async fn set_mode(&self, room: &str, mode: RoomMode) -> Result<(), Failure> {
         check_room_ref(room)?;
-        self.ask_feature(SetRoomMode { room: room.to_owned(), mode }).await.map(drop)
+        self.request_feature(SetRoomMode { room: room.to_owned(), mode }).await.map(drop)
     }
 }

@@ -26,7 +26,7 @@ impl Chat {
         if let (Some(room), _) = id_and_name(room) {
             return Ok(room);
         }
-        match self.ask_feature(FindRoom { name: room.to_owned() }).await {
+        match self.request_feature(FindRoom { name: room.to_owned() }).await {
             Ok(Answer::Rooms(list)) => {
                 list.rooms.first().map(|room| room.id).ok_or_else(unexpected_answer)
             }
@@ -44,7 +44,7 @@ impl Chat {
     /// See [`Failure`]. The name may be taken.
     pub async fn make_room(&self, room: &str) -> Result<(), Failure> {
         check_room(room).map_err(invalid)?;
-        self.ask_feature(MakeRoom { name: room.to_owned() }).await.map(drop)
+        self.request_feature(MakeRoom { name: room.to_owned() }).await.map(drop)
     }
 
     /// Renames a room. Its old names still resolve to it.
@@ -54,7 +54,7 @@ impl Chat {
     pub async fn rename_room(&self, room: &str, name: &str) -> Result<(), Failure> {
         check_room(name).map_err(invalid)?;
         let room = self.room_id(room).await?;
-        self.ask_feature(RenameRoom { room, name: name.to_owned() }).await.map(drop)
+        self.request_feature(RenameRoom { room, name: name.to_owned() }).await.map(drop)
     }
 
     /// Deletes a room and all its messages.
@@ -64,10 +64,10 @@ impl Chat {
     /// and only while all servers are connected.
     pub async fn delete_room(&self, room: &str) -> Result<(), Failure> {
         let room = match self.room_of_cluster(room).await {
-            Some(place) => place.room,
+            Some(listed) => listed.room,
             None => self.room_id(room).await?,
         };
-        self.ask_feature(DeleteRoom { room }).await.map(drop)
+        self.request_feature(DeleteRoom { room }).await.map(drop)
     }
 
     /// A room's name as its founder spelled it, or as given here if the room doesn't exist.
@@ -84,7 +84,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn find_room(&self, room: &str) -> Result<Option<String>, Failure> {
         check_room_ref(room)?;
-        match self.ask(Ask::Topic { room: room.to_owned(), text: None }).await {
+        match self.request(Ask::Topic { room: room.to_owned(), text: None }).await {
             Ok(Answer::Topic(topic)) => Ok(Some(topic.room)),
             Ok(_) => Err(unexpected_answer()),
             Err(Failure::Refused(Code::Unknown, _)) => Ok(None),
@@ -98,7 +98,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn nick(&self, nick: &str) -> Result<Named, Failure> {
         check_nick(nick).map_err(invalid)?;
-        match self.ask(Ask::Nick { nick: nick.to_owned() }).await? {
+        match self.request(Ask::Nick { nick: nick.to_owned() }).await? {
             Answer::Named(named) => Ok(named),
             _ => Err(unexpected_answer()),
         }
@@ -113,8 +113,8 @@ mod tests {
     #[test]
     fn room_is_given_by_name_or_by_id_and_name() {
         for (name, is_one) in [("tea", true), ("#tea", false)] {
-            let said = [name.to_owned(), by_id(RoomId::new(7), name)];
-            assert_eq!(said.map(|room| check_room_ref(&room).is_ok()), [is_one; 2], "{name}");
+            let references = [name.to_owned(), by_id(RoomId::new(7), name)];
+            assert_eq!(references.map(|room| check_room_ref(&room).is_ok()), [is_one; 2], "{name}");
         }
     }
 }

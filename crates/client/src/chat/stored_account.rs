@@ -41,11 +41,11 @@ pub(crate) struct Account {
 
 impl Account {
     pub(crate) async fn find(cluster: &Cluster, options: &Options) -> Result<Self, ConnectError> {
-        let asked = options.nick.clone().or_else(|| {
+        let requested = options.nick.clone().or_else(|| {
             let given = std::env::var("CHATTY_NICK").ok()?;
             check_nick(&given).is_ok().then_some(given)
         });
-        let name = asked.clone().unwrap_or_else(|| nick_in(cluster));
+        let name = requested.clone().unwrap_or_else(|| nick_in(cluster));
         let (file, cluster) = match &options.identity {
             IdentityAt::StateFolder => {
                 (Some(IdentityFile::of(cluster, &name)?), Some(cluster.clone()))
@@ -53,7 +53,7 @@ impl Account {
             IdentityAt::File(file) => (Some(IdentityFile::new(file.clone())), None),
             IdentityAt::Nowhere => (None, None),
         };
-        let found_by = match (&options.identity, &asked) {
+        let found_by = match (&options.identity, &requested) {
             (IdentityAt::File(file), _) => {
                 let file = std::path::absolute(file).unwrap_or_else(|_| file.clone());
                 format!("file {}", file.display())
@@ -80,16 +80,16 @@ impl Account {
         };
         match &account.file {
             // A temporary guest claims no name unless they asked for one.
-            None => account.requested_nick = asked,
+            None => account.requested_nick = requested,
             Some(file) => match file.find(options.patience).await? {
                 Found::None(minting) => account.minting = Some(minting),
-                Found::Account(kept) => {
-                    account.token = kept.token();
-                    account.id = Some(kept.account);
+                Found::Account(stored) => {
+                    account.token = stored.token();
+                    account.id = Some(stored.account);
                     // The account already has a name, which may differ from the nick that it was
                     // found under, because `nick` changes it. A file that the user named implies no
                     // name, so there a nick is a request to rename.
-                    account.requested_nick = asked.filter(|_| account.cluster.is_none());
+                    account.requested_nick = requested.filter(|_| account.cluster.is_none());
                 }
             },
         }
@@ -143,8 +143,8 @@ impl Account {
             return Ok(None);
         }
         // Another process changed the password or logged in again, so this session's token is about to be rejected.
-        if file.load().ok().flatten().is_some_and(|kept| {
-            let stored = kept.token();
+        if file.load().ok().flatten().is_some_and(|saved| {
+            let stored = saved.token();
             stored != self.token && supersedes(&stored, token) && !supersedes(token, &self.token)
         }) {
             return Ok(None);
@@ -154,11 +154,11 @@ impl Account {
             aside = file.back_up(account)?;
             self.copies.clear();
         }
-        let kept = Kept::new(account, token);
-        file.save(&kept)?;
+        let saved = Kept::new(account, token);
+        file.save(&saved)?;
         let copies = self.copies.iter().filter(|copy| !copy.stores_other_account(account));
         // A copy that can't be written keeps its old token.
-        copies.for_each(|copy| drop(copy.save(&kept)));
+        copies.for_each(|copy| drop(copy.save(&saved)));
         (self.id, self.token) = (Some(account), token.to_vec());
         self.minting = None;
         Ok(aside)
@@ -243,14 +243,14 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("chatty-open-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
         let files = ["me.id", "other.id"].map(|name| IdentityFile::new(folder.join(name)));
-        let kept = || files.each_ref().map(|file| file.load().unwrap().unwrap());
+        let stored = || files.each_ref().map(|file| file.load().unwrap().unwrap());
         let [id, ann] = [1, 2].map(AccountId::new);
         let mut account = guest(id, files.clone());
         account.store_token(id, b"newer").unwrap();
-        let newer = kept();
+        let newer = stored();
         files.iter().for_each(|file| file.save(&Kept::new(ann, b"ann")).unwrap());
         account.store_token(id, b"newest").unwrap();
-        let after_login = kept();
+        let after_login = stored();
         std::fs::remove_dir_all(&folder).unwrap();
         assert_eq!(newer, [&b"newer"[..]; 2].map(|token| Kept::new(id, token)));
         assert_eq!(after_login, [&b"ann"[..]; 2].map(|token| Kept::new(ann, token)));
@@ -263,12 +263,12 @@ mod tests {
         let file = |name: &str| IdentityFile::new(folder.join(name));
         let [id, ann] = [1, 2].map(AccountId::new);
         let mut account = guest(id, ["me.id", "other.id"].map(file));
-        let told = [&b"ann"[..], b"later"].map(|token| account.store_token(ann, token).unwrap());
-        let kept = ["me.id", "other.id", "me.id.before"].map(|name| file(name).load().unwrap());
+        let results = [&b"ann"[..], b"later"].map(|token| account.store_token(ann, token).unwrap());
+        let stored = ["me.id", "other.id", "me.id.before"].map(|name| file(name).load().unwrap());
         std::fs::remove_dir_all(&folder).unwrap();
-        assert_eq!(told, [Some(folder.join("me.id.before")), None]);
+        assert_eq!(results, [Some(folder.join("me.id.before")), None]);
         let (now, before) = (Kept::new(ann, b"later"), Kept::new(id, b"guest"));
-        assert_eq!(kept, [Some(now), Some(before.clone()), Some(before)]);
+        assert_eq!(stored, [Some(now), Some(before.clone()), Some(before)]);
     }
 
     #[test]
@@ -279,12 +279,13 @@ mod tests {
         let [id, ann, bob] = [1, 2, 3].map(AccountId::new);
         let mut account = guest(id, ["me.id", "other.id"].map(file));
         let logins = [(ann, b"1"), (bob, b"2"), (ann, b"3"), (bob, b"4")];
-        let told = logins.map(|(next, token)| account.store_token(next, token).unwrap().unwrap());
-        let kept = ["before", "before2", "before3"]
+        let results =
+            logins.map(|(next, token)| account.store_token(next, token).unwrap().unwrap());
+        let stored = ["before", "before2", "before3"]
             .map(|name| file(&format!("me.id.{name}")).load().unwrap().unwrap().account);
         std::fs::remove_dir_all(&folder).unwrap();
-        let places = ["before", "before2", "before3", "before2"];
-        assert_eq!(told, places.map(|name| folder.join(format!("me.id.{name}"))));
-        assert_eq!(kept, [id, ann, bob]);
+        let suffixes = ["before", "before2", "before3", "before2"];
+        assert_eq!(results, suffixes.map(|name| folder.join(format!("me.id.{name}"))));
+        assert_eq!(stored, [id, ann, bob]);
     }
 }

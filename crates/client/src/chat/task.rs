@@ -76,7 +76,7 @@ pub(super) struct Task {
     /// Events that the program has not taken yet.
     waiting: VecDeque<Activity>,
     decoder: ActivityDecoder,
-    asks: BTreeMap<Ticket, oneshot::Sender<Result<Answer, Failure>>>,
+    requests: BTreeMap<Ticket, oneshot::Sender<Result<Answer, Failure>>>,
     queries: BTreeMap<Ticket, CompletionFn>,
     sends: BTreeMap<Ticket, oneshot::Sender<Result<MessageState, Failure>>>,
     /// Messages that hold a permit of the send window.
@@ -95,9 +95,10 @@ impl Task {
     pub(super) fn new(
         driver: Driver,
         account: Account,
-        (state, refusals): (watch::Sender<State>, watch::Sender<Refusals>),
+        state: watch::Sender<State>,
+        refusals: watch::Sender<Refusals>,
         window: Arc<Semaphore>,
-        left: BTreeSet<Ticket>,
+        unanswered: BTreeSet<Ticket>,
     ) -> Self {
         Self {
             driver,
@@ -108,10 +109,10 @@ impl Task {
             window,
             waiting: VecDeque::new(),
             decoder: ActivityDecoder::default(),
-            asks: BTreeMap::new(),
+            requests: BTreeMap::new(),
             queries: BTreeMap::new(),
             sends: BTreeMap::new(),
-            unanswered: left,
+            unanswered,
             detach_waiters: Vec::new(),
         }
     }
@@ -129,7 +130,7 @@ impl Task {
         let mut calling = true;
         loop {
             let awaits =
-                !(self.asks.is_empty() && self.queries.is_empty() && self.sends.is_empty());
+                !(self.requests.is_empty() && self.queries.is_empty() && self.sends.is_empty());
             let reads = self.waiting.len() < EVENTS_MAX || awaits;
             let waits = listening && !self.waiting.is_empty();
             tokio::select! {
@@ -201,17 +202,17 @@ impl Task {
                     client.send_with(now, ticket, (to, text, level), extras);
                 });
             }
-            Call::Ask { ticket, ask, reply } => {
-                self.asks.insert(ticket, reply);
-                self.driver.command(Command::Ask { ticket, ask });
+            Call::Ask { ticket, ask: request, reply } => {
+                self.requests.insert(ticket, reply);
+                self.driver.command(Command::Ask { ticket, ask: request });
             }
-            Call::Feature { ticket, ask, reply } => {
-                self.asks.insert(ticket, reply);
-                ask(&mut self.driver);
+            Call::Feature { ticket, ask: request, reply } => {
+                self.requests.insert(ticket, reply);
+                request(&mut self.driver);
             }
-            Call::Query { ticket, ask, done } => {
+            Call::Query { ticket, ask: request, done } => {
                 self.queries.insert(ticket, done);
-                ask(&mut self.driver);
+                request(&mut self.driver);
             }
             Call::Renewed => {
                 self.save();
@@ -250,7 +251,7 @@ impl Task {
                 if let Some(done) = self.queries.remove(&ticket) {
                     done(&mut self.driver, None);
                 }
-                if let Some(reply) = self.asks.remove(&ticket) {
+                if let Some(reply) = self.requests.remove(&ticket) {
                     // The caller may have given up.
                     let _ = reply.send(Ok(answer));
                 }
@@ -269,7 +270,7 @@ impl Task {
                     let _ = reply.send(Err(failure));
                     return flow;
                 }
-                if let Some(reply) = self.asks.remove(&ticket) {
+                if let Some(reply) = self.requests.remove(&ticket) {
                     let _ = reply.send(Err(failure));
                     return flow;
                 }
@@ -277,8 +278,8 @@ impl Task {
                     done(&mut self.driver, Some(failure));
                     return flow;
                 }
-                if let Some(why) = self.driver.client().refusals().why(ticket, &failure) {
-                    self.refusals.send_modify(|refusals| refusals.note(ticket, why));
+                if let Some(reason) = self.driver.client().refusals().why(ticket, &failure) {
+                    self.refusals.send_modify(|refusals| refusals.note(ticket, reason));
                 }
                 ClientEvent::Failed { ticket, failure }
             }
@@ -314,30 +315,30 @@ impl Task {
                     state.nick.clone_from(nick);
                     state.servers = servers;
                     // The client may be attached to a server that accepts no messages.
-                    state.troubles.retain(|(_, why)| matches!(why, LostWhy::Unable(..)));
+                    state.troubles.retain(|(_, reason)| matches!(reason, LostWhy::Unable(..)));
                 });
                 self.save();
             }
-            ClientEvent::Held { server, why } => self.state.send_modify(|state| {
-                state.record_error(server.as_str(), why);
+            ClientEvent::Held { server, why: reason } => self.state.send_modify(|state| {
+                state.record_error(server.as_str(), reason);
             }),
-            ClientEvent::Lost { server, why } => self.state.send_modify(|state| {
+            ClientEvent::Lost { server, why: reason } => self.state.send_modify(|state| {
                 state.server = None;
-                if *why != LostWhy::Looking {
-                    state.record_error(server.as_str(), why);
+                if *reason != LostWhy::Looking {
+                    state.record_error(server.as_str(), reason);
                 }
             }),
-            ClientEvent::Unreachable { addr, why } => self.state.send_modify(|state| {
-                state.record_error(addr, why);
+            ClientEvent::Unreachable { addr, why: reason } => self.state.send_modify(|state| {
+                state.record_error(addr, reason);
             }),
             ClientEvent::Message(_) => {
                 self.state
                     .send_if_modified(|state| !std::mem::take(&mut state.troubles).is_empty());
             }
             ClientEvent::Named { nick, taken } => self.set_nick(nick, taken.is_none()),
-            ClientEvent::Ended(why) => self.state.send_modify(|state| {
+            ClientEvent::Ended(reason) => self.state.send_modify(|state| {
                 state.server = None;
-                state.ended = Some(why.clone());
+                state.ended = Some(reason.clone());
             }),
             _ => {}
         }

@@ -30,13 +30,16 @@ impl Chat {
     {
         let (reply, answer) = oneshot::channel();
         let ticket = self.ticket();
-        let ask = Box::new(move |driver: &mut Driver| driver.ask(ticket, &feature));
+        let request = Box::new(move |driver: &mut Driver| driver.ask(ticket, &feature));
         let done = Box::new(move |driver: &mut Driver, failure: Option<Failure>| {
-            let told = driver.take_matching(matches);
+            let updates = driver.take_matching(matches);
             // The caller may have given up.
-            let _ = reply.send(failure.map_or(Ok(told), Err));
+            let _ = reply.send(failure.map_or(Ok(updates), Err));
         });
-        self.calls.send(Call::Query { ticket, ask, done }).await.map_err(|_| Failure::Ended)?;
+        self.calls
+            .send(Call::Query { ticket, ask: request, done })
+            .await
+            .map_err(|_| Failure::Ended)?;
         answer.await.unwrap_or(Err(Failure::Ended))
     }
 }

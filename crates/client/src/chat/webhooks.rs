@@ -38,6 +38,6 @@ impl Chat {
     /// See [`Failure`]. Only moderators can do this.
     pub async fn revoke_webhook(&self, room: &str, id: &str) -> Result<(), Failure> {
         let room = self.room_id(room).await?;
-        self.ask_feature(RevokeWebhook::new(room, id.to_owned())).await.map(drop)
+        self.request_feature(RevokeWebhook::new(room, id.to_owned())).await.map(drop)
     }
 }

@@ -155,7 +155,8 @@ impl ServerConnection {
     pub(super) fn over_tcp(
         conn: Conn,
         addr: String,
-        (from, to): (tcp::Incoming, tcp::Outgoing),
+        from: tcp::Incoming,
+        to: tcp::Outgoing,
     ) -> Self {
         Self {
             conn,
@@ -224,11 +225,11 @@ impl ServerConnection {
 
     /// Closes the connection. Over QUIC the close frame takes a while to send, so the endpoint is
     /// returned to wait on.
-    pub(super) fn close(self, why: &str) -> Option<Endpoint> {
-        let Self { transport: way, writer, .. } = self;
-        match way {
+    pub(super) fn close(self, reason: &str) -> Option<Endpoint> {
+        let Self { transport, writer, .. } = self;
+        match transport {
             LinkTransport::Quic(quic) => {
-                quic.connection.close(0u32.into(), why.as_bytes());
+                quic.connection.close(0u32.into(), reason.as_bytes());
                 Some(quic.endpoint)
             }
             LinkTransport::Tcp(_) => {

@@ -59,9 +59,9 @@ pub(crate) enum DialFailure {
 
 impl From<DialError> for DialFailure {
     fn from(error: DialError) -> Self {
-        let why = error.to_string();
+        let reason = error.to_string();
         match error {
-            DialError::WrongCluster { .. } => Self::WrongCluster(why),
+            DialError::WrongCluster { .. } => Self::WrongCluster(reason),
             DialError::Unresolved { .. }
             | DialError::OutOfTime { .. }
             | DialError::CertificateRefused { .. }
@@ -69,27 +69,27 @@ impl From<DialError> for DialFailure {
             | DialError::Refused { .. }
             | DialError::Unintelligible { .. }
             | DialError::NotAServer
-            | DialError::Stopped => Self::Refused(why),
+            | DialError::Stopped => Self::Refused(reason),
             DialError::Unreachable { .. }
             | DialError::NoWay { .. }
             | DialError::TimedOut { .. }
             | DialError::Tcp { .. }
-            | DialError::Transport { .. } => Self::NoAnswer(why),
+            | DialError::Transport { .. } => Self::NoAnswer(reason),
         }
     }
 }
 
 /// Dials a server over all transports. Benchmarks with shared sockets use only QUIC.
 pub(super) async fn dial(
-    whom: DialTarget,
+    target: DialTarget,
     conn: Conn,
     head_start: Duration,
 ) -> Result<Box<ServerConnection>, DialFailure> {
-    let quic = async { open(conn, connect_quic(&whom).await?).await };
-    if matches!(whom.sockets, Sockets::Shared(_)) {
+    let quic = async { open(conn, connect_quic(&target).await?).await };
+    if matches!(target.sockets, Sockets::Shared(_)) {
         return quic.await;
     }
-    race_transports(quic, |port| over_tcp(&whom, conn, port), head_start).await
+    race_transports(quic, |port| over_tcp(&target, conn, port), head_start).await
 }
 
 /// Tries QUIC, and after its head start the TCP ports.
@@ -111,15 +111,15 @@ pub(super) async fn dial_custom(
 }
 
 /// Performs the QUIC handshake.
-pub(super) async fn connect_quic(whom: &DialTarget) -> Result<Quic, DialFailure> {
-    let endpoint = match &whom.sockets {
+pub(super) async fn connect_quic(target: &DialTarget) -> Result<Quic, DialFailure> {
+    let endpoint = match &target.sockets {
         // A machine without UDP may have TCP.
         Sockets::Own => {
             Endpoint::client().map_err(|error| DialFailure::NoAnswer(error.to_string()))?
         }
         Sockets::Shared(endpoint) => endpoint.clone(),
     };
-    let (addr, connection) = endpoint.dial_name(&whom.addr, &whom.trust, DIAL_TIMEOUT).await?;
+    let (addr, connection) = endpoint.dial_name(&target.addr, &target.trust, DIAL_TIMEOUT).await?;
     Ok(Quic::new(endpoint, addr, connection))
 }
 
@@ -132,14 +132,14 @@ pub(super) async fn open(conn: Conn, quic: Quic) -> Result<Box<ServerConnection>
 
 /// Anything may answer on TCP, such as a proxy, so a failure says nothing about the server.
 async fn over_tcp(
-    whom: &DialTarget,
+    target: &DialTarget,
     conn: Conn,
     port: Port,
 ) -> Result<Box<ServerConnection>, DialFailure> {
-    let others = whom.listeners_on(port);
-    let dialled = tcp::dial_name(&whom.addr, port, others, &whom.trust, DIAL_TIMEOUT).await;
-    let halves = dialled.map_err(|error| DialFailure::NoAnswer(error.to_string()))?;
-    Ok(Box::new(ServerConnection::over_tcp(conn, whom.addr.clone(), halves)))
+    let others = target.listeners_on(port);
+    let dialled = tcp::dial_name(&target.addr, port, others, &target.trust, DIAL_TIMEOUT).await;
+    let (from, to) = dialled.map_err(|error| DialFailure::NoAnswer(error.to_string()))?;
+    Ok(Box::new(ServerConnection::over_tcp(conn, target.addr.clone(), from, to)))
 }
 
 /// Returns whichever of two attempts connects first. The second starts when the first has failed
@@ -154,9 +154,9 @@ async fn race<T>(
     // `try_join!` stops at the first `Err`, so `Err` here carries any final result.
     let one = async {
         match one.await {
-            Err(DialFailure::NoAnswer(why)) => {
+            Err(DialFailure::NoAnswer(reason)) => {
                 is_over.notify_one();
-                Ok(why)
+                Ok(reason)
             }
             settled => Err(settled),
         }
@@ -170,7 +170,7 @@ async fn race<T>(
         }
     };
     match tokio::try_join!(one, other) {
-        Ok((why, ())) => Err(DialFailure::NoAnswer(why)),
+        Ok((reason, ())) => Err(DialFailure::NoAnswer(reason)),
         Err(settled) => settled,
     }
 }
@@ -183,8 +183,8 @@ mod tests {
 
     const HOUR: Duration = Duration::from_hours(1);
 
-    fn silent(why: &str) -> Result<u8, DialFailure> {
-        Err(DialFailure::NoAnswer(why.into()))
+    fn silent(reason: &str) -> Result<u8, DialFailure> {
+        Err(DialFailure::NoAnswer(reason.into()))
     }
 
     #[tokio::test]
@@ -196,8 +196,8 @@ mod tests {
 
     #[tokio::test]
     async fn first_error_is_reported_and_any_answer_is_final() {
-        let why = race(ready(silent("one")), ready(silent("other")), HOUR).await;
-        assert_eq!(why, silent("one"));
+        let error = race(ready(silent("one")), ready(silent("other")), HOUR).await;
+        assert_eq!(error, silent("one"));
         let answers: [fn(String) -> DialFailure; 2] =
             [DialFailure::Refused, DialFailure::WrongCluster];
         for answer in answers.map(|answer| move || Err::<u8, _>(answer("no".into()))) {

@@ -24,8 +24,9 @@ pub(super) struct Listeners {
 impl Listeners {
     /// Loads the listeners that an earlier process saved in this file.
     pub(super) fn load(file: PathBuf) -> Self {
-        let kept = std::fs::read(&file).ok().and_then(|kept| serde_json::from_slice(&kept).ok());
-        Self { known: kept.unwrap_or_default(), file: Some(file) }
+        let stored =
+            std::fs::read(&file).ok().and_then(|stored| serde_json::from_slice(&stored).ok());
+        Self { known: stored.unwrap_or_default(), file: Some(file) }
     }
 
     /// The additional listeners of the server with this address.
@@ -35,12 +36,12 @@ impl Listeners {
 
     /// Handles an item if it announces listeners, and returns whether it did.
     pub(super) fn handle_item(&mut self, item: &Item) -> bool {
-        let Item::Fact(fact) = item else { return false };
-        let Some(told) = TcpAddresses::read(fact) else { return false };
-        if told.servers.iter().any(|(addr, at)| self.known.servers.get(addr) != Some(at)) {
-            self.known.servers.extend(told.servers.clone());
+        let Item::Fact(update) = item else { return false };
+        let Some(output) = TcpAddresses::read(update) else { return false };
+        if output.servers.iter().any(|(addr, at)| self.known.servers.get(addr) != Some(at)) {
+            self.known.servers.extend(output.servers.clone());
             if self.known.servers.len() > SERVERS_MAX {
-                self.known = told;
+                self.known = output;
             }
             self.save();
         }

@@ -17,11 +17,11 @@ pub(crate) enum LiveUpdate {
 }
 
 impl LiveUpdate {
-    fn read(fact: &Fact) -> Option<Self> {
-        MessageUpdate::read(fact)
+    fn read(update: &Fact) -> Option<Self> {
+        MessageUpdate::read(update)
             .map(Self::Message)
-            .or_else(|| Typing::read(fact).map(Self::Typing))
-            .or_else(|| MessagesStale::read(fact).map(Self::Stale))
+            .or_else(|| Typing::read(update).map(Self::Typing))
+            .or_else(|| MessagesStale::read(update).map(Self::Stale))
     }
 }
 
@@ -37,9 +37,9 @@ impl Driver {
         loop {
             match self.machine.poll_output() {
                 Some(Output::Emit(event)) => return Received::Event(event),
-                Some(Output::Tell(fact)) => match LiveUpdate::read(&fact) {
+                Some(Output::Tell(payload)) => match LiveUpdate::read(&payload) {
                     Some(update) => return Received::Update(update),
-                    None => self.perform(Output::Tell(fact)),
+                    None => self.perform(Output::Tell(payload)),
                 },
                 Some(output) => self.perform(output),
                 None => self.advance().await,

@@ -50,20 +50,21 @@ impl QuicUpgrade {
     }
 
     /// Starts the attempts, because the client is now connected to this server over TCP.
-    pub(super) fn start(&mut self, whom: DialTarget) {
-        self.target = Some(whom);
+    pub(super) fn start(&mut self, target: DialTarget) {
+        self.target = Some(target);
         self.stage = Stage::after(self.pause);
     }
 
     /// Waits until a connection is ready: see [`Self::is_ready`]. Cancel-safe.
     pub(super) async fn wait_ready(&mut self) {
-        let Some(whom) = &self.target else { return std::future::pending().await };
+        let Some(target) = &self.target else { return std::future::pending().await };
         loop {
             match &mut self.stage {
                 Stage::Waiting(at) => {
                     tokio::time::sleep_until((*at).into()).await;
-                    let whom = whom.clone();
-                    self.stage = Stage::Trying(Box::pin(async move { connect_quic(&whom).await }));
+                    let target = target.clone();
+                    self.stage =
+                        Stage::Trying(Box::pin(async move { connect_quic(&target).await }));
                 }
                 Stage::Trying(reaching) => match reaching.await {
                     Ok(quic) => {
@@ -88,10 +89,10 @@ impl QuicUpgrade {
     /// Called when the session has ended and `addr` is dialled. Returns the connection to it, if
     /// one is ready.
     pub(super) fn take(&mut self, addr: &str) -> Option<Quic> {
-        let whom = self.target.take()?;
+        let target = self.target.take()?;
         let stage = std::mem::replace(&mut self.stage, Stage::Waiting(Instant::now()));
         match stage {
-            Stage::Ready(quic, _) if whom.addr == addr => {
+            Stage::Ready(quic, _) if target.addr == addr => {
                 self.pause = (self.pause * 2).min(RETRY_INTERVAL_MAX);
                 Some(quic)
             }

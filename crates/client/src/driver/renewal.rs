@@ -52,8 +52,10 @@ impl Renewal {
                 self.note_token(&welcome.token);
             }
             Item::Token(token) => self.note_token(&token.token),
-            Item::Refused(no) if no.code == Code::BadToken && no.request == RequestId(0) => {
-                let can_renew = self.was_attached && !is_deletion(&no.reason);
+            Item::Refused(rejection)
+                if rejection.code == Code::BadToken && rejection.request == RequestId(0) =>
+            {
+                let can_renew = self.was_attached && !is_deletion(&rejection.reason);
                 let wait = if can_renew { WAIT } else { Duration::ZERO };
                 let deadline = Instant::now() + wait;
                 self.rejection = Some(Rejection { conn, item: item.clone(), deadline });
@@ -68,7 +70,7 @@ impl Renewal {
     pub(super) async fn resolve(&mut self) -> Option<(Conn, Vec<Item>)> {
         loop {
             let deadline = self.rejection.as_ref()?.deadline;
-            let stored = self.file.load().ok().flatten().map(|kept| kept.token());
+            let stored = self.file.load().ok().flatten().map(|saved| saved.token());
             if let Some(token) = stored.filter(|stored| supersedes(stored, &self.token)) {
                 let token = Item::Token(TokenBytes { token, vector: Vector::new() });
                 let reconnect = Item::Leaving(Moving { servers: Vec::new() });

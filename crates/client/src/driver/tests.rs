@@ -28,8 +28,8 @@ use chatty_core::client::ClientEvent;
 /// The timeout for things that should happen promptly. Only a failing test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-async fn soon<T>(fact: impl Future<Output = T>) -> T {
-    tokio::time::timeout(TIMEOUT, fact).await.expect("it did not happen")
+async fn soon<T>(future: impl Future<Output = T>) -> T {
+    tokio::time::timeout(TIMEOUT, future).await.expect("it did not happen")
 }
 
 struct Server {
@@ -152,11 +152,11 @@ fn welcome() -> Welcome {
 
 /// The events up to and including the attach.
 async fn attached(driver: &mut Driver) -> Vec<ClientEvent> {
-    let mut told = Vec::new();
-    while !matches!(told.last(), Some(ClientEvent::Attached(_))) {
-        told.push(driver.next().await);
+    let mut events = Vec::new();
+    while !matches!(events.last(), Some(ClientEvent::Attached(_))) {
+        events.push(driver.next().await);
     }
-    told
+    events
 }
 
 /// Requests the room list and waits for the answer.
@@ -199,11 +199,11 @@ async fn returns_to_quic_without_reporting_a_loss() {
 
     let endpoint = server.let_udp_through();
     let attached = async { tokio::join!(accept_quic(&endpoint), attached(&mut driver)) };
-    let (_, told) = soon(attached).await;
+    let (_, events) = soon(attached).await;
 
     assert!(
-        matches!(&told[..], [ClientEvent::Attached(Attached { outage: None, .. })]),
-        "{told:?}"
+        matches!(&events[..], [ClientEvent::Attached(Attached { outage: None, .. })]),
+        "{events:?}"
     );
     soon(round_trip(&mut driver)).await;
 }
@@ -215,8 +215,8 @@ async fn new_client_uses_cached_tcp_listener() {
     let known = silence.local_addr().unwrap();
     let file = std::env::temp_dir().join(format!("chatty-listeners-{}", std::process::id()));
     let servers = [(known.to_string(), vec![server.addr.to_string()])].into();
-    let told = Item::Fact(TcpAddresses { servers }.to_fact());
-    assert!(Listeners::load(file.clone()).handle_item(&told));
+    let update = Item::Fact(TcpAddresses { servers }.to_fact());
+    assert!(Listeners::load(file.clone()).handle_item(&update));
 
     let mut driver = server.client_of(known).with_listeners(Some(file.clone()));
     std::fs::remove_file(file).unwrap();
@@ -239,7 +239,7 @@ async fn custom_transport_replaces_built_in_ones() {
     let server = Server::over_tcp_alone().await;
     let mut driver = server.client().through(Arc::new(in_this_process));
     tokio::select! {
-        told = soon(attached(&mut driver)) => assert_eq!(told.len(), 1, "{told:?}"),
+        events = soon(attached(&mut driver)) => assert_eq!(events.len(), 1, "{events:?}"),
         _ = server.accept_tcp() => panic!("it came over TCP"),
     }
     soon(round_trip(&mut driver)).await;

@@ -59,12 +59,12 @@ impl Contents {
     pub(super) fn claim(self, owner: &Owner) -> Result<Self, usize> {
         // An empty outbox has no owner, whoever used it before.
         let mut taken = if self.journal.is_empty() { Self::default() } else { self };
-        let is_his = match (taken.journal.account(), &taken.found_by) {
+        let is_own = match (taken.journal.account(), &taken.found_by) {
             (Some(account), _) => owner.account == Some(account),
             (None, Some(found_by)) => *found_by == owner.found_by,
             (None, None) => true,
         };
-        if !is_his {
+        if !is_own {
             return Err(taken.journal.messages().len());
         }
         if let Some(account) = owner.account {

@@ -35,7 +35,7 @@ impl Drop for Folder {
     }
 }
 
-fn said(nth: u64) -> Note {
+fn sent(nth: u64) -> Note {
     let (to, text) = (Target::Room("lobby".into()), format!("text {nth}"));
     Note::Said { nth, to, text, level: Level::Replicated }
 }
@@ -47,10 +47,10 @@ fn named(nth: u64) -> Note {
 /// Batches as a client writes them.
 fn batches() -> Vec<Vec<Note>> {
     vec![
-        vec![Note::Account(AccountId::new(7)), said(1), named(1)],
-        vec![said(2), said(3)],
+        vec![Note::Account(AccountId::new(7)), sent(1), named(1)],
+        vec![sent(2), sent(3)],
         vec![named(2), named(3), Note::Done { nth: 1 }],
-        vec![said(4), named(4)],
+        vec![sent(4), named(4)],
         vec![Note::Done { nth: 3 }],
     ]
 }
@@ -127,7 +127,7 @@ fn bit_flip_is_detected_unless_in_last_batch() {
 fn lock_survives_compaction() {
     let folder = Folder::new("lock");
     let mut outbox = OutboxFile::open(&folder.file(), &cluster('a')).unwrap();
-    outbox.append(vec![said(1)]).unwrap();
+    outbox.append(vec![sent(1)]).unwrap();
     let second = OutboxFile::open(&folder.file(), &cluster('a')).unwrap_err();
     assert!(matches!(second, OutboxError::Busy { .. }), "{second}");
     outbox.rewrite().unwrap();
@@ -165,8 +165,8 @@ fn completed_messages_do_not_grow_file() {
     let text = "x".repeat(1000);
     for nth in 0..500 {
         let (to, text) = (Target::Room("lobby".into()), text.clone());
-        let said = Note::Said { nth, to, text, level: Level::Stored };
-        outbox.append(vec![said, named(nth)]).unwrap();
+        let note = Note::Said { nth, to, text, level: Level::Stored };
+        outbox.append(vec![note, named(nth)]).unwrap();
         if nth >= 3 {
             outbox.append(vec![Note::Done { nth: nth - 3 }]).unwrap();
         }
@@ -188,7 +188,7 @@ fn owner(account: Option<u128>, found_by: &str) -> Owner {
 fn append_message(file: &Path, owner: &Owner) {
     let mut outbox = OutboxFile::open_for(file, &cluster('a'), owner).unwrap();
     let nth = outbox.journal().messages().len() as u64 + 1;
-    outbox.append(vec![said(nth)]).unwrap();
+    outbox.append(vec![sent(nth)]).unwrap();
 }
 
 #[test]
@@ -216,7 +216,7 @@ fn empty_outbox_can_be_claimed_by_anyone() {
     let folder = Folder::new("nobodys");
     let (ann, bob) = (owner(Some(7), "nick ann"), owner(None, "nick bob"));
     let mut outbox = OutboxFile::open_for(&folder.file(), &cluster('a'), &ann).unwrap();
-    outbox.append(vec![said(1), named(1)]).unwrap();
+    outbox.append(vec![sent(1), named(1)]).unwrap();
     outbox.append(vec![Note::Done { nth: 1 }]).unwrap();
     drop(outbox);
     append_message(&folder.file(), &bob);
@@ -228,7 +228,7 @@ fn empty_outbox_can_be_claimed_by_anyone() {
 fn format_is_compatible_with_older_versions() {
     let folder = Folder::new("older");
     let mut older = header(&id(&cluster('a')));
-    older.extend(frame(older.len() as u64, &vec![said(1)]).unwrap());
+    older.extend(frame(older.len() as u64, &vec![sent(1)]).unwrap());
     std::fs::write(folder.file(), older).unwrap();
     append_message(&folder.file(), &owner(None, "nick ann"));
 
@@ -240,5 +240,5 @@ fn format_is_compatible_with_older_versions() {
         at = next;
     }
     assert_eq!(at, bytes.len());
-    assert_eq!(journal, [said(1), said(2)].into_iter().collect::<Journal>());
+    assert_eq!(journal, [sent(1), sent(2)].into_iter().collect::<Journal>());
 }

@@ -54,10 +54,10 @@ impl TransferConnection {
             Ok(Self { requester, port: None })
         };
         race_transports(quic, tcp, head_start).await.map_err(|failure| {
-            let (DialFailure::WrongCluster(why)
-            | DialFailure::Refused(why)
-            | DialFailure::NoAnswer(why)) = failure;
-            io::Error::other(why)
+            let (DialFailure::WrongCluster(reason)
+            | DialFailure::Refused(reason)
+            | DialFailure::NoAnswer(reason)) = failure;
+            io::Error::other(reason)
         })
     }
 

@@ -27,8 +27,8 @@ pub(super) enum Interruption {
 
 impl Interruption {
     /// A problem with the server that it did not report itself.
-    pub(super) fn unavailable(why: impl Into<String>) -> Self {
-        TransferError::Refused(TransferRefusal::new(RefusalCode::Unavailable, why)).into()
+    pub(super) fn unavailable(reason: impl Into<String>) -> Self {
+        TransferError::Refused(TransferRefusal::new(RefusalCode::Unavailable, reason)).into()
     }
 }
 
@@ -78,8 +78,11 @@ impl<'a> Failover<'a> {
     }
 
     /// Moves to the next server, unless the transfer has failed permanently.
-    pub(super) async fn advance(&mut self, why: Interruption) -> Result<(), TransferFailure> {
-        let refusal = match why {
+    pub(super) async fn advance(
+        &mut self,
+        interruption: Interruption,
+    ) -> Result<(), TransferFailure> {
+        let refusal = match interruption {
             Interruption::Local(failure) => return Err(failure),
             Interruption::Server(TransferError::Refused(refusal)) => refusal,
             Interruption::Server(lost) => {
@@ -126,12 +129,12 @@ mod tests {
     use crate::driver::dial::DialTarget;
 
     /// Two servers that are never dialled.
-    fn servers(patience: Duration) -> FileServers {
+    fn servers(timeout: Duration) -> FileServers {
         let trust = Trust::pinned("00".repeat(32).parse().unwrap()).unwrap();
         let target =
             DialTarget { sockets: Sockets::Own, trust, addr: String::new(), listeners: vec![] };
         let servers = ["s1", "s2"].map(|name| (Slot::new(name).unwrap(), target.clone()));
-        FileServers::new(servers.into(), Duration::ZERO).with_patience(patience)
+        FileServers::new(servers.into(), Duration::ZERO).with_patience(timeout)
     }
 
     fn refused(code: RefusalCode) -> Interruption {

@@ -42,8 +42,8 @@ impl FileServers {
                 Err(interruption) => interruption,
             };
             upload.failover.advance(interruption).await.map_err(|failure| match failure {
-                TransferFailure::NoServer(why) if upload.is_stored => {
-                    TransferFailure::NotReplicated(why)
+                TransferFailure::NoServer(reason) if upload.is_stored => {
+                    TransferFailure::NotReplicated(reason)
                 }
                 failure => failure,
             })?;

@@ -123,8 +123,10 @@ impl<H: Host> Connection<H> {
             device: DEVICE.into(),
         };
         if let Err(error) = self.change(&request).await {
-            let Error::Rejected(Rejection { why, reason, .. }) = error else { return Err(error) };
-            let code = match why {
+            let Error::Rejected(Rejection { why: cause, reason, .. }) = error else {
+                return Err(error);
+            };
+            let code = match cause {
                 Why::NameTaken => "ACCOUNT_EXISTS",
                 Why::Invalid if is_named => "WEAK_PASSWORD",
                 Why::Invalid => "BAD_ACCOUNT_NAME",

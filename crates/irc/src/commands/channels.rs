@@ -65,8 +65,8 @@ impl<H: Host> Connection<H> {
         };
         let room = names::parse_channel(channel).ok_or_else(invalid)?;
         match self.change(&JoinRoom { room, key: key.to_owned(), last: 0 }).await {
-            Err(Error::Rejected(Rejection { why, reason, .. })) => {
-                let number = match why {
+            Err(Error::Rejected(Rejection { why: cause, reason, .. })) => {
+                let number = match cause {
                     Why::Invalid => ERR_BADCHANMASK,
                     Why::ByInvitation | Why::Kicked => ERR_INVITEONLYCHAN,
                     Why::Banned | Why::AddressBanned => ERR_BANNEDFROMCHAN,
@@ -182,7 +182,7 @@ impl<H: Host> Connection<H> {
     pub(super) async fn invite(&mut self, line: &Line) -> Outcome {
         match &line.params[..] {
             [] => {
-                let InvitedRooms(rooms) = self.request(&ListInvitedRooms).await?.fact()?;
+                let InvitedRooms(rooms) = self.request(&ListInvitedRooms).await?.update()?;
                 for room in rooms {
                     self.client
                         .out

@@ -52,7 +52,7 @@ impl<H: Host> Connection<H> {
         let changes = client.own_modes.take().unwrap_or_default();
         for changes in changes.chunk_by(|one, other| one.0 == other.0) {
             let modes = Vec::from_iter(changes.iter().map(|(_, mode)| mode.clone()));
-            client.show_modes((client.account, &name), login.as_deref(), changes[0].0, &modes);
+            client.show_modes(client.account, &name, login.as_deref(), changes[0].0, &modes);
         }
         outcome
     }
@@ -67,9 +67,11 @@ impl<H: Host> Connection<H> {
             let takes_param = "Ibekov".contains(letter) || (letter == 'l' && is_on);
             let param = if takes_param { params.next().map(String::as_str) } else { None };
             let outcome = match (LISTS.iter().find(|list| list.1 == letter), param) {
-                (Some(list), None) => self.list_masks(channel, *list).await,
+                (Some(&(list, _, entry, end)), None) => {
+                    self.list_masks(channel, list, entry, end).await
+                }
                 (_, None) if takes_param && (is_on || letter != 'k') => Err(need_more_params(line)),
-                _ => self.change_mode(channel, (is_on, letter), param.unwrap_or_default()).await,
+                _ => self.change_mode(channel, is_on, letter, param.unwrap_or_default()).await,
             };
             // The other changes would fail in the same way.
             if let Err(Error::Numeric(
@@ -87,7 +89,8 @@ impl<H: Host> Connection<H> {
     async fn change_mode(
         &mut self,
         channel: &str,
-        (is_on, letter): (bool, char),
+        is_on: bool,
+        letter: char,
         param: &str,
     ) -> Outcome {
         let name = letter.to_string();
@@ -131,11 +134,7 @@ impl<H: Host> Connection<H> {
         })
     }
 
-    async fn list_masks(
-        &mut self,
-        channel: &str,
-        (list, _, entry, end): (MaskList, char, u16, u16),
-    ) -> Outcome {
+    async fn list_masks(&mut self, channel: &str, list: MaskList, entry: u16, end: u16) -> Outcome {
         let modes = self.room_modes(channel).await?;
         let (client, channel) = (&mut self.client, names::channel(&modes.name));
         for mask in modes.masks.iter().filter(|mask| mask.list == list) {
@@ -149,8 +148,10 @@ impl<H: Host> Connection<H> {
     /// Asks for a channel's modes and topic.
     pub(crate) async fn room_modes(&mut self, channel: &str) -> Outcome<RoomModes> {
         match self.request(&GetRoomModes(self.client.room_reference(channel)?)).await {
-            Err(error) if error.why() == Some(Why::Invalid) => Err(Error::no_such_channel(channel)),
-            response => response.map_err(|error| error.about(channel, ""))?.fact(),
+            Err(error) if error.reason() == Some(Why::Invalid) => {
+                Err(Error::no_such_channel(channel))
+            }
+            response => response.map_err(|error| error.about(channel, ""))?.update(),
         }
     }
 }
@@ -159,13 +160,14 @@ impl Client {
     /// Shows a user's changes to a room.
     pub(crate) fn show_modes(
         &mut self,
-        by: (AccountId, &str),
+        account: AccountId,
+        name: &str,
         login: Option<&str>,
         room: RoomId,
         modes: &[RoomMode],
     ) {
-        for line in self.mode_lines(&self.line_from(by, login, "MODE"), room, modes) {
-            self.announce(by.0, &line);
+        for line in self.mode_lines(&self.line_from(account, name, login, "MODE"), room, modes) {
+            self.announce(account, &line);
         }
     }
 

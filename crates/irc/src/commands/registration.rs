@@ -100,7 +100,7 @@ impl<H: Host> Connection<H> {
             return Err(Error::Closing(reason.into()));
         }
         let welcome = match self.attach(credentials.as_deref()).await {
-            Err(error) if error.why() == Some(Why::NameTaken) => {
+            Err(error) if error.reason() == Some(Why::NameTaken) => {
                 self.close_session();
                 let nick = names::nick(&std::mem::take(&mut self.client.name));
                 self.registration.taken_nick.get_or_insert_with(|| nick.clone());
@@ -173,7 +173,7 @@ impl<H: Host> Connection<H> {
 }
 
 fn in_use(error: Error, nick: &str) -> Error {
-    match error.why() {
+    match error.reason() {
         Some(Why::NameTaken) => Error::numeric(
             ERR_NICKNAMEINUSE,
             &[nick],

@@ -25,7 +25,7 @@ const TEXT_BYTES: usize = 390;
 impl<H: Host> Connection<H> {
     /// Sends everything from `RPL_WELCOME` to the end of the message of the day.
     pub(super) async fn greet(&mut self) -> Outcome {
-        let counts = self.request(&CountUsers).await.and_then(|response| response.fact());
+        let counts = self.request(&CountUsers).await.and_then(|response| response.update());
         let (settings, client) = (self.client.settings.clone(), &mut self.client);
         let (name, version) = (&settings.server_name, format!("chatty-{}", settings.version));
         client.reply(
@@ -54,7 +54,7 @@ impl<H: Host> Connection<H> {
     }
 
     pub(super) async fn lusers(&mut self, _: &Line) -> Outcome {
-        let counts = self.request(&CountUsers).await?.fact()?;
+        let counts = self.request(&CountUsers).await?.update()?;
         self.client.show_counts(&counts);
         Ok(())
     }

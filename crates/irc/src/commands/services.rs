@@ -47,8 +47,8 @@ impl<H: Host> Connection<H> {
         let (command, words) =
             (command.to_ascii_uppercase(), Vec::from_iter(rest.split_whitespace()));
         let answer = match service {
-            NICKSERV => Box::pin(self.ask_nickserv(&command, &words)).await,
-            _ => Box::pin(self.ask_chanserv(&command, &words)).await,
+            NICKSERV => Box::pin(self.handle_nickserv(&command, &words)).await,
+            _ => Box::pin(self.handle_chanserv(&command, &words)).await,
         };
         let answer = match answer {
             Ok(text) | Err(Error::Fail(_, text) | Error::Numeric(_, _, text)) => text,
@@ -64,7 +64,7 @@ impl<H: Host> Connection<H> {
         Ok(true)
     }
 
-    async fn ask_nickserv(&mut self, command: &str, words: &[&str]) -> Outcome<String> {
+    async fn handle_nickserv(&mut self, command: &str, words: &[&str]) -> Outcome<String> {
         let nick = self.client.nick();
         Ok(match (command, words) {
             // Other networks take an email address after the password.
@@ -138,7 +138,7 @@ impl<H: Host> Connection<H> {
                 "Give a SHA-256 fingerprint, or connect with the certificate.".into()
             }
             _ => {
-                let DeviceList { devices } = self.request(&ListDevices {}).await?.fact()?;
+                let DeviceList { devices } = self.request(&ListDevices {}).await?.update()?;
                 let listed = Vec::from_iter(
                     devices.iter().filter_map(|it| it.name.strip_prefix(DEVICE_PREFIX)),
                 );
@@ -147,7 +147,7 @@ impl<H: Host> Connection<H> {
         })
     }
 
-    async fn ask_chanserv(&mut self, command: &str, words: &[&str]) -> Outcome<String> {
+    async fn handle_chanserv(&mut self, command: &str, words: &[&str]) -> Outcome<String> {
         Ok(match (command, words) {
             ("OP" | "DEOP", [channel] | [channel, _]) => {
                 let nick =

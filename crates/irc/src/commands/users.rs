@@ -21,8 +21,8 @@ impl<H: Host> Connection<H> {
     /// Looks up users. What the client is not allowed to see, or can't exist, has none.
     pub(crate) async fn find_users(&mut self, query: FindUsers) -> Outcome<Vec<FoundUser>> {
         match self.request(&query).await {
-            Ok(response) => Ok(response.facts().flat_map(|list: UserList| list.users).collect()),
-            Err(error) if error.why().is_some_and(|why| why != Why::Busy) => Ok(Vec::new()),
+            Ok(response) => Ok(response.updates().flat_map(|list: UserList| list.users).collect()),
+            Err(error) if error.reason().is_some_and(|code| code != Why::Busy) => Ok(Vec::new()),
             Err(error) => Err(error),
         }
     }
@@ -134,16 +134,16 @@ impl<H: Host> Connection<H> {
 
     pub(super) async fn whois(&mut self, line: &Line) -> Outcome {
         // A first parameter before the nick names the server to ask, and all know the same.
-        let asked = line
+        let requested = line
             .params
             .last()
             .and_then(|nicks| nicks.split(',').next())
             .filter(|it| !it.is_empty());
-        let asked = asked.ok_or_else(no_nickname)?;
-        let (found, client) = (self.find_nick(asked).await?, &mut self.client);
+        let requested = requested.ok_or_else(no_nickname)?;
+        let (found, client) = (self.find_nick(requested).await?, &mut self.client);
         let Some(FoundUser { user, rooms }) = found else {
-            client.report("WHOIS", Err(Error::no_such_nick(asked)))?;
-            client.reply(RPL_ENDOFWHOIS, &[asked], "End of WHOIS list");
+            client.report("WHOIS", Err(Error::no_such_nick(requested)))?;
+            client.reply(RPL_ENDOFWHOIS, &[requested], "End of WHOIS list");
             return Ok(());
         };
         let (nick, settings) = (names::nick(&user.nick), client.settings.clone());

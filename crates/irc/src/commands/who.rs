@@ -20,23 +20,23 @@ const HIDDEN_ADDRESS: &str = "255.255.255.255";
 
 impl<H: Host> Connection<H> {
     pub(super) async fn who(&mut self, line: &Line) -> Outcome {
-        let asked = line.param(0);
+        let mask = line.param(0);
         let (flags, fields) =
             line.param(1).split_once('%').map_or((line.param(1), None), |it| (it.0, Some(it.1)));
-        let found = match self.client.room_reference(asked) {
+        let found = match self.client.room_reference(mask) {
             // It asks for IRC operators, and there are none.
             _ if flags.contains('o') => Vec::new(),
             Ok(room) => self.find_users(FindUsers::InRoom(room)).await?,
-            Err(_) if asked.contains(['*', '?']) => {
-                self.find_users(FindUsers::Matching(names::unescape(asked))).await?
+            Err(_) if mask.contains(['*', '?']) => {
+                self.find_users(FindUsers::Matching(names::unescape(mask))).await?
             }
             Err(_) => {
-                let found = self.find_nick(asked).await?;
+                let found = self.find_nick(mask).await?;
                 Vec::from_iter(found.map(|found| FoundUser { rooms: Vec::new(), ..found }))
             }
         };
         found.iter().for_each(|found| self.client.show_who(found, fields));
-        self.client.reply(RPL_ENDOFWHO, &[asked], "End of WHO list");
+        self.client.reply(RPL_ENDOFWHO, &[mask], "End of WHO list");
         Ok(())
     }
 }
@@ -49,12 +49,12 @@ impl Client {
                 let fields = PLAIN_FIELDS.chars().map(|field| self.who_field(found, field, ""));
                 self.numeric(RPL_WHOREPLY).params(fields).text(format!("0 {real_name}"))
             }
-            Some((asked, token)) => {
-                let fields = FIELDS.chars().filter(|field| asked.contains(*field));
+            Some((requested, token)) => {
+                let fields = FIELDS.chars().filter(|field| requested.contains(*field));
                 let line = self
                     .numeric(RPL_WHOSPCRPL)
                     .params(fields.map(|field| self.who_field(found, field, token)));
-                if asked.contains('r') { line.text(real_name) } else { line }
+                if requested.contains('r') { line.text(real_name) } else { line }
             }
         };
         self.out.reply(&line);

@@ -77,7 +77,7 @@ impl<H: Host> Connection<H> {
             self.synchronize().await?;
         }
         match self.change(&DeleteMessage::new(message.in_room(room))).await {
-            Err(error) if error.why() == Some(Why::Unknown) => Err(unknown()),
+            Err(error) if error.reason() == Some(Why::Unknown) => Err(unknown()),
             Err(Error::Rejected(rejection)) => {
                 Err(Error::fail(&["REDACT_FORBIDDEN", target, id], rejection.reason))
             }

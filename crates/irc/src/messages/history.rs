@@ -31,7 +31,7 @@ impl Page {
     /// The page in a response. A conversation that has not begun, or has ended, is empty.
     fn of(response: Outcome<Response>) -> Outcome<Self> {
         match response {
-            Err(error) if error.why() == Some(Why::NoSuchRoom) => Ok(Self(None)),
+            Err(error) if error.reason() == Some(Why::NoSuchRoom) => Ok(Self(None)),
             response => Ok(Self(response?.0.pop())),
         }
     }
@@ -134,7 +134,7 @@ impl<H: Host> Connection<H> {
     /// unknown message.
     async fn bounds(
         &mut self,
-        line: &Line,
+        entry: &Line,
         room: RoomId,
         param: &str,
     ) -> Outcome<Option<RangeInclusive<Key>>> {
@@ -142,9 +142,9 @@ impl<H: Host> Connection<H> {
             return Ok(Some(position_at(ms)..=position_at(ms + 1)));
         }
         let id = param.strip_prefix("msgid=");
-        let id = id.ok_or_else(|| invalid_params(line, "Give msgid=ID or timestamp=TIME"))?;
+        let id = id.ok_or_else(|| invalid_params(entry, "Give msgid=ID or timestamp=TIME"))?;
         let Some(message) = msgid::parse(id) else { return Ok(None) };
-        let key = self.find_message(room, message).await?.map(|line| line.key());
+        let key = self.find_message(room, message).await?.map(|entry| entry.key());
         Ok(key.map(|key| Key { seq: key.seq.saturating_sub(1), ..key }..=key))
     }
 

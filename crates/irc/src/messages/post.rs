@@ -74,7 +74,7 @@ impl Post {
             Item::Page(page) => {
                 page.lines.iter().filter_map(|line| Self::of_message(line, user)).collect()
             }
-            Item::Fact(fact) => Vec::from_iter(Self::of_fact(fact, user)),
+            Item::Fact(update) => Vec::from_iter(Self::of_update(update, user)),
             _ => Vec::new(),
         }
     }
@@ -84,8 +84,8 @@ impl Post {
         Self { room, author, recipient: None, stamp, key: None, tags, content, cache }
     }
 
-    fn of_message(line: &Line, user: &impl Fn(AccountId) -> User) -> Option<Self> {
-        let event = &line.event;
+    fn of_message(message: &Line, user: &impl Fn(AccountId) -> User) -> Option<Self> {
+        let event = &message.event;
         let (name, text, recipient) = match event.body()? {
             Body::Msg(body) => (body.nick, body.text, None),
             Body::Direct(body) => {
@@ -115,15 +115,15 @@ impl Post {
             tags.retain(|(key, _)| !REPLY_TAGS.contains(&key.as_str()));
             tags.extend(reply_tags(parent));
         }
-        let content = Content::Text(manner, text, details.file.and(line.identity()));
+        let content = Content::Text(manner, text, details.file.and(message.identity()));
         // The time of its position, so that times order messages as the history does.
         let stamp = Some((event.mid, event.hlc.ms()));
         let post = Self::new(event.room, Author::new(user(event.actor), &name), stamp, content);
-        Some(Self { recipient, key: Some(line.key()), tags, ..post })
+        Some(Self { recipient, key: Some(message.key()), tags, ..post })
     }
 
-    fn of_fact(fact: &Fact, user: &impl Fn(AccountId) -> User) -> Option<Self> {
-        if let Some(typing) = Typing::read(fact) {
+    fn of_update(update: &Fact, user: &impl Fn(AccountId) -> User) -> Option<Self> {
+        if let Some(typing) = Typing::read(update) {
             let author = Author::new(user(typing.account), &typing.nick);
             let tags = vec![(TYPING_TAG.0.into(), TYPING_TAG.1.into())];
             return Some(Self {
@@ -131,9 +131,9 @@ impl Post {
                 ..Self::new(typing.room, author, None, Content::Tags(None))
             });
         }
-        match SignalReceived::read(fact) {
+        match SignalReceived::read(update) {
             Some(received) => Some(Self::of_signal(received, user)),
-            None => Self::of_update(MessageUpdate::read(fact)?, user),
+            None => Self::of_message_update(MessageUpdate::read(update)?, user),
         }
     }
 
@@ -154,7 +154,7 @@ impl Post {
         Self { recipient, tags, ..post }
     }
 
-    fn of_update(update: MessageUpdate, user: &impl Fn(AccountId) -> User) -> Option<Self> {
+    fn of_message_update(update: MessageUpdate, user: &impl Fn(AccountId) -> User) -> Option<Self> {
         let (cause, message) = (update.cause?, MessageRef::from(update.message));
         let writer = nick_of(&user(message.author).nick, message.author);
         let is_own = message.author == cause.account;

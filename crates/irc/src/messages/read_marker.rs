@@ -43,7 +43,7 @@ impl<H: Host> Connection<H> {
         let times = match self.request(&ReadTime::List).await {
             // The client can do without them.
             Err(Error::Rejected(_)) => Vec::new(),
-            response => response?.fact::<ReadTimes>()?.0,
+            response => response?.update::<ReadTimes>()?.0,
         };
         self.client.read_markers = ReadMarkers(Some(times.into_iter().collect()));
         Ok(())

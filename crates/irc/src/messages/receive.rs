@@ -49,7 +49,7 @@ impl<H: Host> Connection<H> {
                     self.show_post(post);
                 }
             }
-            (Item::Fact(fact), _) => return self.on_message_fact(fact, delivery),
+            (Item::Fact(update), _) => return self.on_message_update(update, delivery),
             (Item::Sent(sent), _) => self.on_sent(sent, delivery),
             (Item::Refused(refused), _) => return self.on_refused(refused),
             (Item::Gap(gap), _) => self.messages.replay.add_gap(*gap),
@@ -60,12 +60,12 @@ impl<H: Host> Connection<H> {
         true
     }
 
-    fn on_message_fact(&mut self, fact: &Fact, delivery: &Delivery) -> bool {
-        if let Some(Cursor(cursor)) = Cursor::read(fact) {
+    fn on_message_update(&mut self, update: &Fact, delivery: &Delivery) -> bool {
+        if let Some(Cursor(cursor)) = Cursor::read(update) {
             self.messages.replay.advance(&cursor);
-        } else if let Some(changed) = ReadTimeChanged::read(fact) {
+        } else if let Some(changed) = ReadTimeChanged::read(update) {
             self.client.on_read_time_changed(&changed, delivery);
-        } else if let Some(Settings { settings }) = Settings::read(fact) {
+        } else if let Some(Settings { settings }) = Settings::read(update) {
             let blocked = settings.into_iter().filter_map(|setting| match setting {
                 Setting::Ignored(account) => Some(account),
                 Setting::Muted(_) | Setting::Word(_) => None,

@@ -193,8 +193,8 @@ impl<H: Host> Connection<H> {
     }
 
     /// What a line replies to, if that is a message of the conversation.
-    async fn reply_of(&mut self, line: &Line, target: &str) -> Outcome<Option<Reply>> {
-        let Some(parent) = REPLY_TAGS.iter().find_map(|key| msgid::parse(line.tag(key)?)) else {
+    async fn reply_of(&mut self, message: &Line, target: &str) -> Outcome<Option<Reply>> {
+        let Some(parent) = REPLY_TAGS.iter().find_map(|key| msgid::parse(message.tag(key)?)) else {
             return Ok(None);
         };
         self.drain_outbox().await?;
@@ -203,7 +203,7 @@ impl<H: Host> Connection<H> {
             Err(Error::Closing(reason)) => return Err(Error::Closing(reason)),
             Err(_) => None,
         };
-        Ok(found.map(|line| Reply::to(parent, line.event.details().reply)))
+        Ok(found.map(|message| Reply::to(parent, message.event.details().reply)))
     }
 
     /// Relays something to the other IRC clients of a conversation, without storing it.

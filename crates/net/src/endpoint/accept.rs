@@ -49,28 +49,28 @@ pub enum Accepted {
 pub(super) fn spawn(
     endpoint: quinn::Endpoint,
     tls: Arc<RwLock<Arc<ServerTls>>>,
-    slots: HandshakeLimiter,
+    limiter: HandshakeLimiter,
     transfers: Arc<OnceLock<Handle>>,
 ) -> (AbortHandle, mpsc::Receiver<Accepted>) {
     let (done, accepted) = mpsc::channel(1);
     let task = tokio::spawn(async move {
         // Dropping this set with the task aborts all handshakes.
         let mut handshakes = JoinSet::new();
-        let told = Arc::new(Mutex::new(RefusalLog::default()));
+        let refusal_log = Arc::new(Mutex::new(RefusalLog::default()));
         while let Some(incoming) = endpoint.accept().await {
             while handshakes.try_join_next().is_some() {}
-            if let Some((incoming, place)) = admit(incoming, &slots) {
+            if let Some((incoming, permit)) = admit(incoming, &limiter) {
                 let handshake = handshake(
                     incoming,
                     read(&tls),
                     transfers.get().cloned(),
                     done.clone(),
-                    told.clone(),
+                    refusal_log.clone(),
                 );
                 handshakes.spawn(async move {
                     // The permit is also held while the connection waits for
                     // [`super::Endpoint::accept`].
-                    let _place = place;
+                    let _permit = permit;
                     handshake.await;
                 });
             }
@@ -80,9 +80,9 @@ pub(super) fn spawn(
 }
 
 /// Acquires a handshake permit, or answers with a retry or a refusal.
-fn admit(incoming: Incoming, slots: &HandshakeLimiter) -> Option<(Incoming, HandshakePermit)> {
-    match slots.acquire(incoming.remote_address(), incoming.remote_address_validated()) {
-        Verdict::Admit(place) => Some((incoming, place)),
+fn admit(incoming: Incoming, limiter: &HandshakeLimiter) -> Option<(Incoming, HandshakePermit)> {
+    match limiter.acquire(incoming.remote_address(), incoming.remote_address_validated()) {
+        Verdict::Admit(permit) => Some((incoming, permit)),
         Verdict::Retry if incoming.may_retry() => {
             // This cannot fail, because `may_retry` is true.
             let _ = incoming.retry();
@@ -100,7 +100,7 @@ async fn handshake(
     tls: Arc<ServerTls>,
     transfers: Option<Handle>,
     done: mpsc::Sender<Accepted>,
-    told: Arc<Mutex<RefusalLog>>,
+    refusal_log: Arc<Mutex<RefusalLog>>,
 ) {
     let from = incoming.remote_address();
     let handshake = async { complete(begin(incoming, &tls, transfers)?, tls.cluster).await };
@@ -112,8 +112,8 @@ async fn handshake(
         Err(_) => Refused::TimedOut,
     };
     let advice = refused.advice();
-    let mut told = told.lock().unwrap_or_else(PoisonError::into_inner);
-    if !told.should_log(Instant::now(), (from, advice)) {
+    let mut refusal_log = refusal_log.lock().unwrap_or_else(PoisonError::into_inner);
+    if !refusal_log.should_log(Instant::now(), (from, advice)) {
         return;
     }
     match advice {
@@ -130,12 +130,12 @@ type RefusalKey = (SocketAddr, Option<&'static str>);
 
 impl RefusalLog {
     /// Whether to log this refusal. Once there are too many distinct ones, no more are logged.
-    fn should_log(&mut self, now: Instant, line: RefusalKey) -> bool {
+    fn should_log(&mut self, now: Instant, key: RefusalKey) -> bool {
         self.0.retain(|_, at| now.saturating_duration_since(*at) < LOG_INTERVAL);
-        if self.0.len() >= LOGGED_MAX || self.0.contains_key(&line) {
+        if self.0.len() >= LOGGED_MAX || self.0.contains_key(&key) {
             return false;
         }
-        self.0.insert(line, now);
+        self.0.insert(key, now);
         true
     }
 }
@@ -212,10 +212,10 @@ async fn complete(connecting: Connecting, cluster: ClusterId) -> Result<Accepted
         connection.close(CloseCode::NotAMember.into(), reason.to_string().as_bytes());
     })?;
     config::admit_server(&connection);
-    let mut word = connection.open_uni().await?;
-    word.write_all(ADMITTED).await?;
+    let mut stream = connection.open_uni().await?;
+    stream.write_all(ADMITTED).await?;
     // The stream was just opened, so it cannot be closed.
-    let _ = word.finish();
+    let _ = stream.finish();
     Ok(Accepted::Peer { connection, identity })
 }
 

@@ -82,15 +82,15 @@ pub(super) fn bind(address: SocketAddr) -> Result<UdpSocket, BindError> {
 
 fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
     let all = address.is_ipv6() && address.ip().is_unspecified();
-    let made = Socket::new(Domain::for_address(address), Type::DGRAM, Some(Protocol::UDP));
-    let (socket, address) = match made {
+    let created = Socket::new(Domain::for_address(address), Type::DGRAM, Some(Protocol::UDP));
+    let (socket, address) = match created {
         // On a machine without IPv6, the wildcard address means all IPv4 addresses.
         Err(_) if all => {
             let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
             (socket, SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())))
         }
-        made => {
-            let socket = made?;
+        created => {
+            let socket = created?;
             if all {
                 socket.set_only_v6(false)?;
             }
@@ -105,8 +105,8 @@ fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
         ("net.core.rmem_max", socket.recv_buffer_size()?),
         ("net.core.wmem_max", socket.send_buffer_size()?),
     ];
-    for (limit, told) in limits {
-        let got = usable(told);
+    for (limit, expected) in limits {
+        let got = usable(expected);
         if got < SOCKET_BUFFER_BYTES {
             tracing::warn!(
                 "the socket buffer is limited to {got} bytes, so bursts will lose packets; raise it with: sysctl -w \
@@ -119,8 +119,8 @@ fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
 
 /// Returns the usable size of a socket buffer. Linux doubles the requested size for bookkeeping and
 /// reports the doubled value (socket(7)).
-fn usable(told: usize) -> usize {
-    if cfg!(target_os = "linux") { told / 2 } else { told }
+fn usable(expected: usize) -> usize {
+    if cfg!(target_os = "linux") { expected / 2 } else { expected }
 }
 
 pub(super) fn endpoint(
@@ -276,7 +276,7 @@ mod tests {
         let (client, began) = (SocketAddr::from(([127, 0, 0, 1], 9)), Instant::now());
         let clients = 20_000;
 
-        let told = (0..clients).filter(|n| {
+        let resets = (0..clients).filter(|n| {
             let now = began + Duration::from_secs(1) * *n / clients;
             // A packet for a connection of the old process.
             let packet = [&[0x40][..], &ids.generate_cid()[..], &[0; 40][..]].concat();
@@ -285,7 +285,7 @@ mod tests {
             matches!(answer, Some(DatagramEvent::Response(_)))
         });
 
-        assert_eq!(told.count(), clients as usize);
+        assert_eq!(resets.count(), clients as usize);
     }
 
     #[test]

@@ -153,15 +153,15 @@ mod tests {
 
     /// Acquires permits until none are available.
     fn flood(
-        slots: &HandshakeLimiter,
+        limiter: &HandshakeLimiter,
         from: impl Fn(u16) -> SocketAddr,
         proved: bool,
     ) -> Vec<HandshakePermit> {
-        let place = |n| match slots.acquire(from(n), proved) {
-            Verdict::Admit(place) => Some(place),
+        let acquire = |n| match limiter.acquire(from(n), proved) {
+            Verdict::Admit(acquire) => Some(acquire),
             Verdict::Retry | Verdict::Refuse => None,
         };
-        (0..10_000).map_while(place).collect()
+        (0..10_000).map_while(acquire).collect()
     }
 
     fn is_taken(verdict: &Verdict) -> bool {
@@ -170,39 +170,39 @@ mod tests {
 
     #[test]
     fn unvalidated_senders_do_not_block_validated_ones() {
-        let slots = HandshakeLimiter::default();
-        let hidden = flood(&slots, |n| at(1, n), false);
+        let limiter = HandshakeLimiter::default();
+        let hidden = flood(&limiter, |n| at(1, n), false);
         assert_eq!(hidden.len(), UNVALIDATED_MAX);
-        assert!(matches!(slots.acquire(at(2, 1), false), Verdict::Retry));
-        assert!(is_taken(&slots.acquire(at(2, 1), true)));
+        assert!(matches!(limiter.acquire(at(2, 1), false), Verdict::Retry));
+        assert!(is_taken(&limiter.acquire(at(2, 1), true)));
         drop(hidden);
-        assert!(is_taken(&slots.acquire(at(2, 1), false)), "places come free again");
+        assert!(is_taken(&limiter.acquire(at(2, 1), false)), "places come free again");
     }
 
     #[test]
     fn one_address_cannot_take_all_permits() {
-        let slots = HandshakeLimiter::default();
-        let one = flood(&slots, |n| at(1, n), true);
+        let limiter = HandshakeLimiter::default();
+        let one = flood(&limiter, |n| at(1, n), true);
         assert_eq!(one.len(), ADDRESS_MAX);
-        assert!(is_taken(&slots.acquire(at(2, 1), true)));
+        assert!(is_taken(&limiter.acquire(at(2, 1), true)));
         let v6 = |n: u16| SocketAddr::from(([0x2001, 0xdb8, 0, 1, 0, 0, 0, n], 9));
-        let six = flood(&slots, v6, true);
+        let six = flood(&limiter, v6, true);
         assert_eq!(six.len(), ADDRESS_MAX, "a network of 64 bits is one address");
         drop((one, six));
-        let taken = slots.0.lock().unwrap();
+        let taken = limiter.0.lock().unwrap();
         assert_eq!((taken.validated, taken.addresses.len()), (0, 0), "nothing is remembered");
     }
 
     #[test]
     fn peers_keep_their_reserved_permits() {
-        let slots = HandshakeLimiter::default();
-        slots.expect("s2", at(2, 7400));
-        let all: Vec<_> = (10..30).flat_map(|h| flood(&slots, |n| at(h, n), true)).collect();
+        let limiter = HandshakeLimiter::default();
+        limiter.expect("s2", at(2, 7400));
+        let all: Vec<_> = (10..30).flat_map(|h| flood(&limiter, |n| at(h, n), true)).collect();
         assert_eq!(all.len(), VALIDATED_MAX);
-        assert!(!is_taken(&slots.acquire(at(3, 1), true)));
-        assert!(!is_taken(&slots.acquire(at(2, 1), true)), "a client on the server's machine");
-        assert_eq!(flood(&slots, |_| at(2, 7400), true).len(), PEER_MAX);
-        slots.expect("s2", at(4, 7400));
-        assert!(is_taken(&slots.acquire(at(4, 7400), true)), "it moved");
+        assert!(!is_taken(&limiter.acquire(at(3, 1), true)));
+        assert!(!is_taken(&limiter.acquire(at(2, 1), true)), "a client on the server's machine");
+        assert_eq!(flood(&limiter, |_| at(2, 7400), true).len(), PEER_MAX);
+        limiter.expect("s2", at(4, 7400));
+        assert!(is_taken(&limiter.acquire(at(4, 7400), true)), "it moved");
     }
 }

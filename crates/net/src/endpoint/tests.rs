@@ -12,8 +12,8 @@ use crate::pki::{Authority, Fingerprint, SERVER_VALIDITY};
 /// Time limit for what should happen at once: only a failing test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-async fn soon<T>(fact: impl Future<Output = T>) -> T {
-    tokio::time::timeout(TIMEOUT, fact).await.expect("it did not happen")
+async fn soon<T>(future: impl Future<Output = T>) -> T {
+    tokio::time::timeout(TIMEOUT, future).await.expect("it did not happen")
 }
 
 fn authority(cluster: u128) -> Authority {
@@ -56,7 +56,8 @@ async fn peers(a: &Endpoint, b: &Endpoint) -> (Connection, Connection) {
 async fn attached(
     client: &Endpoint,
     trust: &Trust,
-    (server, address): (&Endpoint, SocketAddr),
+    server: &Endpoint,
+    address: SocketAddr,
 ) -> (Connection, Connection) {
     let dialling = client.dial_server(address, trust, TIMEOUT);
     let (dialled, accepted) = tokio::join!(dialling, soon(server.accept()));
@@ -65,7 +66,7 @@ async fn attached(
 }
 
 /// Whether the future completes immediately, as opening a stream does when it is allowed.
-fn is_ready<T>(fact: impl Future<Output = T>) -> bool {
+fn is_ready<T>(future: impl Future<Output = T>) -> bool {
     let mut context = std::task::Context::from_waker(std::task::Waker::noop());
-    std::pin::pin!(fact).poll(&mut context).is_ready()
+    std::pin::pin!(future).poll(&mut context).is_ready()
 }

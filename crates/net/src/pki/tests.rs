@@ -30,9 +30,12 @@ fn identity_and_validity_round_trip_through_a_certificate() {
 
 #[test]
 fn a_loaded_authority_is_the_one_that_was_saved() {
-    let made = Authority::generate(ClusterId::new(1)).unwrap();
-    let loaded = Authority::load(made.cert_pem(), &made.key_pem()).unwrap();
-    assert_eq!((loaded.cluster(), loaded.fingerprint()), (ClusterId::new(1), made.fingerprint()));
+    let created = Authority::generate(ClusterId::new(1)).unwrap();
+    let loaded = Authority::load(created.cert_pem(), &created.key_pem()).unwrap();
+    assert_eq!(
+        (loaded.cluster(), loaded.fingerprint()),
+        (ClusterId::new(1), created.fingerprint())
+    );
     loaded.issue_server(&identity(1), SERVER_VALIDITY).unwrap();
 }
 
@@ -50,8 +53,8 @@ fn an_authority_is_not_loaded_with_the_key_of_another() {
 fn authority_issues_only_for_its_own_cluster() {
     let authority = Authority::generate(ClusterId::new(1)).unwrap();
     let error = authority.issue_server(&identity(2), SERVER_VALIDITY).unwrap_err();
-    let (authority, asked) = (ClusterId::new(1), ClusterId::new(2));
-    assert_eq!(error, PkiError::OtherCluster { authority, asked });
+    let (authority, requested) = (ClusterId::new(1), ClusterId::new(2));
+    assert_eq!(error, PkiError::OtherCluster { authority, asked: requested });
 }
 
 #[test]

@@ -16,7 +16,8 @@ use crate::store::FjallReader;
 /// A file that is incomplete or damaged here doesn't fail the backup: there may be no good copy left,
 /// and then no backup could ever be taken again.
 pub(super) fn back_up<T: FnMut(Vec<u8>) -> bool>(
-    (reader, folder): (&FjallReader, &FileFolder),
+    reader: &FjallReader,
+    folder: &FileFolder,
     message: Identity,
     to: &mut RecordWriter<T>,
 ) -> Result<bool, String> {

@@ -38,7 +38,7 @@ impl Destination {
     }
 
     fn classify(name: &Path, is_dash: bool) -> io::Result<Self> {
-        let refuse = |why: &str| Err(io::Error::new(ErrorKind::InvalidInput, why));
+        let refuse = |reason: &str| Err(io::Error::new(ErrorKind::InvalidInput, reason));
         let stdout = File::from(io::stdout().as_fd().try_clone_to_owned()?);
         let inode = |found: &Metadata| (found.dev(), found.ino());
         let found = if is_dash { stdout.metadata() } else { fs::metadata(name) };
@@ -105,17 +105,17 @@ fn replace(
     name.push(".part");
     let part = out.with_file_name(name);
     let written = write_part(&part, write).map_err(FileError::new(&part, "writing"));
-    let made =
+    let created =
         written.map_err(BackupError::from).and_then(|()| verify(&part)).and_then(|summary| {
             let renamed = fs::rename(&part, out).and_then(|()| files::sync_parent(out));
             renamed.map_err(FileError::new(out, "renaming"))?;
             Ok(summary)
         });
-    if made.is_err() {
+    if created.is_err() {
         // An incomplete backup is useless.
         let _ = fs::remove_file(&part);
     }
-    made
+    created
 }
 
 fn write_part(part: &Path, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {

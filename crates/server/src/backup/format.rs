@@ -190,7 +190,7 @@ fn scan_records<R: Read>(
                     missing_files,
                 });
             }
-            Some(Record::Failed(why)) => return Err(BackupError::Unfinished(why)),
+            Some(Record::Failed(reason)) => return Err(BackupError::Unfinished(reason)),
             Some(Record::Head { .. }) => return Err(from.damaged("duplicate header")),
             None => return Err(from.truncated()),
         }

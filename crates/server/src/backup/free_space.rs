@@ -21,9 +21,9 @@ pub(super) struct ReserveGuard<'a> {
 impl<'a> ReserveGuard<'a> {
     /// Wraps the writer of a backup of this server to `out`.
     pub(super) fn new(config: &'a Config, out: &Destination, to: &'a mut dyn Write) -> Self {
-        let is_beside =
+        let is_same_volume =
             fs::metadata(&config.data).is_ok_and(|data| out.volume() == Some(data.dev()));
-        Self { to, config, is_same_volume: is_beside }
+        Self { to, config, is_same_volume }
     }
 
     fn has_space(&self) -> bool {
@@ -37,11 +37,11 @@ impl<'a> ReserveGuard<'a> {
 impl Write for ReserveGuard<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.is_same_volume && !self.has_space() {
-            let why = format!(
+            let reason = format!(
                 "this volume is down to the {} MiB that the server keeps free; write the backup to another volume",
                 self.config.disk_reserve >> 20
             );
-            return Err(io::Error::new(ErrorKind::StorageFull, why));
+            return Err(io::Error::new(ErrorKind::StorageFull, reason));
         }
         self.to.write(bytes)
     }

@@ -224,25 +224,27 @@ pub enum BackupError {
 
 /// Produces a backup on a blocking thread and streams its bytes. Dropping the receiver cancels it.
 pub(crate) fn read(
-    (reader, folder): (FjallReader, FileFolder),
+    reader: FjallReader,
+    folder: FileFolder,
     source: Source,
     held: DiskSnapshot,
 ) -> mpsc::Receiver<Vec<u8>> {
     let (to, pieces) = mpsc::channel(READ_AHEAD);
     tokio::task::spawn_blocking(move || {
-        produce((&reader, &folder), source, &held, |bytes| to.blocking_send(bytes).is_ok());
+        produce(&reader, &folder, source, &held, |bytes| to.blocking_send(bytes).is_ok());
     });
     pieces
 }
 
 /// Produces a backup. `take` receives its bytes and returns whether to continue.
 fn produce(
-    data: (&FjallReader, &FileFolder),
+    reader: &FjallReader,
+    folder: &FileFolder,
     source: Source,
     held: &DiskSnapshot,
     take: impl FnMut(Vec<u8>) -> bool,
 ) {
-    let files = data.0.files_within(&held.vector).map_err(|error| error.to_string());
+    let files = reader.files_within(&held.vector).map_err(|error| error.to_string());
     let magic = match &files {
         Ok(files) if !files.is_empty() => MAGIC_FILES,
         _ if held.uses_changes => MAGIC_CHANGES,
@@ -251,14 +253,15 @@ fn produce(
     let mut to = RecordWriter::new(take, magic);
     let holders = held.holders.iter().map(|h| (h.slot.clone(), h.server, h.generation)).collect();
     to.put(&Record::Head { source, taken_ms: unix_ms(SystemTime::now()), holders });
-    if let Err(why) = files.and_then(|files| contents(data, held, files, &mut to)) {
-        tracing::error!("backup failed: {why}");
-        to.put(&Record::Failed(why));
+    if let Err(cause) = files.and_then(|files| contents(reader, folder, held, files, &mut to)) {
+        tracing::error!("backup failed: {cause}");
+        to.put(&Record::Failed(cause));
     }
 }
 
 fn contents<T: FnMut(Vec<u8>) -> bool>(
-    (reader, folder): (&FjallReader, &FileFolder),
+    reader: &FjallReader,
+    folder: &FileFolder,
     held: &DiskSnapshot,
     files: Vec<Identity>,
     to: &mut RecordWriter<T>,
@@ -271,7 +274,7 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
             let query = Query::Events { log, from: base, to: upto, bytes_max: PIECE_BYTES };
             let entries = match reader.read(&query).map_err(|error| error.to_string())? {
                 Rows::Events(entries) if !entries.is_empty() => entries,
-                Rows::Failed(why) => return Err(why),
+                Rows::Failed(reason) => return Err(reason),
                 _ => return Err(format!("event {base} of log {log} is missing")),
             };
             if !entries.iter().all(|entry| walk.verify(entry)) {
@@ -288,7 +291,7 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
         }
     }
     for message in files {
-        if !attachments::back_up((reader, folder), message, to)? {
+        if !attachments::back_up(reader, folder, message, to)? {
             return Ok(());
         }
     }
@@ -312,12 +315,12 @@ pub fn backup(config: &Config, out: &Destination) -> Result<Summary, BackupError
 }
 
 fn backup_stopped(config: &Config, out: &Destination) -> Result<Summary, BackupError> {
-    let proof = credentials::load(config).map_err(CheckError::from)?;
+    let credentials = credentials::load(config).map_err(CheckError::from)?;
     let broken = |source| BackupError::Store { data: config.data.clone(), source };
     // Check first, because opening would create the folder, and a restore would then find it not
     // empty.
     store::check_readable(&data_dir::database(&config.data)).map_err(broken)?;
-    let data = DataDir::open(&config.data, &proof.identity).map_err(CheckError::from)?;
+    let data = DataDir::open(&config.data, &credentials.identity).map_err(CheckError::from)?;
     let opened = as_owner_of(&config.data, || store::open_to_read(&data.database()));
     let mut store = opened.map_err(broken)?;
     let loaded = store.load().map_err(broken)?;
@@ -327,15 +330,15 @@ fn backup_stopped(config: &Config, out: &Destination) -> Result<Summary, BackupE
         holders: loaded.slots,
     };
     let source = Source {
-        cluster: proof.identity.cluster,
-        slot: proof.identity.slot,
-        server: proof.identity.server,
+        cluster: credentials.identity.cluster,
+        slot: credentials.identity.slot,
+        server: credentials.identity.server,
     };
     out.save(|to| {
         let mut to = ReserveGuard::new(config, out, to);
         let mut failed = Ok(());
         let folder = FileFolder::in_data_folder(&config.data);
-        produce((&store.reader(), &folder), source, &held, |bytes| {
+        produce(&store.reader(), &folder, source, &held, |bytes| {
             failed = to.write_all(&bytes);
             failed.is_ok()
         });

@@ -56,7 +56,7 @@ fn save(store: &FjallStore, held: &DiskSnapshot, out: &Path) -> Result<Summary, 
     let files = FileFolder::in_data_folder(&out.with_file_name(""));
     Destination::open(out)?.save(|to| {
         let mut done = Ok(());
-        produce((&store.reader(), &files), source(), held, |bytes| {
+        produce(&store.reader(), &files, source(), held, |bytes| {
             done = to.write_all(&bytes);
             done.is_ok()
         });
@@ -161,8 +161,8 @@ fn folder_as_destination_is_rejected_before_writing() {
 fn restore_with_another_clusters_folder_reissues_nothing() {
     let dir = TempDir::new().unwrap();
     let [here, there] = ["here", "there"].map(|name| {
-        let made = init::init(&dir.path().join(name), &init::ClusterSpec::default()).unwrap();
-        made.layout.server(&Slot::new("s1").unwrap())
+        let cluster = init::init(&dir.path().join(name), &init::ClusterSpec::default()).unwrap();
+        cluster.layout.server(&Slot::new("s1").unwrap())
     });
     let (store, held) = store(&dir.path().join("db"), 3);
     let (out, folder) = (dir.path().join("backup"), dir.path().join("here"));
@@ -171,7 +171,8 @@ fn restore_with_another_clusters_folder_reissues_nothing() {
         .unwrap()
         .save(|to| {
             produce(
-                (&store.reader(), &FileFolder::in_data_folder(dir.path())),
+                &store.reader(),
+                &FileFolder::in_data_folder(dir.path()),
                 source,
                 &held,
                 |bytes| to.write_all(&bytes).is_ok(),
@@ -191,8 +192,8 @@ fn restore_with_another_clusters_folder_reissues_nothing() {
 #[test]
 fn restore_under_the_old_identity_is_refused_and_keeps_the_high_water_mark() {
     let dir = TempDir::new().unwrap();
-    let made = init::init(&dir.path().join("cluster"), &init::ClusterSpec::default()).unwrap();
-    let config = made.layout.server(&Slot::new("s1").unwrap()).config();
+    let fixture = init::init(&dir.path().join("cluster"), &init::ClusterSpec::default()).unwrap();
+    let config = fixture.layout.server(&Slot::new("s1").unwrap()).config();
     let config = config::load(&config).unwrap();
     let Identity { cluster, slot, server, .. } = credentials::load(&config).unwrap().identity;
     let (store, held) = store(&dir.path().join("db"), 3);
@@ -202,7 +203,8 @@ fn restore_under_the_old_identity_is_refused_and_keeps_the_high_water_mark() {
         .save(|to| {
             let source = Source { cluster, slot, server };
             produce(
-                (&store.reader(), &FileFolder::in_data_folder(dir.path())),
+                &store.reader(),
+                &FileFolder::in_data_folder(dir.path()),
                 source,
                 &held,
                 |bytes| to.write_all(&bytes).is_ok(),

@@ -62,7 +62,7 @@ pub(crate) fn run(dir: &Path, options: &Adopt) -> Outcome {
 pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<Slot>> {
     let layout = Layout::of(dir);
     // Two commands at once could each make their own roster 1.
-    let folder = std::fs::File::open(dir).map_err(|why| format!("{}: {why}", dir.display()))?;
+    let folder = std::fs::File::open(dir).map_err(|error| format!("{}: {error}", dir.display()))?;
     folder.lock()?;
     let plan = Adoption::plan(&layout, options.public.clone())?;
     let founders = plan.view.roster.clone();
@@ -87,7 +87,7 @@ pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<Slot>> {
         let name = &member.name;
         adopter
             .call(&member, &Request::Adopt { key, view })
-            .map_err(|why| format!("{name} was not adopted: {why}. Repeat this command"))?;
+            .map_err(|error| format!("{name} was not adopted: {error}. Repeat this command"))?;
         adopter.adoption.remaining.remove(&member.disk);
         adopter.save()?;
         print_err(format!("{name}: adopted"));
@@ -144,7 +144,7 @@ impl Adopter {
                 false => Ok(reached),
             });
             match checked {
-                Err(why) => problems.push(format!("{name}: {why}")),
+                Err(error) => problems.push(format!("{name}: {error}")),
                 Ok(it) if it.inspection.roster.is_some() => {}
                 Ok(_) if !self.adoption.awaits(member.disk) => problems.push(format!(
                     "{name}: it has lost its data since it was adopted. Stop it, and run \
@@ -178,7 +178,8 @@ impl Adopter {
     /// Inspects a server, and takes note of its roster.
     fn inspect(&mut self, member: &Member) -> Result<Reached, String> {
         let (reply, has_expired) = self.call(member, &Request::Inspect)?;
-        let inspection: Inspection = serde_json::from_str(&reply).map_err(|why| why.to_string())?;
+        let inspection: Inspection =
+            serde_json::from_str(&reply).map_err(|error| error.to_string())?;
         if let Some(signed) = &inspection.roster {
             if !signed.is_signed(&self.authority.roster_key(), member.disk) {
                 return Err("this cluster's authority did not sign its server list".into());
@@ -217,19 +218,19 @@ impl Adopter {
             Ok(())
         };
         let trust = Trust::for_adoption(self.authority.fingerprint());
-        let trust = trust.map_err(|why| why.to_string())?;
+        let trust = trust.map_err(|error| error.to_string())?;
         let address = self.adoption.view.address(member);
-        let tell = |line: &str| print_err(format!("{name}: {line}"));
-        match enrolment::call_checked(address, &trust, recognize, request, tell) {
+        let report = |line: &str| print_err(format!("{name}: {line}"));
+        match enrolment::call_checked(address, &trust, recognize, request, report) {
             Ok(reply) => Ok((reply, is_expired)),
             Err(CallError::Dial(DialError::Unintelligible { .. })) => {
                 Err("it runs an older version of chatty-server; upgrade and restart it first"
                     .into())
             }
-            Err(CallError::Dial(why)) => {
-                Err(format!("{why} (if it is down for long, add --without {name})"))
+            Err(CallError::Dial(error)) => {
+                Err(format!("{error} (if it is down for long, add --without {name})"))
             }
-            Err(why) => Err(why.to_string()),
+            Err(error) => Err(error.to_string()),
         }
     }
 }

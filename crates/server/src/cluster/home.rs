@@ -86,15 +86,15 @@ pub(crate) fn configs_in(dir: &Path) -> Vec<PathBuf> {
 /// # Errors
 /// None is, with the reason.
 pub(crate) fn running(files: &[PathBuf]) -> Outcome<Vec<Config>> {
-    let mut why = NO_SERVER.to_owned();
+    let mut reason = NO_SERVER.to_owned();
     let mut found = Vec::new();
     for file in files {
         match config::load(file).map(|config| (control::listen_address(&config), config)) {
-            Ok((Err(error @ ControlError::NotRunning { .. }), _)) => why = error.to_string(),
+            Ok((Err(error @ ControlError::NotRunning { .. }), _)) => reason = error.to_string(),
             Ok((_, config)) => found.push(config),
             // The folder of a server on another machine may be incomplete here.
-            Err(error) => why = error.to_string(),
+            Err(error) => reason = error.to_string(),
         }
     }
-    if found.is_empty() { Err(why.into()) } else { Ok(found) }
+    if found.is_empty() { Err(reason.into()) } else { Ok(found) }
 }

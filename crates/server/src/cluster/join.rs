@@ -110,10 +110,10 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
     }
     let config = service::start(&home)?;
     if let Some((link, proof)) = enrolled
-        && let Err(CallError::Refused(why)) = call_any(&link, &Request::DialBack { proof })
+        && let Err(CallError::Refused(reason)) = call_any(&link, &Request::DialBack { proof })
     {
         print_err(format!(
-            "warning: the cluster cannot reach this server: {why} Clients cannot fail over to it \
+            "warning: the cluster cannot reach this server: {reason} Clients cannot fail over to it \
              until you open UDP port {}, or run `chatty-server set-address {} HOST:PORT`.",
             config.listen.port(),
             config.name

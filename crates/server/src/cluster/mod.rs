@@ -78,9 +78,9 @@ impl Address {
 
     /// Checks that a server could listen here.
     fn check_free(&self) -> Outcome {
-        UdpSocket::bind(self.listen()).map(drop).map_err(|why| {
+        UdpSocket::bind(self.listen()).map(drop).map_err(|error| {
             let Self { host, port } = self;
-            format!("cannot use UDP port {port} ({why}); give another one, as in {host}:7410")
+            format!("cannot use UDP port {port} ({error}); give another one, as in {host}:7410")
                 .into()
         })
     }

@@ -84,7 +84,7 @@ pub(crate) fn run(new: &New) -> Outcome {
         let settings = settings(new)?;
         service::prepare(&home)?;
         let cluster = ClusterId::new(random::uuid_v4()?);
-        found(&home, cluster, (&new.name, &new.address), new.public.clone(), settings)?;
+        found(&home, cluster, &new.name, &new.address, new.public.clone(), settings)?;
     }
     let config = service::start(&home)?;
     print_links(&home, &config)
@@ -131,9 +131,9 @@ pub(super) fn settings(new: &New) -> Outcome<Settings> {
         Err(_) if !new.acme && new.web_port.is_none() && bind(OTHER_HTTPS_PORT).is_ok() => {
             OTHER_HTTPS_PORT
         }
-        bound => bound.map_err(|why| {
+        bound => bound.map_err(|error| {
             format!(
-                "the web app cannot use TCP port {port} ({why}); run this as root, stop the program \
+                "the web app cannot use TCP port {port} ({error}); run this as root, stop the program \
                  that uses the port, or choose another with --web-port"
             )
         })?,
@@ -153,7 +153,8 @@ pub(super) fn settings(new: &New) -> Outcome<Settings> {
 pub(super) fn found(
     home: &Home,
     cluster: ClusterId,
-    (name, address): (&Slot, &Address),
+    name: &Slot,
+    address: &Address,
     public_name: Option<String>,
     settings: Settings,
 ) -> Outcome {

@@ -72,7 +72,7 @@ pub(crate) fn without_lost(config: &Config, recover: &Recover) -> Outcome {
         Some(names) => names.clone(),
         None if io::stdin().is_terminal() => {
             let all: Vec<&str> = config.servers.iter().map(|it| it.name.as_str()).collect();
-            ask(&format!(
+            prompt(&format!(
                 "The cluster's servers are {}, and this is {}.\nMessages that only the lost ones \
                  have will be missing. Run this command on one surviving server only.\nType the \
                  names of the servers that are permanently lost:",
@@ -142,7 +142,8 @@ pub(crate) fn from_backup(from: &Path, dir: Option<&Path>, recover: &Recover) ->
         new::found(
             &home,
             cluster,
-            (&new.name, &new.address),
+            &new.name,
+            &new.address,
             new.public.clone(),
             new::settings(&new)?,
         )?;
@@ -181,7 +182,7 @@ fn replace_keys(
     match control::drain(config, DRAIN_LIMIT, OnTimeout::Stop, |_| {}) {
         Ok(_) => print_err(format!("Stopped {}.", config.name)),
         Err(ControlError::NotRunning { .. }) => {}
-        Err(why) => return Err(format!("stop {} first: {why}", config.name).into()),
+        Err(error) => return Err(format!("stop {} first: {error}", config.name).into()),
     }
     if address.port != config.listen.port() {
         print_err(format!(
@@ -224,13 +225,13 @@ fn start(file: &Path) -> Outcome {
 /// Says what new keys mean, and asks whether to go on if there is a terminal.
 fn confirm() -> Outcome {
     print_err(NEW_KEYS_EFFECT);
-    if !io::stdin().is_terminal() || matches!(ask("Go on? [y/N]")?.as_str(), "y" | "yes") {
+    if !io::stdin().is_terminal() || matches!(prompt("Go on? [y/N]")?.as_str(), "y" | "yes") {
         return Ok(());
     }
     Err("nothing was changed".into())
 }
 
-fn ask(question: &str) -> Outcome<String> {
+fn prompt(question: &str) -> Outcome<String> {
     print_err(question);
     let answer = io::stdin().lines().next().ok_or("nothing was changed")??;
     Ok(answer.trim().to_lowercase())

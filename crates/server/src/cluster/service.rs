@@ -140,11 +140,11 @@ fn spawn(home: &Home, log: &Path) -> Outcome<Child> {
 
 fn run(program: &str, arguments: &[&str]) -> Outcome {
     let done = Command::new(program).args(arguments).stdin(Stdio::null()).output();
-    let why = match done {
+    let reason = match done {
         Ok(done) if done.status.success() => return Ok(()),
         Ok(done) => String::from_utf8_lossy(&done.stderr).trim().to_owned(),
         Err(error) => error.to_string(),
     };
     let command = arguments.join(" ");
-    Err(format!("`{program} {command}` failed: {why}; with --dir, no service is set up").into())
+    Err(format!("`{program} {command}` failed: {reason}; with --dir, no service is set up").into())
 }

@@ -46,11 +46,11 @@ pub enum CheckError {
 pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), CheckError> {
     let config = config::load(file)?;
     check_address(&config)?;
-    let proof = credentials::load(&config)?;
-    let running = match data_dir::check(&config.data, &proof.identity) {
+    let credentials = credentials::load(&config)?;
+    let running = match data_dir::check(&config.data, &credentials.identity) {
         Err(in_use @ DataDirError::InUse { .. }) => {
             let listens = control::listen_address(&config).map_err(|_| in_use)?;
-            data_dir::check_owner(&config.data, &proof.identity)?;
+            data_dir::check_owner(&config.data, &credentials.identity)?;
             Some(listens)
         }
         checked => {
@@ -66,20 +66,20 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
     let is_own = |listens: Option<SocketAddr>| {
         listens.is_none_or(|address| address.port() == config.listen.port())
     };
-    match runtime.block_on(async { bind(&config, &proof).map(drop) }) {
+    match runtime.block_on(async { bind(&config, &credentials).map(drop) }) {
         Err(CheckError::Bind { source: BindError::AddressInUse { .. }, .. })
             if running.is_some_and(is_own) =>
         {
-            proof.check_token_key(&config)?;
+            credentials.check_token_key(&config)?;
         }
         bound => bound?,
     }
     // The server would start but accept no writes, so report it now.
-    check_validity(proof.validity, SystemTime::now()).map_err(|error| CheckError::Bind {
+    check_validity(credentials.validity, SystemTime::now()).map_err(|error| CheckError::Bind {
         file: config.certificate.clone(),
         source: BindError::Credentials(error),
     })?;
-    Ok((config, proof))
+    Ok((config, credentials))
 }
 
 /// Describes what would keep people from using the web app. These problems do not prevent a start.
@@ -96,8 +96,8 @@ pub fn irc_problems(config: &Config) -> Vec<String> {
     let Some(irc) = &config.irc else { return Vec::new() };
     let mut problems = listen_problems(config, &irc.listen);
     if irc.guests == GuestPolicy::Refused {
-        let why = "only people with a password can connect; set guests = \"yes\" in [irc] to let anyone connect";
-        problems.push(why.to_owned());
+        let reason = "only people with a password can connect; set guests = \"yes\" in [irc] to let anyone connect";
+        problems.push(reason.to_owned());
     }
     problems
 }
@@ -122,10 +122,10 @@ fn root_notice(config: &Config) -> Option<String> {
 /// Returns a notice if the web app refuses guests, which is the default when it is publicly
 /// reachable.
 fn guest_notice(config: &Config) -> Option<String> {
-    let is_shut = !config.web.listen.is_empty() && config.web.guests == GuestPolicy::Refused;
-    let why = "only people with an account or an invitation can join; set guests = \"yes\" in [web] to let \
+    let is_closed = !config.web.listen.is_empty() && config.web.guests == GuestPolicy::Refused;
+    let reason = "only people with an account or an invitation can join; set guests = \"yes\" in [web] to let \
      anyone join";
-    is_shut.then(|| why.to_owned())
+    is_closed.then(|| reason.to_owned())
 }
 
 /// Checks that the server listens in the address family that the others dial. A start skips this
@@ -153,12 +153,15 @@ fn check_address(config: &Config) -> Result<(), ConfigError> {
 ///
 /// # Errors
 /// [`CheckError::Bind`], [`CheckError::ServerCredentials`].
-pub(crate) fn bind(config: &Config, proof: &ServerCredentials) -> Result<Endpoint, CheckError> {
+pub(crate) fn bind(
+    config: &Config,
+    credentials: &ServerCredentials,
+) -> Result<Endpoint, CheckError> {
     let endpoint = ServerEndpointConfig {
         listen: config.listen,
-        credentials: proof.credentials.clone(),
-        authority_pem: proof.authority_pem.clone(),
-        reset_secret: proof.reset_secret,
+        credentials: credentials.credentials.clone(),
+        authority_pem: credentials.authority_pem.clone(),
+        reset_secret: credentials.reset_secret,
     };
     let endpoint = Endpoint::server(endpoint).map_err(|source| {
         // The certificate itself was already parsed.
@@ -170,7 +173,7 @@ pub(crate) fn bind(config: &Config, proof: &ServerCredentials) -> Result<Endpoin
         };
         CheckError::Bind { file, source }
     })?;
-    proof.check_token_key(config)?;
+    credentials.check_token_key(config)?;
     Ok(endpoint)
 }
 

@@ -421,12 +421,12 @@ fn init(args: Init) -> CommandResult {
     let cluster: Result<Cluster, InitError> =
         init::init(&dir, &ClusterSpec { count: servers, base_port, named: server });
     let cluster = cluster?;
-    let mut made = String::new();
+    let mut summary = String::new();
     for server in &cluster.servers {
         let config = cluster.layout.server(&server.name).config();
-        made += &format!("{} at {}: {}\n", server.name, server.addr, config.display());
+        summary += &format!("{} at {}: {}\n", server.name, server.addr, config.display());
     }
-    let said = print_out(made + &cluster.url());
+    let printed = print_out(summary + &cluster.url());
     // This goes to standard error, because scripts expect the URL as the last line of standard
     // output.
     let program = std::env::args_os().next().unwrap_or_else(|| "chatty-server".into());
@@ -434,7 +434,7 @@ fn init(args: Init) -> CommandResult {
     // The link is secret, and piped standard output may be stored somewhere.
     cluster.print_owner_link(&mut std::io::stderr());
     // Report a write error only now, because the link is printed just once.
-    Ok(said?)
+    Ok(printed?)
 }
 
 fn url(server: &AnyServer) -> CommandResult {
@@ -454,14 +454,15 @@ fn reissue(dir: &Path, name: &str) -> CommandResult {
 }
 
 fn check(config: &Path) -> CommandResult {
-    let (config, proof) = check::check(config)?;
-    let validity = match proof.validity.remaining(std::time::SystemTime::now()).as_secs() / 86_400 {
-        NEVER_EXPIRES_DAYS.. => "does not expire".to_owned(),
-        days => format!("is valid for {days} more days"),
-    };
+    let (config, credentials) = check::check(config)?;
+    let validity =
+        match credentials.validity.remaining(std::time::SystemTime::now()).as_secs() / 86_400 {
+            NEVER_EXPIRES_DAYS.. => "does not expire".to_owned(),
+            days => format!("is valid for {days} more days"),
+        };
     print_out(format!("{}: good; its certificate {validity}", config.name))?;
-    for trouble in check::web_problems(&config) {
-        print_out(format!("{}: web app: {trouble}", config.name))?;
+    for web_problem in check::web_problems(&config) {
+        print_out(format!("{}: web app: {web_problem}", config.name))?;
     }
     for problem in check::irc_problems(&config) {
         print_out(format!("{}: IRC: {problem}", config.name))?;
@@ -506,7 +507,7 @@ fn reset_password(nick: &str, server: &AnyServer) -> CommandResult {
 
 fn run(config: &Path) -> CommandResult {
     run::from_file(config).map_err(|error| match error {
-        RunError::Damaged(why) => restart::restart(why).into(),
+        RunError::Damaged(reason) => restart::restart(reason).into(),
         error => error.into(),
     })
 }
@@ -524,9 +525,9 @@ fn reload(config: &Path) -> CommandResult {
     Ok(print_out(format!("{}: {}", config.name, control::reload(&config)?))?)
 }
 
-fn drain(config: &Path, limit: Duration, otherwise: OnTimeout) -> CommandResult {
+fn drain(config: &Path, limit: Duration, on_timeout: OnTimeout) -> CommandResult {
     let config = config::load(config)?;
-    let done = control::drain(&config, limit, otherwise, |line| {
+    let done = control::drain(&config, limit, on_timeout, |line| {
         // The drain continues if progress cannot be printed; the final line reports the outcome.
         let _ = print_out(format!("{}: {line}", config.name));
     })?;
@@ -555,8 +556,10 @@ fn backup(config: &Path, out: &Path) -> CommandResult {
 }
 
 fn purge(server: &AnyServer) -> CommandResult {
-    let config = server.first().map_err(|why| {
-        format!("{why}\nOnly a running server can purge its files. Start it, then run this again.")
+    let config = server.first().map_err(|error| {
+        format!(
+            "{error}\nOnly a running server can purge its files. Start it, then run this again."
+        )
     })?;
     // The purge continues if progress cannot be printed; the exit code reports the outcome.
     Ok(print_out(control::purge(&config, |line| drop(print_out(line)))?)?)

@@ -25,10 +25,10 @@ pub(crate) enum ResetError {
 /// # Errors
 /// See [`ResetError`].
 pub(crate) fn reset(config: &Config) -> Result<u64, ResetError> {
-    let proof = credentials::load(config).map_err(CheckError::from)?;
+    let credentials = credentials::load(config).map_err(CheckError::from)?;
     // Before taking the folder, which would create it.
     store::check_readable(&data_dir::database(&config.data))?;
-    let data = DataDir::open(&config.data, &proof.identity).map_err(CheckError::from)?;
+    let data = DataDir::open(&config.data, &credentials.identity).map_err(CheckError::from)?;
     as_owner_of(&config.data, || {
         let mut store = store::open_to_read(&data.database())?;
         let saved = store.load()?.time.unwrap_or_default();

@@ -33,11 +33,11 @@ pub(super) fn irc(
 ) -> Result<Option<Irc>, ConfigError> {
     let mut given = top.section("irc", &KEYS)?;
     let Some(addresses) = given.texts("listen", "\"[::]:6697\"")? else {
-        let why = "it has no effect without listen; add a line such as listen = [\"[::]:6697\"]";
+        let reason = "it has no effect without listen; add a line such as listen = [\"[::]:6697\"]";
         return KEYS
             .iter()
             .find_map(|key| given.take(key))
-            .map_or(Ok(None), |(at, _)| Err(at.error(why)));
+            .map_or(Ok(None), |(at, _)| Err(at.error(reason)));
     };
     let mut listen = Vec::new();
     for (text, at) in addresses {

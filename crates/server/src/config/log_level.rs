@@ -124,8 +124,8 @@ mod tests {
         for word in
             ["", " , ", "warnign", "loud", "6", "info,verbos", "chatty_sever=debug", "a=b=c"]
         {
-            let told = filter(word).unwrap_err();
-            assert!(told.contains("use \"error\", \"warn\", \"info\""), "{word:?}: {told}");
+            let error = filter(word).unwrap_err();
+            assert!(error.contains("use \"error\", \"warn\", \"info\""), "{word:?}: {error}");
         }
     }
 }

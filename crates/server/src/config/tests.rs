@@ -61,16 +61,16 @@ fn every_commented_key_of_the_template_is_its_default() {
         "level = ",
         "format = ",
     ];
-    let mut told = text();
+    let mut template = text();
     for key in keys {
         let commented = format!("# {key}");
         // Native clients and the web app each have this key.
         let times = if key == "guests = " { 2 } else { 1 };
-        assert_eq!(told.matches(&commented).count(), times, "{key}");
-        told = told.replace(&commented, key);
+        assert_eq!(template.matches(&commented).count(), times, "{key}");
+        template = template.replace(&commented, key);
     }
     let parse = |text: &str| parse(Path::new("f"), text).unwrap();
-    assert_eq!(parse(&told), parse(&text()));
+    assert_eq!(parse(&template), parse(&text()));
 }
 
 #[test]
@@ -146,14 +146,14 @@ fn each_error_is_one_line_with_file_line_key_and_fix() {
         ("127.0.0.1:7402", "127.0.0.1:7401", "same name or address as another server"),
         ("addr = \"127.0.0.1:7402\"", "", "servers.addr: it is missing; add a line such as addr ="),
     ];
-    for (right, wrong, told) in mistakes {
+    for (right, wrong, expected) in mistakes {
         let line = text().lines().position(|line| line.contains(right)).expect(right) + 1;
         let error = error(&text().replacen(right, wrong, 1));
         // For a server entry, the error points to its heading.
         let near = (line - 2..=line)
             .any(|line| error.starts_with(&format!("/etc/chatty/server.toml, line {line}: ")));
         assert!(near, "line {line}: {error}");
-        assert!(error.contains(told) && !error.contains('\n'), "{told}: {error}");
+        assert!(error.contains(expected) && !error.contains('\n'), "{expected}: {error}");
     }
 }
 
@@ -168,10 +168,10 @@ fn missing_key_is_reported_with_a_line_to_add() {
         ),
         ("name = \"s1\"", "name = \"s9\"", "s9 itself is not in the list (s1, s2, s3); add it"),
     ];
-    for (right, wrong, told) in missing {
+    for (right, wrong, expected) in missing {
         let error = error(&text().replacen(right, wrong, 1));
         assert!(error.starts_with("/etc/chatty/server.toml"), "{error}");
-        assert!(error.contains(told) && !error.contains('\n'), "{error}");
+        assert!(error.contains(expected) && !error.contains('\n'), "{error}");
     }
 }
 
@@ -201,8 +201,8 @@ fn web_guests_are_allowed_by_default_only_on_loopback() {
         parse(Path::new("/etc/chatty/server.toml"), &text).unwrap().web.guests
     };
     let behind_a_proxy = "address = \"https://one\"";
-    let said = format!("{behind_a_proxy}\nguests = \"yes\"");
-    assert_eq!(["", &said].map(guests), [GuestPolicy::Allowed; 2]);
+    let explicit = format!("{behind_a_proxy}\nguests = \"yes\"");
+    assert_eq!(["", &explicit].map(guests), [GuestPolicy::Allowed; 2]);
     let out = ["listen = \"0.0.0.0:443\"", behind_a_proxy, "trusted_proxies = [\"127.0.0.1\"]"];
     assert_eq!(out.map(guests), [GuestPolicy::Refused; 3]);
 }

@@ -65,8 +65,8 @@ impl Web {
                 return Some(format!("{host}:{}", listener.port()));
             }
             // A loopback address is useless to other machines.
-            let is_shut = ip.to_canonical().is_loopback() && !is_loopback(host);
-            (!is_shut).then(|| listener.to_string())
+            let is_closed = ip.to_canonical().is_loopback() && !is_loopback(host);
+            (!is_closed).then(|| listener.to_string())
         };
         let is_news = |at: &String| *at != known && *at != format!("{host}:443");
         self.listen.iter().filter_map(reached).filter(is_news).collect()
@@ -162,11 +162,11 @@ pub(super) fn web(
 
 /// Reads `https` and the keys that belong to it.
 fn https(
-    given: &mut Section<'_>,
+    section: &mut Section<'_>,
     has_certificate: bool,
     has_listener: bool,
 ) -> Result<Option<Https>, ConfigError> {
-    let https = match given.optional_text("https", "acme")? {
+    let https = match section.optional_text("https", "acme")? {
         None => None,
         Some((_, at)) if has_certificate => {
             return Err(at.error("it conflicts with certificate and key; remove one or the other"));
@@ -175,7 +175,7 @@ fn https(
             return Err(at.error("it needs a listener; add a line such as listen = [\"[::]:443\"]"));
         }
         Some((text, at)) => match text.to_lowercase().as_str() {
-            "acme" => Some(Https::Acme(acme(given)?)),
+            "acme" => Some(Https::Acme(acme(section)?)),
             "private" => Some(Https::Private),
             _ => {
                 return Err(at.error(format!("{text:?} is not valid; use \"acme\" or \"private\"")));
@@ -183,7 +183,7 @@ fn https(
         },
     };
     for key in ["acme_directory", "acme_authority", "acme_email"] {
-        if let Some((at, _)) = given.take(key) {
+        if let Some((at, _)) = section.take(key) {
             return Err(
                 at.error("it has no effect without https = \"acme\"; add that or remove it")
             );
@@ -192,9 +192,9 @@ fn https(
     Ok(https)
 }
 
-fn acme(given: &mut Section<'_>) -> Result<Acme, ConfigError> {
-    let folder = given.file().parent().unwrap_or(Path::new("."));
-    let directory = match given.optional_text("acme_directory", LETS_ENCRYPT)? {
+fn acme(section: &mut Section<'_>) -> Result<Acme, ConfigError> {
+    let folder = section.file().parent().unwrap_or(Path::new("."));
+    let directory = match section.optional_text("acme_directory", LETS_ENCRYPT)? {
         None => LETS_ENCRYPT.to_owned(),
         // The ACME library panics on a URL that it cannot parse.
         Some((url, _)) if url.starts_with("https://") && url.parse::<hyper::Uri>().is_ok() => url,
@@ -202,8 +202,8 @@ fn acme(given: &mut Section<'_>) -> Result<Acme, ConfigError> {
             return Err(at.error(format!("{url:?} is not an HTTPS URL such as {LETS_ENCRYPT:?}")));
         }
     };
-    let authority = given.optional_text("acme_authority", "acme-root.pem")?;
-    let email = match given.optional_text("acme_email", "admin@example.org")? {
+    let authority = section.optional_text("acme_authority", "acme-root.pem")?;
+    let email = match section.optional_text("acme_email", "admin@example.org")? {
         Some((email, at)) if !email.contains('@') => {
             return Err(at.error(format!("{email:?} is not an email address")));
         }
@@ -213,13 +213,13 @@ fn acme(given: &mut Section<'_>) -> Result<Acme, ConfigError> {
 }
 
 /// The files of a certificate that browsers trust, if they are named.
-fn certificate(given: &mut Section<'_>) -> Result<Option<Certificate>, ConfigError> {
-    let folder = given.file().parent().unwrap_or(Path::new("."));
-    if let Some((chain, _)) = given.optional_text("certificate", "fullchain.pem")? {
-        let (key, _) = given.text("key", "privkey.pem")?;
+fn certificate(section: &mut Section<'_>) -> Result<Option<Certificate>, ConfigError> {
+    let folder = section.file().parent().unwrap_or(Path::new("."));
+    if let Some((chain, _)) = section.optional_text("certificate", "fullchain.pem")? {
+        let (key, _) = section.text("key", "privkey.pem")?;
         return Ok(Some(Certificate { chain: folder.join(chain), key: folder.join(key) }));
     }
-    match given.optional_text("key", "privkey.pem")? {
+    match section.optional_text("key", "privkey.pem")? {
         None => Ok(None),
         Some((_, at)) => Err(at.error(
             "a key needs its certificate; add a line such as certificate = \"fullchain.pem\"",
@@ -227,12 +227,12 @@ fn certificate(given: &mut Section<'_>) -> Result<Option<Certificate>, ConfigErr
     }
 }
 
-/// Reads a `guests` setting, with `unsaid` as the default.
+/// Reads a `guests` setting, with `default` as the default.
 pub(super) fn guests(
-    given: &mut Section<'_>,
-    unsaid: GuestPolicy,
+    section: &mut Section<'_>,
+    default: GuestPolicy,
 ) -> Result<GuestPolicy, ConfigError> {
-    let Some((text, at)) = given.optional_text("guests", "yes")? else { return Ok(unsaid) };
+    let Some((text, at)) = section.optional_text("guests", "yes")? else { return Ok(default) };
     match text.to_lowercase().as_str() {
         "yes" => Ok(GuestPolicy::Allowed),
         "no" => Ok(GuestPolicy::Refused),
@@ -319,17 +319,17 @@ mod tests {
 
     #[test]
     fn tcp_addresses_omit_defaults_and_unreachable_loopback() {
-        let told = |udp: &str, known: &str, listen: &[&str]| {
+        let announced = |udp: &str, known: &str, listen: &[&str]| {
             let listen = listen.iter().map(|address| address.parse().unwrap()).collect();
             let web = Web { listen, ..Web::default() };
             web.tcp_addresses(udp.parse().unwrap(), known).join(" ")
         };
         let (udp, known) = ("10.0.0.1:7400", "chat.example.org:7400");
-        assert_eq!(told(udp, known, &["0.0.0.0:7400", "10.0.0.1:443", "127.0.0.1:80"]), "");
-        let elsewhere = told(udp, known, &["0.0.0.0:8443", "10.0.0.1:22", "192.0.2.7:443"]);
+        assert_eq!(announced(udp, known, &["0.0.0.0:7400", "10.0.0.1:443", "127.0.0.1:80"]), "");
+        let elsewhere = announced(udp, known, &["0.0.0.0:8443", "10.0.0.1:22", "192.0.2.7:443"]);
         assert_eq!(elsewhere, "chat.example.org:8443 chat.example.org:22 192.0.2.7:443");
         let here = "127.0.0.1:7400";
-        assert_eq!(told(here, here, &[here, "[::1]:8443"]), "[::1]:8443");
+        assert_eq!(announced(here, here, &[here, "[::1]:8443"]), "[::1]:8443");
     }
 
     #[test]
@@ -346,8 +346,8 @@ mod tests {
             "https://a;script-src",
         ];
         for given in bad {
-            let told = page(given).unwrap_err();
-            assert!(told.contains("as in \"https://chat.example.org\""), "{told}");
+            let error = page(given).unwrap_err();
+            assert!(error.contains("as in \"https://chat.example.org\""), "{error}");
         }
     }
 }

@@ -67,16 +67,16 @@ impl PendingCommand {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
         match serde_json::from_str(&line).map_err(io::Error::from)? {
-            Reply::Error(why) => Err(ControlError::Refused(why)),
+            Reply::Error(reason) => Err(ControlError::Refused(reason)),
             reply => Ok(reply),
         }
     }
 
-    /// Waits for the final reply, passing progress messages to `tell`.
-    fn finish(&mut self, mut tell: impl FnMut(&str)) -> Result<String, ControlError> {
+    /// Waits for the final reply, passing progress messages to `report`.
+    fn finish(&mut self, mut report: impl FnMut(&str)) -> Result<String, ControlError> {
         loop {
             match self.reply()? {
-                Reply::Progress(line) => tell(&line),
+                Reply::Progress(line) => report(&line),
                 Reply::Done(what) => return Ok(what),
                 Reply::Bytes | Reply::Error(_) => {
                     return Err(ControlError::Refused(
@@ -95,12 +95,12 @@ impl PendingCommand {
 pub fn drain(
     config: &Config,
     limit: Duration,
-    otherwise: OnTimeout,
-    tell: impl FnMut(&str),
+    on_timeout: OnTimeout,
+    report: impl FnMut(&str),
 ) -> Result<String, ControlError> {
     let limit_ms = u64::try_from(limit.as_millis()).unwrap_or(u64::MAX);
-    let command = Command::Drain { limit_ms, otherwise };
-    let what = PendingCommand::send(&config.data, &command)?.finish(tell)?;
+    let command = Command::Drain { limit_ms, otherwise: on_timeout };
+    let what = PendingCommand::send(&config.data, &command)?.finish(report)?;
     let until = Instant::now() + EXIT_LIMIT;
     // The lock is released when the process exits.
     while let Err(DataDirError::InUse { .. }) = data_dir::check_free(&config.data) {
@@ -128,12 +128,12 @@ pub fn confirm_date(config: &Config) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::ConfirmDate)?.finish(|_| {})
 }
 
-/// Has a running server and those linked to it purge their files. `tell` receives a line for each.
+/// Has a running server and those linked to it purge their files. `report` receives a line for each.
 ///
 /// # Errors
 /// See [`ControlError`]. Deleted text may then remain on some servers.
-pub fn purge(config: &Config, tell: impl FnMut(&str)) -> Result<String, ControlError> {
-    PendingCommand::send(&config.data, &Command::Purge)?.finish(tell)
+pub fn purge(config: &Config, report: impl FnMut(&str)) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Purge)?.finish(report)
 }
 
 /// Asks a running server for a link to the `/live` dashboard, valid for an hour.
@@ -144,13 +144,13 @@ pub fn live_link(config: &Config) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::Live)?.finish(|_| {})
 }
 
-/// Asks a running server for a link that makes whoever opens it first the owner. `tell` receives
+/// Asks a running server for a link that makes whoever opens it first the owner. `report` receives
 /// the current owner.
 ///
 /// # Errors
 /// See [`ControlError`].
-pub fn owner_link(config: &Config, tell: impl FnMut(&str)) -> Result<String, ControlError> {
-    PendingCommand::send(&config.data, &Command::Owner)?.finish(tell)
+pub fn owner_link(config: &Config, report: impl FnMut(&str)) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Owner)?.finish(report)
 }
 
 /// Asks a running server for a password reset link. Returns one line for native clients and one for
@@ -162,16 +162,16 @@ pub fn reset_link(config: &Config, nick: &str) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::Reset { nick: nick.to_owned() })?.finish(|_| {})
 }
 
-/// Has a running server execute a command about the cluster's servers. `tell` receives its progress.
+/// Has a running server execute a command about the cluster's servers. `report` receives its progress.
 ///
 /// # Errors
 /// See [`ControlError`].
 pub(crate) fn roster(
     config: &Config,
     command: RosterCommand,
-    tell: impl FnMut(&str),
+    report: impl FnMut(&str),
 ) -> Result<String, ControlError> {
-    PendingCommand::send(&config.data, &Command::Roster { command })?.finish(tell)
+    PendingCommand::send(&config.data, &Command::Roster { command })?.finish(report)
 }
 
 /// Returns the listening address of the server that uses the data folder, or `None` if it does not
@@ -181,9 +181,9 @@ pub(crate) fn roster(
 /// [`ControlError::NotRunning`].
 pub(crate) fn listen_address(config: &Config) -> Result<Option<SocketAddr>, ControlError> {
     let answer = || {
-        let mut asked = PendingCommand::send(&config.data, &Command::Where)?;
-        asked.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
-        asked.finish(|_| {})
+        let mut pending = PendingCommand::send(&config.data, &Command::Where)?;
+        pending.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
+        pending.finish(|_| {})
     };
     match answer() {
         Ok(address) => Ok(address.parse().ok()),
@@ -213,9 +213,9 @@ pub(crate) fn export(config: &Config, query: ExportQuery) -> Result<Vec<u8>, Con
 }
 
 fn open_stream(config: &Config, command: &Command) -> Result<BufReader<UnixStream>, ControlError> {
-    let mut asked = PendingCommand::send(&config.data, command)?;
-    match asked.reply()? {
-        Reply::Bytes => Ok(asked.0),
+    let mut pending = PendingCommand::send(&config.data, command)?;
+    match pending.reply()? {
+        Reply::Bytes => Ok(pending.0),
         _ => Err(ControlError::Refused("unexpected response from the server".into())),
     }
 }

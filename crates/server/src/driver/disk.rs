@@ -49,24 +49,24 @@ impl Disk {
     pub(crate) fn start<S: Store + Send + 'static>(
         store: S,
         searcher: impl Reader,
-        doors: &InboxSender,
+        sender: &InboxSender,
     ) -> std::io::Result<Self> {
         let (reads, to_read) = mpsc::channel();
         let to_read = Arc::new(Mutex::new(to_read));
         let writing = Arc::new(Mutex::new(()));
         for _ in 0..READERS {
-            let (reader, to_read, doors) = (store.reader(), to_read.clone(), doors.clone());
+            let (reader, to_read, sender) = (store.reader(), to_read.clone(), sender.clone());
             let writing = writing.clone();
-            let run = move || read(&reader, &to_read, &writing, &doors);
+            let run = move || read(&reader, &to_read, &writing, &sender);
             thread::Builder::new().name("disk-read".into()).spawn(run)?;
         }
         let (searches, to_search) = mpsc::sync_channel(SEARCHES_MAX);
-        let (inbox, is_writing) = (doors.clone(), writing.clone());
+        let (inbox, is_writing) = (sender.clone(), writing.clone());
         let run = move || read(&searcher, &Mutex::new(to_search), &is_writing, &inbox);
         thread::Builder::new().name("search".into()).spawn(run)?;
         let (writes, to_write) = mpsc::channel();
-        let (inbox, doors) = (doors.clone(), doors.clone());
-        let run = move || write(store, &to_write, &writing, &doors);
+        let (inbox, sender) = (sender.clone(), sender.clone());
+        let run = move || write(store, &to_write, &writing, &sender);
         let writer = thread::Builder::new().name("disk-write".into()).spawn(run)?;
         Ok(Self { writes, reads, searches, inbox, writer })
     }
@@ -109,14 +109,14 @@ fn read(
     reader: &impl Reader,
     jobs: &Mutex<Receiver<Read>>,
     writing: &Mutex<()>,
-    doors: &InboxSender,
+    inbox: &InboxSender,
 ) {
     loop {
         let job = lock(jobs).recv();
         let Ok((token, query)) = job else { return };
         let rows = guarded("reading", || reader.read(&query)).unwrap_or_else(|error| {
-            if let StoreError::Corrupt(why) = &error {
-                doors.send(InboxEvent::Damaged(why.clone()));
+            if let StoreError::Corrupt(reason) = &error {
+                inbox.send(InboxEvent::Damaged(reason.clone()));
             } else {
                 tracing::error!(%error, "reading failed");
             }
@@ -127,7 +127,7 @@ fn read(
             // result were reported first, the new messages would be mistaken for damage.
             drop(lock(writing));
         }
-        doors.send(InboxEvent::Input(Input::ReadDone(token, rows)));
+        inbox.send(InboxEvent::Input(Input::ReadDone(token, rows)));
     }
 }
 
@@ -135,50 +135,50 @@ fn read(
 struct FreeSpace(bool);
 
 impl FreeSpace {
-    fn check(&mut self, store: &impl Store, doors: &InboxSender) {
+    fn check(&mut self, store: &impl Store, inbox: &InboxSender) {
         let room = store.check_space();
         if room.is_ok() != self.0 {
             self.0 = room.is_ok();
-            doors.send(InboxEvent::Input(Input::DiskSpace(room)));
+            inbox.send(InboxEvent::Input(Input::DiskSpace(room)));
         }
     }
 }
 
-fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, doors: &InboxSender) {
+fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, inbox: &InboxSender) {
     let mut room = FreeSpace(true);
     loop {
-        room.check(&store, doors);
+        room.check(&store, inbox);
         let (token, batch) = match jobs.recv_timeout(SPACE_CHECK_INTERVAL) {
             Ok(job) => job,
             Err(RecvTimeoutError::Timeout) => continue,
             Err(RecvTimeoutError::Disconnected) => return,
         };
-        let mut told = String::new();
+        let mut last_error = String::new();
         let mut wait = RETRY_MIN;
         loop {
             let held = lock(writing);
             match guarded("writing", || store.commit(&batch)) {
                 Ok(done) => {
-                    doors.send(InboxEvent::Input(Input::Persisted(token, done)));
+                    inbox.send(InboxEvent::Input(Input::Persisted(token, done)));
                     break;
                 }
-                Err(StoreError::Io(why)) => {
+                Err(StoreError::Io(reason)) => {
                     drop(held);
-                    if why != told {
-                        told.clone_from(&why);
-                        doors.send(InboxEvent::Input(Input::PersistFailed(token, why)));
+                    if reason != last_error {
+                        last_error.clone_from(&reason);
+                        inbox.send(InboxEvent::Input(Input::PersistFailed(token, reason)));
                     }
-                    room.check(&store, doors);
+                    room.check(&store, inbox);
                     thread::sleep(wait);
                     wait = (wait * 2).min(RETRY_MAX);
                 }
-                Err(StoreError::Corrupt(why)) => {
+                Err(StoreError::Corrupt(reason)) => {
                     drop(store);
-                    doors.send(InboxEvent::WriterEnded(why));
+                    inbox.send(InboxEvent::WriterEnded(reason));
                     return;
                 }
                 Err(unusable @ StoreError::Unusable(_)) => {
-                    doors.send(InboxEvent::Fatal(unusable.to_string()));
+                    inbox.send(InboxEvent::Fatal(unusable.to_string()));
                     return;
                 }
             }
@@ -242,8 +242,8 @@ mod tests {
     #[tokio::test]
     async fn miscount_is_reported_after_the_write_in_progress() {
         let ((begun, begins), (end, ends)) = (mpsc::channel(), mpsc::channel());
-        let (doors, mut inbox) = inbox();
-        let disk = Disk::start(Slow(begun, ends), Miscounting, &doors).unwrap();
+        let (sender, mut inbox) = inbox();
+        let disk = Disk::start(Slow(begun, ends), Miscounting, &sender).unwrap();
         assert!(disk.write(PersistToken(1), Arc::default()).is_ok());
         begins.recv().unwrap();
 

@@ -23,28 +23,28 @@ impl Driver {
     /// known to be valid.
     pub(super) fn on_link_ready(&mut self, ready: PendingLink) {
         let peer = &ready.peer;
-        if let Err(why) = self.replica.greet(self.clock.now(), peer, &ready.greeting) {
+        if let Err(error) = self.replica.greet(self.clock.now(), peer, &ready.greeting) {
             // A departing server and its former peers exchange hellos until all know of its removal.
             let has_roster = self.replica.membership().roster().is_some();
             let is_expected = has_roster && self.replica.membership().conflict().is_none();
             let severity = if is_expected { Severity::Info } else { Severity::Error };
-            self.log(severity, format!("refused {} ({}): {why}", peer.slot, peer.server));
+            self.log(severity, format!("refused {} ({}): {error}", peer.slot, peer.server));
             tokio::spawn(async move {
                 if has_roster {
                     tokio::time::sleep(REFUSAL_DELAY).await;
                 }
-                close::close(&ready.connection, REFUSED, &why);
+                close::close(&ready.connection, REFUSED, &error);
             });
             return;
         }
         let Some((old, rival)) = self.links.rival(peer) else { return self.link(ready) };
         let (now, run) = (self.clock.now().time, rival.origin);
         let round_trip = self.replica.round_trip(old);
-        match self.contests.begin(now, (run, round_trip), ready) {
+        match self.duplicate_checks.begin(now, run, round_trip, ready) {
             Ok(()) => self.handle(Input::Hint(old)),
             Err(ready) => {
-                let why = "another process with this server's identity connected first and is being checked";
-                close::close(&ready.connection, DUPLICATE, why);
+                let error = "another process with this server's identity connected first and is being checked";
+                close::close(&ready.connection, DUPLICATE, error);
             }
         }
     }
@@ -52,12 +52,16 @@ impl Driver {
     /// If the old run of a server responds, the new one is a copy.
     pub(super) fn on_pong(&mut self, link: LinkId, pong: Ping) {
         let Some((old, _)) = self.links.peer(link) else { return };
-        let Some(copy) = self.contests.answered(old, Time::from_micros(pong.sent_micros)) else {
+        let Some(copy) = self.duplicate_checks.answered(old, Time::from_micros(pong.sent_micros))
+        else {
             return;
         };
-        let why = duplicate_message(old, &copy.peer);
-        close::close(&copy.connection, DUPLICATE_DISK, &why);
-        self.log(Severity::Error, format!("{why} It is at {}.", copy.connection.remote_address()));
+        let reason = duplicate_message(old, &copy.peer);
+        close::close(&copy.connection, DUPLICATE_DISK, &reason);
+        self.log(
+            Severity::Error,
+            format!("{reason} It is at {}.", copy.connection.remote_address()),
+        );
     }
 
     pub(super) fn link(&mut self, ready: PendingLink) {
@@ -80,10 +84,10 @@ impl Driver {
         if let Some((peer, _)) = self.links.peer(link) {
             let slot = peer.slot.clone();
             if lost.code == Some(DUPLICATE_DISK) {
-                let line = format!("{} refused this server: {}", peer.slot, lost.why);
+                let line = format!("{} refused this server: {}", peer.slot, lost.reason);
                 self.log(Severity::Error, line);
             }
-            self.log_link_end(link, "lost", &lost.why);
+            self.log_link_end(link, "lost", &lost.reason);
             if lost.code == Some(DUPLICATE) {
                 // The link was replaced, so log its replacement.
                 self.short_lived.remove(&slot);
@@ -95,14 +99,14 @@ impl Driver {
 
     /// Logs why a link closed. A link that keeps opening and closing, for example to a fenced
     /// server, is logged only once.
-    pub(super) fn log_link_end(&mut self, link: LinkId, how: &str, why: &str) {
+    pub(super) fn log_link_end(&mut self, link: LinkId, how: &str, reason: &str) {
         let Some((peer, age)) = self.links.peer(link) else { return };
         let (slot, run) = (peer.slot.clone(), peer.origin);
         if age > SHORT_LIVED {
             self.short_lived.remove(&slot);
-            tracing::info!(peer = %slot, link = link.0, "link {how}: {why}");
+            tracing::info!(peer = %slot, link = link.0, "link {how}: {reason}");
         } else {
-            self.log(Severity::Info, format!("link to {slot} {how}: {why}"));
+            self.log(Severity::Info, format!("link to {slot} {how}: {reason}"));
             self.short_lived.insert(slot, run);
         }
     }

@@ -83,6 +83,18 @@ impl Clock {
     }
 }
 
+/// The parts of a server that its driver controls or reports to.
+pub(crate) struct DriverServices {
+    pub(crate) disk: Disk,
+    pub(crate) attachments: Files,
+    pub(crate) pushes: PushSender,
+    pub(crate) links: Links,
+    pub(crate) cluster: watch::Sender<ClusterState>,
+    pub(crate) file_ledger: watch::Sender<u64>,
+    pub(crate) heartbeat: Heartbeat,
+    pub(crate) probe: Probe,
+}
+
 /// The replica and its I/O.
 pub(crate) struct Driver {
     replica: Replica,
@@ -96,9 +108,9 @@ pub(crate) struct Driver {
     cluster: watch::Sender<ClusterState>,
     /// The version of the file ledger.
     files: watch::Sender<u64>,
-    contests: DuplicateChecks,
+    duplicate_checks: DuplicateChecks,
     sessions: BTreeMap<SessionId, SessionQueue>,
-    pace: Pacer,
+    pacer: Pacer,
     /// Items being batched, until the next item has other recipients.
     bundle: Bundle,
     releaser: Releaser,
@@ -116,7 +128,7 @@ pub(crate) struct Driver {
     /// The database damage that was found, if any.
     damage: Option<String>,
     /// Whether a stop was requested.
-    asked_to_stop: bool,
+    is_stop_requested: bool,
 }
 
 /// Why a run ended without a shutdown request.
@@ -156,13 +168,21 @@ impl Driver {
     pub(crate) fn start(
         replica: Replica,
         clock: Clock,
-        (disk, attachments): (Disk, Files),
-        (links, cluster, files): (Links, watch::Sender<ClusterState>, watch::Sender<u64>),
-        (doors, inbox): (InboxSender, Inbox),
-        (pulse, probe): (Heartbeat, Probe),
-        pushes: PushSender,
+        sender: InboxSender,
+        inbox: Inbox,
+        services: DriverServices,
     ) -> std::io::Result<Self> {
-        let passwords = PasswordWorker::start(&doors)?;
+        let DriverServices {
+            disk,
+            attachments,
+            pushes,
+            links,
+            cluster,
+            file_ledger,
+            heartbeat,
+            probe,
+        } = services;
+        let passwords = PasswordWorker::start(&sender)?;
         Ok(Self {
             replica,
             clock,
@@ -172,23 +192,23 @@ impl Driver {
             pushes,
             links,
             cluster,
-            files,
-            contests: DuplicateChecks::default(),
+            files: file_ledger,
+            duplicate_checks: DuplicateChecks::default(),
             sessions: BTreeMap::new(),
-            pace: Pacer::start(Instant::now()),
+            pacer: Pacer::start(Instant::now()),
             bundle: Bundle::default(),
             releaser: Releaser::spawn(),
-            sender: doors,
+            sender,
             inbox,
             writing: Writing::No,
             stage: Stage::Running,
             hand_over_at: None,
-            heartbeat: pulse,
+            heartbeat,
             probe,
             recent_logs: BTreeMap::new(),
             short_lived: BTreeMap::new(),
             damage: None,
-            asked_to_stop: false,
+            is_stop_requested: false,
         })
     }
 
@@ -212,12 +232,12 @@ impl Driver {
             };
             let began = Instant::now();
             next_tick = match self.tick(first) {
-                InboxDrained::All => began + self.pace.gap(),
+                InboxDrained::All => began + self.pacer.gap(),
                 InboxDrained::Some => began,
             };
             match std::mem::replace(&mut self.stage, Stage::Running) {
                 Stage::Running => {}
-                Stage::Failed(why) => return Err(DriverError::Failed(why)),
+                Stage::Failed(reason) => return Err(DriverError::Failed(reason)),
                 Stage::Stopping(since) => {
                     self.stage = Stage::Stopping(since);
                     let done = self.sessions.is_empty() && self.writing == Writing::No;
@@ -232,8 +252,8 @@ impl Driver {
             self.disk.stop();
         }
         match self.damage {
-            Some(why) if self.asked_to_stop => Err(DriverError::DamagedAtEnd(why)),
-            Some(why) => Err(DriverError::Damaged(why)),
+            Some(reason) if self.is_stop_requested => Err(DriverError::DamagedAtEnd(reason)),
+            Some(reason) => Err(DriverError::Damaged(reason)),
             None => Ok(()),
         }
     }
@@ -248,10 +268,10 @@ impl Driver {
             Stage::Stopping(since) => Some((since + STOP_LIMIT).into()),
             Stage::Running | Stage::Failed(_) => None,
         };
-        let contest = self.contests.next_deadline(&self.links).map(Into::into);
+        let duplicate_check = self.duplicate_checks.next_deadline(&self.links).map(Into::into);
         let hand_over = self.hand_over_at.map(Into::into);
-        let turn = tokio::time::Instant::now() + BEAT_INTERVAL;
-        [due, stop, contest, hand_over].into_iter().flatten().fold(turn, Ord::min)
+        let next_beat = tokio::time::Instant::now() + BEAT_INTERVAL;
+        [due, stop, duplicate_check, hand_over].into_iter().flatten().fold(next_beat, Ord::min)
     }
 
     fn tick(&mut self, first: Option<(InboxEvent, usize)>) -> InboxDrained {
@@ -271,7 +291,7 @@ impl Driver {
                 taken = InboxDrained::Some;
             }
         }
-        while let Some(ready) = self.contests.take_accepted(&self.links) {
+        while let Some(ready) = self.duplicate_checks.take_accepted(&self.links) {
             self.link(ready);
         }
         let now = self.clock.now();
@@ -288,7 +308,7 @@ impl Driver {
         self.deliver();
         self.pushes.send_pending(&mut self.replica);
         let now = Instant::now();
-        self.pace.end_tick(now);
+        self.pacer.end_tick(now);
         self.probe.tick_ended(&self.replica, now);
         if self.hand_over_at.take_if(|at| *at <= now).is_some() {
             self.sessions.values().for_each(SessionQueue::finish);
@@ -311,12 +331,12 @@ impl Driver {
         let bundle = std::mem::take(&mut self.bundle);
         let items = u32::try_from(bundle.items.len()).unwrap_or(u32::MAX);
         let (mut encoded, mut deliveries) = (None, None);
-        let hold = self.pace.hold();
+        let hold = self.pacer.hold();
         let is_held = !hold.is_zero() || bundle.sessions.len() > SLICE;
         let mut held = Vec::new();
         for &id in &bundle.sessions {
             let Some(queue) = self.sessions.get(&id) else { continue };
-            self.pace.add(items);
+            self.pacer.add(items);
             let added = match queue {
                 SessionQueue::Encoded(queue) => {
                     let encoded = encoded.get_or_insert_with(|| bundle.encode());
@@ -361,9 +381,9 @@ impl Driver {
     /// detected must reach all of them, so the links are reopened.
     fn announce_rollback(&mut self) {
         for link in self.links.ids() {
-            let why = "this server's disk was rolled back: reconnecting to announce it";
-            self.log_link_end(link, "closed", why);
-            self.links.close(link, DONE, why);
+            let reason = "this server's disk was rolled back: reconnecting to announce it";
+            self.log_link_end(link, "closed", reason);
+            self.links.close(link, DONE, reason);
             self.handle(Input::LinkDown(link));
         }
     }
@@ -372,7 +392,7 @@ impl Driver {
         match event {
             InboxEvent::Input(input) => {
                 if matches!(input, Input::Request(..) | Input::Frame(..)) {
-                    self.pace.add(1);
+                    self.pacer.add(1);
                 }
                 match &input {
                     Input::Persisted(..) => {
@@ -397,20 +417,20 @@ impl Driver {
                     self.handle(Input::Hint(link));
                 }
             }
-            InboxEvent::Request(ask) => self.on_request(ask),
+            InboxEvent::Request(request) => self.on_request(request),
             InboxEvent::Stop => {
-                self.asked_to_stop = true;
+                self.is_stop_requested = true;
                 if let Stage::Running = self.stage {
                     tracing::info!("stopping");
                     self.stop();
                 }
             }
-            InboxEvent::Damaged(why) => self.on_damage(why),
-            InboxEvent::WriterEnded(why) => {
+            InboxEvent::Damaged(reason) => self.on_damage(reason),
+            InboxEvent::WriterEnded(reason) => {
                 self.writing = Writing::No;
-                self.on_damage(why);
+                self.on_damage(reason);
             }
-            InboxEvent::Fatal(why) => self.stage = Stage::Failed(why),
+            InboxEvent::Fatal(reason) => self.stage = Stage::Failed(reason),
         }
     }
 
@@ -420,19 +440,19 @@ impl Driver {
     }
 
     /// Stops the run cleanly, so that the damage can be repaired.
-    fn on_damage(&mut self, why: String) {
+    fn on_damage(&mut self, reason: String) {
         if self.damage.is_none() {
-            tracing::error!("DAMAGED: the database in the data folder: {why}");
-            self.damage = Some(why);
+            tracing::error!("DAMAGED: the database in the data folder: {reason}");
+            self.damage = Some(reason);
         }
         if let Stage::Running = self.stage {
             self.stop();
         }
     }
 
-    fn on_request(&mut self, ask: ReplicaRequest) {
+    fn on_request(&mut self, request: ReplicaRequest) {
         self.heartbeat.set_activity(Activity::Operator);
-        match ask {
+        match request {
             ReplicaRequest::Drain => {
                 self.handle(Input::Drain);
                 self.hand_over_at = Some(Instant::now() + ACK_LIMIT);
@@ -466,9 +486,9 @@ impl Driver {
                 }
             },
             Output::DropQueue(link, class) => self.links.drop_queue(link, class),
-            Output::Close(link, why) => {
-                self.log_link_end(link, "closed", &why);
-                self.links.close(link, REFUSED, &why);
+            Output::Close(link, reason) => {
+                self.log_link_end(link, "closed", &reason);
+                self.links.close(link, REFUSED, &reason);
             }
             Output::Persist(token, batch) => {
                 if self.damage.is_some() {
@@ -508,14 +528,14 @@ impl Driver {
                     queue.abort();
                 }
             }
-            Output::Damaged(why) => self.on_damage(why),
+            Output::Damaged(reason) => self.on_damage(reason),
             Output::Log(severity, line) => self.log(severity, line),
         }
     }
 
-    fn fail(&mut self, why: &str) {
+    fn fail(&mut self, reason: &str) {
         if self.damage.is_none() && !matches!(self.stage, Stage::Failed(_)) {
-            self.stage = Stage::Failed(why.into());
+            self.stage = Stage::Failed(reason.into());
         }
     }
 

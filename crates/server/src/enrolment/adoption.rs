@@ -117,13 +117,13 @@ impl FromStr for Confirmation {
 pub(super) async fn inspect(config: &Config, inbox: &InboxSender) -> Result<String, String> {
     let servers = config.servers.iter().map(|server| server.name.clone()).collect();
     let confirmation = Confirmation::load(config).map(Confirmation::digest);
-    let inspection = inbox.ask(move |replica, _| {
+    let inspection = inbox.request(move |replica, _| {
         let holders = replica.broadcast().holders();
         let generations = holders.map(|it| (it.slot.clone(), it.generation)).collect();
         let roster = replica.membership().announced().cloned();
         Inspection { roster, servers, generations, confirmation }
     });
-    serde_json::to_string(&inspection.await.ok_or(STOPPING)?).map_err(|why| why.to_string())
+    serde_json::to_string(&inspection.await.ok_or(STOPPING)?).map_err(|error| error.to_string())
 }
 
 /// Stores the authority's key, switches to a certificate that does not expire, and then takes the
@@ -145,15 +145,15 @@ pub(super) async fn adopt(
             }
         };
         let pem = pem.ok_or("the confirmation code is missing or wrong")?;
-        let certificate = files::read(&config.authority).map_err(|why| why.to_string())?;
+        let certificate = files::read(&config.authority).map_err(|error| error.to_string())?;
         let authority = Authority::load(&certificate, &pem)
             .map_err(|_| "this is not the key of this cluster's authority")?;
-        store_authority(&config, &authority, view).map_err(|why| why.to_string())
+        store_authority(&config, &authority, view).map_err(|error| error.to_string())
     });
     let stored = stored.await.map_err(|panic| format!("internal error: {panic}"))??;
-    if let Err(why) = reloader.reload_now().await {
+    if let Err(error) = reloader.reload_now().await {
         // The web app's certificate is reloaded too, and may have a problem of its own.
-        tracing::warn!("{why}");
+        tracing::warn!("{error}");
     }
     follow(inbox, caller, move |replica, now| {
         replica.adopt(now, stored.clone());

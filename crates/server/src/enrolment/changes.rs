@@ -29,7 +29,7 @@ pub(crate) const STOPPING: &str = "the server is stopping";
 /// # Errors
 /// There is none, with what to do.
 pub(crate) async fn stored_roster(inbox: &InboxSender) -> Result<Arc<StoredRoster>, String> {
-    let stored = inbox.ask(|replica, _| replica.membership().saved().cloned()).await;
+    let stored = inbox.request(|replica, _| replica.membership().saved().cloned()).await;
     stored.ok_or(STOPPING)?.ok_or_else(|| {
         "this cluster has a fixed server list; convert it once with `chatty-server adopt`".into()
     })
@@ -43,7 +43,7 @@ pub(crate) async fn await_link(
     limit: Duration,
 ) -> bool {
     let reached = async {
-        while inbox.ask(move |it, _| it.membership().is_linked(disk)).await != Some(is_linked) {
+        while inbox.request(move |it, _| it.membership().is_linked(disk)).await != Some(is_linked) {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
@@ -75,14 +75,14 @@ pub(crate) async fn follow(
     let (mut last, mut changed_at) = (Progress::Done, Instant::now());
     let (mut reported, mut reported_at) = (String::new(), Instant::now());
     loop {
-        let progress = inbox.ask(step.clone()).await.ok_or(STOPPING)?;
+        let progress = inbox.request(step.clone()).await.ok_or(STOPPING)?;
         if progress != last {
             (last, changed_at) = (progress, Instant::now());
         }
         match &last {
             Progress::Done => return Ok(()),
-            Progress::Refused(why) if changed_at.elapsed() >= REFUSAL_WAIT => {
-                return Err(why.clone());
+            Progress::Refused(reason) if changed_at.elapsed() >= REFUSAL_WAIT => {
+                return Err(reason.clone());
             }
             Progress::Working(what) if changed_at.elapsed() >= STALL_LIMIT => {
                 return Err(format!(
@@ -94,7 +94,10 @@ pub(crate) async fn follow(
                 if *what != reported && reported_at.elapsed() >= REPORT_INTERVAL =>
             {
                 (reported, reported_at) = (what.clone(), Instant::now());
-                Reply::Progress(what.clone()).send(caller).await.map_err(|why| why.to_string())?;
+                Reply::Progress(what.clone())
+                    .send(caller)
+                    .await
+                    .map_err(|reason| reason.to_string())?;
             }
             Progress::Refused(_) | Progress::Working(_) => {}
         }

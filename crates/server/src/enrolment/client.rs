@@ -31,16 +31,16 @@ fn interrupted(error: impl std::fmt::Display) -> CallError {
     CallError::Interrupted(format!("the connection was interrupted: {error}"))
 }
 
-/// Sends a request to the server at `address` and returns its final reply. `tell` receives progress
+/// Sends a request to the server at `address` and returns its final reply. `report` receives progress
 /// messages.
 pub(crate) fn call(
     address: &str,
     authority: Fingerprint,
     request: &Request,
-    tell: impl FnMut(&str),
+    report: impl FnMut(&str),
 ) -> Result<String, CallError> {
     let trust = Trust::for_enrolment(authority).map_err(interrupted)?;
-    call_checked(address, &trust, |_| Ok(()), request, tell)
+    call_checked(address, &trust, |_| Ok(()), request, report)
 }
 
 /// Like [`call`], but sends the request only if `check` accepts the connection.
@@ -49,15 +49,15 @@ pub(crate) fn call_checked(
     trust: &Trust,
     check: impl FnOnce(&Connection) -> Result<(), String>,
     request: &Request,
-    tell: impl FnMut(&str),
+    report: impl FnMut(&str),
 ) -> Result<String, CallError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.map_err(interrupted)?.block_on(async {
         let endpoint = Endpoint::client().map_err(interrupted)?;
         let (_, connection) = endpoint.dial_name(address, trust, DIAL_LIMIT).await?;
         let outcome = match check(&connection) {
-            Ok(()) => exchange(&connection, request, tell).await,
-            Err(why) => Err(CallError::Refused(why)),
+            Ok(()) => exchange(&connection, request, report).await,
+            Err(error) => Err(CallError::Refused(error)),
         };
         endpoint.close("done");
         // Otherwise the server waits for a timeout, which does no harm.
@@ -69,7 +69,7 @@ pub(crate) fn call_checked(
 async fn exchange(
     connection: &Connection,
     request: &Request,
-    mut tell: impl FnMut(&str),
+    mut report: impl FnMut(&str),
 ) -> Result<String, CallError> {
     let (mut send, receive) = connection.open_bi().await.map_err(interrupted)?;
     send.write_all(&serde_json::to_vec(request).map_err(interrupted)?)
@@ -81,9 +81,9 @@ async fn exchange(
         let mut line = String::new();
         (&mut replies).take(REPLY_BYTES).read_line(&mut line).await.map_err(interrupted)?;
         match serde_json::from_str(&line) {
-            Ok(Reply::Progress(what)) => tell(&what),
+            Ok(Reply::Progress(what)) => report(&what),
             Ok(Reply::Done(what)) => return Ok(what),
-            Ok(Reply::Error(why)) => return Err(CallError::Refused(why)),
+            Ok(Reply::Error(reason)) => return Err(CallError::Refused(reason)),
             Ok(Reply::Bytes) | Err(_) => return Err(interrupted("the reply is incomplete")),
         }
     }

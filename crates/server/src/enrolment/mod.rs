@@ -78,7 +78,7 @@ pub(crate) struct Grant {
 
 /// The ID of a joining server's disk. A repeated request for a member's disk needs no unused link,
 /// and disk IDs are public, so the caller has to know the secret behind it.
-pub(crate) fn disk_of(proof: &Secret) -> ServerId {
-    let hash = blake3::derive_key("chatty 4 disk of a joining server", proof.reveal().as_bytes());
+pub(crate) fn disk_of(secret: &Secret) -> ServerId {
+    let hash = blake3::derive_key("chatty 4 disk of a joining server", secret.reveal().as_bytes());
     ServerId::from_bytes(hash.first_chunk().copied().unwrap_or_default())
 }

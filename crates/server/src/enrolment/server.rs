@@ -132,7 +132,7 @@ impl Enrolments {
         apply(&self.inbox, RosterChange::Add(candidate), caller).await?;
         let view = stored_roster(&self.inbox).await?.view.clone();
         let grant = self.grant(&authority, view, disk, &request.public_key);
-        encode(&JoinOutcome::Admitted(grant.map_err(|why| why.to_string())?))
+        encode(&JoinOutcome::Admitted(grant.map_err(|error| error.to_string())?))
     }
 
     /// Removes the member whose place a candidate takes, if the join link is still valid.
@@ -143,7 +143,7 @@ impl Enrolments {
         caller: &mut SendStream,
     ) -> Result<(), String> {
         let (name, disk) = (old.name.clone(), old.disk);
-        let is_valid = self.inbox.ask(move |replica, now| {
+        let is_valid = self.inbox.request(move |replica, now| {
             let roster = replica.membership().roster();
             roster.map_or(Ok(()), |roster| ticket.check(roster, replica.time_ms(now)))
         });
@@ -155,12 +155,12 @@ impl Enrolments {
             ));
         }
         let what = Reply::Progress(format!("removing the old {}", old.name));
-        what.send(caller).await.map_err(|why| why.to_string())?;
+        what.send(caller).await.map_err(|error| error.to_string())?;
         apply(&self.inbox, RosterChange::Remove(disk), caller).await
     }
 
     fn authority(&self) -> Result<Authority, String> {
-        let authority = authority::load(&self.config).map_err(|why| why.to_string())?;
+        let authority = authority::load(&self.config).map_err(|error| error.to_string())?;
         authority.ok_or_else(|| format!("{} does not have the authority's key", self.config.name))
     }
 
@@ -191,11 +191,11 @@ impl Enrolments {
         let view = &stored_roster(&self.inbox).await?.view;
         let member = view.roster.member(disk).ok_or("that server is not a member")?;
         let trust =
-            Trust::pinned(self.authority()?.fingerprint()).map_err(|why| why.to_string())?;
-        let endpoint = Endpoint::client().map_err(|why| why.to_string())?;
+            Trust::pinned(self.authority()?.fingerprint()).map_err(|error| error.to_string())?;
+        let endpoint = Endpoint::client().map_err(|error| error.to_string())?;
         let dialled = endpoint.dial_name(view.address(member), &trust, DIAL_LIMIT).await;
         endpoint.close("done");
-        dialled.map(|_| String::new()).map_err(|why| why.to_string())
+        dialled.map(|_| String::new()).map_err(|error| error.to_string())
     }
 }
 
@@ -205,5 +205,5 @@ async fn leads_to(addr: &str, to: SocketAddr) -> bool {
 }
 
 fn encode(outcome: &JoinOutcome) -> Result<String, String> {
-    serde_json::to_string(outcome).map_err(|why| why.to_string())
+    serde_json::to_string(outcome).map_err(|error| error.to_string())
 }

@@ -37,7 +37,8 @@ impl Files {
     /// continues with the others, and returns the last error.
     pub(crate) async fn delete_removed(&self) -> Result<(), OpenError> {
         let mut orphans = self.0.orphans.lock().await;
-        let removed = self.0.services.inbox.ask(|replica, _| replica.take_removed_files()).await;
+        let removed =
+            self.0.services.inbox.request(|replica, _| replica.take_removed_files()).await;
         orphans.extend(removed.unwrap_or_default());
         let mut result = Ok(());
         for message in Vec::from_iter(orphans.iter().copied()) {
@@ -58,7 +59,7 @@ impl Files {
             FileLookup::Unknown => return Ok(false),
             FileLookup::Deleted(event) => event,
         };
-        if self.0.services.inbox.ask(move |replica, _| replica.is_replicated(event)).await
+        if self.0.services.inbox.request(move |replica, _| replica.is_replicated(event)).await
             != Some(true)
         {
             return Ok(false);

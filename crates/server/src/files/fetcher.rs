@@ -110,12 +110,13 @@ impl Fetcher {
     /// the server is stopping.
     async fn schedule(&mut self, demanded: BTreeSet<Identity>) -> Option<()> {
         let known: Vec<Identity> = self.attempts.keys().copied().collect();
-        let asked: Vec<Identity> = demanded.iter().copied().collect();
+        let requested: Vec<Identity> = demanded.iter().copied().collect();
         let (current, next) = (self.files.0.services.inbox)
-            .ask(move |replica, now| {
+            .request(move |replica, now| {
                 let ledger = replica.files();
                 let of = |message: &Identity| Some((*message, ledger.wanted(now.time, message)?));
-                let current: BTreeMap<_, _> = known.iter().chain(&asked).filter_map(of).collect();
+                let current: BTreeMap<_, _> =
+                    known.iter().chain(&requested).filter_map(of).collect();
                 let new =
                     ledger.all_wanted(now.time).filter(|it| !current.contains_key(&it.message));
                 let next: Vec<WantedFile> = new.take(FETCHES_MAX).collect();
@@ -257,7 +258,7 @@ async fn fetch(
         let Some(part) = requested.pop_front() else { return Ok(()) };
         let data = stream.next_part().await?;
         let bytes = data.bytes.len() as u64;
-        files.store((file.clone(), attachment.clone()), part, data.bytes).await?;
+        files.store(file.clone(), attachment.clone(), part, data.bytes).await?;
         files.0.services.inbox.submit(move |replica, _| replica.on_file_fetch(&message, bytes));
     }
 }

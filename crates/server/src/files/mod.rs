@@ -119,7 +119,8 @@ impl Files {
     pub(crate) fn start(
         services: FileServices,
         replica: &mut Replica,
-        (endpoint, gates): (Endpoint, Gates),
+        endpoint: Endpoint,
+        gates: Gates,
     ) -> io::Result<(Self, FileThreads)> {
         let mut orphans = BTreeSet::new();
         for (message, completeness) in services.folder.list()? {

@@ -33,8 +33,8 @@ pub(crate) struct Transfer {
     file: Arc<StoredFile>,
 }
 
-fn unavailable(why: impl ToString) -> TransferRefusal {
-    TransferRefusal::new(RefusalCode::Unavailable, why.to_string())
+fn unavailable(reason: impl ToString) -> TransferRefusal {
+    TransferRefusal::new(RefusalCode::Unavailable, reason.to_string())
 }
 
 fn stopping() -> TransferRefusal {
@@ -72,13 +72,14 @@ impl Files {
 
     async fn authorize(&self, ticket: FileTicket) -> Result<Transfer, TransferRefusal> {
         let (lookup, file) = self.open(ticket.message).await.map_err(unavailable)?;
-        let line = match &lookup {
-            FileLookup::Live(line, _) => Some(line.clone()),
+        let message = match &lookup {
+            FileLookup::Live(message, _) => Some(message.clone()),
             FileLookup::Deleted(_) | FileLookup::Unknown => None,
         };
         let inbox = &self.0.services.inbox;
-        let check =
-            inbox.ask(move |replica, now| replica.authorize_transfer(now, &ticket, line.as_ref()));
+        let check = inbox.request(move |replica, now| {
+            replica.authorize_transfer(now, &ticket, message.as_ref())
+        });
         check.await.ok_or_else(stopping)??;
         match lookup {
             FileLookup::Live(_, attachment) => {
@@ -95,7 +96,8 @@ impl Files {
     /// Verifies and stores a part, if the disk has space.
     pub(super) async fn store(
         &self,
-        (file, attachment): (Arc<StoredFile>, Arc<Attachment>),
+        file: Arc<StoredFile>,
+        attachment: Arc<Attachment>,
         part: Part,
         bytes: Vec<u8>,
     ) -> Result<(), WriteError> {
@@ -141,8 +143,9 @@ impl Transfer {
                     return Err(unavailable("this server lacks that part of the file"));
                 }
             } else if waited >= SEARCH_WAIT && self.status().await?.state == FileState::Incomplete {
-                let why = "the upload was not finished, or the servers that have the file are down";
-                return Err(TransferRefusal::new(RefusalCode::Incomplete, why));
+                let reason =
+                    "the upload was not finished, or the servers that have the file are down";
+                return Err(TransferRefusal::new(RefusalCode::Incomplete, reason));
             } else if waited >= READ_WAIT {
                 return Err(unavailable("the file has not reached this server yet"));
             } else {
@@ -170,7 +173,7 @@ impl Transfer {
     pub(crate) async fn store(&self, part: Part, bytes: Vec<u8>) -> Result<(), TransferRefusal> {
         let message = self.ticket.message;
         self.reauthorize().await?;
-        self.files.store((self.file.clone(), self.attachment.clone()), part, bytes).await?;
+        self.files.store(self.file.clone(), self.attachment.clone(), part, bytes).await?;
         self.files
             .0
             .services
@@ -183,7 +186,7 @@ impl Transfer {
     pub(crate) async fn status(&self) -> Result<TransferStatus, TransferRefusal> {
         let missing = self.file.missing().borrow().iter().copied().collect();
         let (inbox, message) = (&self.files.0.services.inbox, self.ticket.message);
-        let state = inbox.ask(move |replica, now| replica.file_state(now, &message)).await;
+        let state = inbox.request(move |replica, now| replica.file_state(now, &message)).await;
         let (state, replicas) = state.ok_or_else(stopping)?.unwrap_or((FileState::Incomplete, 0));
         Ok(TransferStatus { missing, state, replicas: u16::try_from(replicas).unwrap_or(u16::MAX) })
     }

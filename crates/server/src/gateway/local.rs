@@ -21,7 +21,7 @@ const RETRY_MS: u32 = 1000;
 /// Why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Rejection {
-    pub(super) why: Why,
+    pub(super) cause: Why,
     /// The message for the user.
     pub(super) reason: String,
     /// When to try again, or 0 if that would not help.
@@ -31,7 +31,7 @@ pub(super) struct Rejection {
 impl Rejection {
     /// This server can't serve the request now, but another may.
     pub(super) fn unavailable(reason: impl Into<String>) -> Self {
-        Self { why: Code::NotReady.into(), reason: reason.into(), retry_ms: RETRY_MS }
+        Self { cause: Code::NotReady.into(), reason: reason.into(), retry_ms: RETRY_MS }
     }
 
     pub(super) fn stopping() -> Self {
@@ -55,7 +55,7 @@ pub(super) struct LocalSession {
 impl LocalSession {
     /// Opens an unattended session for a client at this address. It never creates a guest.
     pub(super) async fn open(sessions: &Sessions, from: IpAddr) -> Result<Self, Rejection> {
-        let permit = sessions.acquire(from).map_err(|full| Rejection::unavailable(full.why))?;
+        let permit = sessions.acquire(from).map_err(|full| Rejection::unavailable(full.reason))?;
         let source = ClientSource { guests: GuestPolicy::Refused, from: Some(from) };
         let session = sessions.open(SessionOptions { deadline: None, source }).await;
         let session = Self {
@@ -90,8 +90,8 @@ impl LocalSession {
     pub(super) async fn send_feature<F: Feature>(&mut self, feature: &F) -> Result<(), Rejection> {
         self.last_request += 1;
         let (request, what) = (RequestId(self.last_request), chatty_core::types::to_bytes(feature));
-        let asked = Asked { request, mid: Mid::default(), number: F::NUMBER, what };
-        self.send(Request::Feature(asked)).await
+        let payload = Asked { request, mid: Mid::default(), number: F::NUMBER, what };
+        self.send(Request::Feature(payload)).await
     }
 
     /// Sends a request and returns all items up to its response, which is the last.
@@ -136,11 +136,11 @@ impl LocalSession {
             match self.items.pop_front() {
                 Some(Item::Refused(Refused { request, code, reason, retry_ms })) => {
                     let detail = self.detail.take().filter(|detail| detail.request == request);
-                    let why = detail.map_or_else(|| code.into(), |detail| detail.why);
-                    return Err(Rejection { why, reason, retry_ms });
+                    let cause = detail.map_or_else(|| code.into(), |detail| detail.why);
+                    return Err(Rejection { cause, reason, retry_ms });
                 }
-                Some(Item::Fact(fact)) if fact.number == RefusalDetail::NUMBER => {
-                    self.detail = RefusalDetail::read(&fact);
+                Some(Item::Fact(update)) if update.number == RefusalDetail::NUMBER => {
+                    self.detail = RefusalDetail::read(&update);
                 }
                 Some(item) => return Ok(item),
                 None => self.receive().await?,

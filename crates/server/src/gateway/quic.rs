@@ -17,11 +17,11 @@ const FULL_WINDOW_CLIENTS: usize = 256;
 /// Serves a client until its connection ends.
 pub(crate) async fn serve(sessions: Sessions, connection: Connection) {
     let from = connection.remote_address().ip();
-    let place = match sessions.acquire(from) {
-        Ok(place) => place,
-        Err(full) => return close::close(&connection, full.code, &full.why),
+    let permit = match sessions.acquire(from) {
+        Ok(permit) => permit,
+        Err(full) => return close::close(&connection, full.code, &full.reason),
     };
-    if place.address.nth > FULL_WINDOW_CLIENTS {
+    if permit.address.nth > FULL_WINDOW_CLIENTS {
         shrink_send_window(&connection);
     }
     let opened = tokio::time::timeout(OPEN_LIMIT, connection.accept_bi()).await;
@@ -30,12 +30,12 @@ pub(crate) async fn serve(sessions: Sessions, connection: Connection) {
         Ok(Err(_)) => return,
         Err(_) => return close::close(&connection, PROTOCOL, "no stream was opened"),
     };
-    let terms =
+    let options =
         SessionOptions { source: sessions.native_source(Some(from)), ..SessionOptions::default() };
-    let Some(session): Option<Session> = sessions.open(terms).await else { return };
+    let Some(session): Option<Session> = sessions.open(options).await else { return };
     tokio::spawn(write(session.clone(), FrameWriter::new(to), connection.clone()));
-    let ended = session.read(stream, terms).await;
-    close::close(&connection, ended.code, &ended.why);
+    let ended = session.read(stream, options).await;
+    close::close(&connection, ended.code, &ended.reason);
     session.end().await;
 }
 

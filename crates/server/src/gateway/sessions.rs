@@ -61,12 +61,12 @@ pub(super) struct SessionPermit {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct SessionEnd {
     pub(super) code: u32,
-    pub(super) why: String,
+    pub(super) reason: String,
 }
 
 impl SessionEnd {
-    pub(super) fn new(code: u32, why: impl Into<String>) -> Self {
-        Self { code, why: why.into() }
+    pub(super) fn new(code: u32, reason: impl Into<String>) -> Self {
+        Self { code, reason: reason.into() }
     }
 
     /// Encodes the reason as an item, for transports that cannot carry a close reason. A normal
@@ -74,15 +74,15 @@ impl SessionEnd {
     pub(super) fn as_item(&self) -> Option<EncodedFrame> {
         match self.code {
             DONE => None,
-            FULL => refusal(Code::Busy, &self.why, FULL_RETRY_MS),
-            _ => refusal(Code::Protocol, &self.why, 0),
+            FULL => refusal(Code::Busy, &self.reason, FULL_RETRY_MS),
+            _ => refusal(Code::Protocol, &self.reason, 0),
         }
     }
 }
 
 /// An item that ends a session, or keeps it from beginning.
-fn refusal(code: Code, why: &str, retry_ms: u32) -> Option<EncodedFrame> {
-    let (request, reason) = (RequestId(0), why.to_owned());
+fn refusal(code: Code, cause: &str, retry_ms: u32) -> Option<EncodedFrame> {
+    let (request, reason) = (RequestId(0), cause.to_owned());
     let item = Item::Refused(Refused { request, code, reason, retry_ms });
     encode(&item).ok().map(|bytes| EncodedFrame { bytes, cost: 0 })
 }
@@ -99,14 +99,14 @@ pub(super) struct SessionOptions {
 impl Sessions {
     /// For this many sessions in all, and this many from one address.
     pub(crate) fn new(
-        doors: InboxSender,
+        inbox: InboxSender,
         sessions: usize,
         address_sessions: usize,
         guests: GuestPolicy,
     ) -> Self {
         let room = sessions.saturating_add(SPARE).min(Semaphore::MAX_PERMITS);
         Self {
-            inbox: doors,
+            inbox,
             next: Arc::new(AtomicU64::new(1)),
             capacity: Arc::new(Semaphore::new(room)),
             long: Arc::new(Semaphore::new(LONG_ATTACHES_MAX)),
@@ -139,14 +139,14 @@ impl Sessions {
     }
 
     /// Registers a new client with the replica. Returns `None` if the server is stopping.
-    pub(super) async fn open<F>(&self, terms: SessionOptions) -> Option<Session<F>>
+    pub(super) async fn open<F>(&self, options: SessionOptions) -> Option<Session<F>>
     where
         Arc<SendQueue<F>>: Into<SessionQueue>,
     {
         let id = SessionId(self.next.fetch_add(1, Ordering::Relaxed));
         let queue = Arc::new(SendQueue::<F>::default());
         self.inbox
-            .send_bounded(InboxEvent::SessionUp(id, queue.clone().into(), terms.source), 0)
+            .send_bounded(InboxEvent::SessionUp(id, queue.clone().into(), options.source), 0)
             .await
             .ok()?;
         Some(Session { id, queue, inbox: self.inbox.clone(), long: self.long.clone() })
@@ -168,12 +168,12 @@ impl Session {
     pub(super) async fn read<R: AsyncRead + Unpin>(
         &self,
         from: R,
-        terms: SessionOptions,
+        options: SessionOptions,
     ) -> SessionEnd {
         let mut from = FrameReader::new(from);
         from.set_max_length(REQUEST_BYTES_MAX);
         let mut first = AttachState::Awaited;
-        let mut by = terms.deadline;
+        let mut by = options.deadline;
         loop {
             let next = match by.take() {
                 None => from.next().await,
@@ -194,13 +194,13 @@ impl Session {
                     if matches!(first, AttachState::Awaited)
                         && usize::try_from(length).is_ok_and(|bytes| bytes <= ATTACH_BYTES_MAX) =>
                 {
-                    let Ok(place) = self.long.clone().try_acquire_owned() else {
+                    let Ok(permit) = self.long.clone().try_acquire_owned() else {
                         return SessionEnd::new(
                             FULL,
                             "too many large attach requests at once; try again",
                         );
                     };
-                    first = AttachState::Long(place);
+                    first = AttachState::Long(permit);
                     from.set_max_length(ATTACH_BYTES_MAX);
                     continue;
                 }

@@ -60,11 +60,11 @@ struct Files {
 }
 
 impl Files {
-    fn of(proof: &ServerCredentials) -> Self {
+    fn of(credentials: &ServerCredentials) -> Self {
         Self {
-            cert: proof.credentials.cert_pem.clone(),
-            key: proof.credentials.key_pem.clone(),
-            authority: proof.authority_pem.clone(),
+            cert: credentials.credentials.cert_pem.clone(),
+            key: credentials.credentials.key_pem.clone(),
+            authority: credentials.authority_pem.clone(),
         }
     }
 }
@@ -73,20 +73,21 @@ impl CertificateReloader {
     /// Creates the reloader for a server's QUIC endpoint and web listener.
     pub(crate) fn new(
         config: Config,
-        (endpoint, page): (Endpoint, Certificates),
-        doors: InboxSender,
-        proof: &ServerCredentials,
-        bells: Vec<(Slot, Arc<Notify>)>,
+        endpoint: Endpoint,
+        web: Certificates,
+        inbox: InboxSender,
+        credentials: &ServerCredentials,
+        redial_signals: Vec<(Slot, Arc<Notify>)>,
     ) -> Self {
-        let validity = proof.validity;
-        let state = State { current: Files::of(proof), validity, to_redial: VecDeque::new() };
-        doors.send(certificate(validity));
+        let validity = credentials.validity;
+        let state = State { current: Files::of(credentials), validity, to_redial: VecDeque::new() };
+        inbox.send(certificate(validity));
         Self {
             config: Arc::new(config),
             endpoint,
-            web: page,
-            inbox: doors,
-            redial_signals: bells.into(),
+            web,
+            inbox,
+            redial_signals: redial_signals.into(),
             state: Arc::new(Mutex::new(state)),
         }
     }
@@ -119,23 +120,25 @@ impl CertificateReloader {
 
     /// Reloads the cluster certificate.
     fn reload_own(&self) -> Result<String, String> {
-        let proof = credentials::load(&self.config).map_err(|error| error.to_string())?;
-        let files = Files::of(&proof);
+        let credentials = credentials::load(&self.config).map_err(|error| error.to_string())?;
+        let files = Files::of(&credentials);
         let mut state = self.state();
         if state.current == files {
             return Ok(format!("certificate unchanged: {}", describe_validity(state.validity)));
         }
-        if let Err(error) = self.endpoint.reload(&proof.credentials, &proof.authority_pem) {
+        if let Err(error) =
+            self.endpoint.reload(&credentials.credentials, &credentials.authority_pem)
+        {
             let file = self.config.certificate.display();
             return Err(format!("{file}: {error}; the server keeps its current certificate"));
         }
-        self.web.set_cluster_certificate(&proof);
+        self.web.set_cluster_certificate(&credentials);
         state.current = files;
-        state.validity = proof.validity;
+        state.validity = credentials.validity;
         state.to_redial = self.redial_signals.iter().map(|(slot, _)| slot.clone()).collect();
         drop(state);
-        self.inbox.send(certificate(proof.validity));
-        let what = format!("loaded a new certificate: {}", describe_validity(proof.validity));
+        self.inbox.send(certificate(credentials.validity));
+        let what = format!("loaded a new certificate: {}", describe_validity(credentials.validity));
         tracing::info!("{what}");
         Ok(what)
     }
@@ -158,9 +161,9 @@ impl CertificateReloader {
                 }
             }
             tokio::time::sleep(POLL_INTERVAL).await;
-            let why = self.reload_now().await.err().unwrap_or_default();
-            times = if why == failed { times.saturating_add(1) } else { 1 };
-            failed = why;
+            let error = self.reload_now().await.err().unwrap_or_default();
+            times = if error == failed { times.saturating_add(1) } else { 1 };
+            failed = error;
             // Files that are replaced one after the other match again by the next check, so only
             // warn the second time.
             if !failed.is_empty() && times == 2 {
@@ -277,8 +280,9 @@ struct AlertThrottle {
 impl AlertThrottle {
     fn check(&mut self, now: Duration, alert: Option<Alert>) -> Option<Alert> {
         let alert = alert?;
-        let said = self.last.is_some_and(|(said, at)| said == alert && now < at + REPEAT_AFTER);
-        if said {
+        let is_logged =
+            self.last.is_some_and(|(is_logged, at)| is_logged == alert && now < at + REPEAT_AFTER);
+        if is_logged {
             return None;
         }
         self.last = Some((alert, now));
@@ -296,27 +300,27 @@ mod tests {
 
     #[test]
     fn expiry_warns_daily_from_30_days_and_errors_from_7() {
-        let mut alarm = AlertThrottle::default();
-        let mut said = Vec::new();
+        let mut throttle = AlertThrottle::default();
+        let mut sent = Vec::new();
         for hour in 0..24 * 95 {
             let now = Duration::from_hours(hour);
             let left = days(90).saturating_sub(now);
-            said.extend(alarm.check(now, Alert::of_left(left)).map(|alert| (alert, left)));
+            sent.extend(throttle.check(now, Alert::of_left(left)).map(|alert| (alert, left)));
         }
-        let count = |alert| said.iter().filter(|(said, _)| *said == alert).count();
+        let count = |alert| sent.iter().filter(|(sent, _)| *sent == alert).count();
         assert_eq!(
             (count(Alert::ExpiresSoon), count(Alert::Urgent), count(Alert::Expired)),
             (23, 7, 5)
         );
-        let first = |alert| said.iter().find(|(said, _)| *said == alert).unwrap().1;
+        let first = |alert| sent.iter().find(|(sent, _)| *sent == alert).unwrap().1;
         assert!(first(Alert::ExpiresSoon) < days(30) && first(Alert::ExpiresSoon) > days(29));
         assert!(first(Alert::Urgent) < days(7) && first(Alert::Urgent) > days(6));
     }
 
     #[test]
     fn web_certificate_warns_once_renewal_is_overdue() {
-        let told = |left| Alert::for_web(days(left), days(90));
+        let alert_for = |left| Alert::for_web(days(left), days(90));
         let (soon, over) = (Some(Alert::ExpiresSoon), Some(Alert::Expired));
-        assert_eq!([30, 18, 17, 0].map(told), [None, None, soon, over]);
+        assert_eq!([30, 18, 17, 0].map(alert_for), [None, None, soon, over]);
     }
 }

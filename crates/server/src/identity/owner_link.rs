@@ -51,10 +51,10 @@ pub(crate) struct OwnerLinks {
 
 impl OwnerLinks {
     /// Uses the cluster that a server belongs to.
-    pub(crate) fn of(config: &Config, proof: &ServerCredentials) -> Self {
-        let authority = CertificateDer::from_pem_slice(proof.authority_pem.as_bytes()).ok();
+    pub(crate) fn of(config: &Config, credentials: &ServerCredentials) -> Self {
+        let authority = CertificateDer::from_pem_slice(credentials.authority_pem.as_bytes()).ok();
         let url = authority.map(|authority| url(&config.servers, Fingerprint::of(&authority)));
-        Self { url, cluster: proof.identity.cluster, key: proof.token_key.clone() }
+        Self { url, cluster: credentials.identity.cluster, key: credentials.token_key.clone() }
     }
 
     /// Creates a link that works once, for a day.
@@ -72,8 +72,8 @@ impl OwnerLinks {
     /// See [`NoRandomness`].
     pub(crate) fn link_at(&self, made_ms: u64) -> Result<Secret, NoRandomness> {
         let pass = OwnerPass { made_ms, number: random::bits64()? };
-        let place = self.url.as_deref().unwrap_or_default();
-        Ok(link(place, LinkPurpose::Own, &pass.seal(&self.key, self.cluster)))
+        let url = self.url.as_deref().unwrap_or_default();
+        Ok(link(url, LinkPurpose::Own, &pass.seal(&self.key, self.cluster)))
     }
 }
 
@@ -101,13 +101,13 @@ mod tests {
 
     #[test]
     fn link_names_the_cluster_and_has_a_valid_pass() {
-        let place = format!("chatty://127.0.0.1:7400/#{}", "0".repeat(64));
+        let url = format!("chatty://127.0.0.1:7400/#{}", "0".repeat(64));
         let (cluster, key) = (ClusterId::new(5), TokenKey::new([1; 32]));
-        let links = OwnerLinks { url: Some(place.clone()), cluster, key: key.clone() };
+        let links = OwnerLinks { url: Some(url.clone()), cluster, key: key.clone() };
         let (first, second) = (links.link().unwrap(), links.link().unwrap());
         assert_ne!(first, second);
         let (there, purpose, secret) = parts(first.reveal()).unwrap();
-        assert_eq!((there, purpose), (place.as_str(), LinkPurpose::Own));
+        assert_eq!((there, purpose), (url.as_str(), LinkPurpose::Own));
         let pass = OwnerPass::open(&secret, &key, cluster).unwrap();
         assert!(pass.is_valid(unix_ms(SystemTime::now())));
     }

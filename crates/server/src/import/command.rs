@@ -91,10 +91,10 @@ fn import(
         skipped_rooms: HashMap::new(),
         capacities: HashMap::new(),
     };
-    run.execute().map_err(|why| match args.dry_run {
-        true => why.to_string(),
+    run.execute().map_err(|cause| match args.dry_run {
+        true => cause.to_string(),
         false => {
-            format!("{why}\nThe import is incomplete. Run the same command again to resume it.")
+            format!("{cause}\nThe import is incomplete. Run the same command again to resume it.")
         }
     })?;
     Ok(if args.json { run.summary.to_json().to_string() } else { run.summary.to_string() })
@@ -114,7 +114,7 @@ impl Connection<'_> {
         request.send(&mut self.stream).map_err(lost)?;
         loop {
             match Response::receive(&mut self.stream).map_err(lost)? {
-                Response::Failed(why) => return Err(io::Error::other(why)),
+                Response::Failed(reason) => return Err(io::Error::other(reason)),
                 Response::Waiting(what) => {
                     if self.bar.is_hidden() && what != self.awaited {
                         print_err(format!("waiting for {what}"));
@@ -179,8 +179,8 @@ impl<'a> ImportRun<'a> {
         let Response::Room { outcome, capacity } = self.server.call(&Request::Room(new))? else {
             return Err(unexpected());
         };
-        if let RoomOutcome::Skipped(why) = &outcome {
-            self.skipped_rooms.insert(&room.id, why.clone());
+        if let RoomOutcome::Skipped(reason) = &outcome {
+            self.skipped_rooms.insert(&room.id, reason.clone());
         }
         self.capacities
             .extend(capacity.map(|it| (RoomId::imported(&catalog.source, &room.id), it)));
@@ -196,8 +196,8 @@ impl<'a> ImportRun<'a> {
             let record = record.map_err(|error| io::Error::other(error.to_string()))?;
             self.server.bar.inc(1);
             let converted = converter.convert(&record);
-            if let Some(why) = self.skipped_rooms.get(record.room.as_str()) {
-                self.summary.skipped.add(why, || converted.place);
+            if let Some(reason) = self.skipped_rooms.get(record.room.as_str()) {
+                self.summary.skipped.add(reason, || converted.location);
             } else if let Some(file @ record::File { path: Some(path), .. }) = &record.file {
                 self.send_batch(std::mem::take(&mut batch))?;
                 self.send_with_file(converted, file, path)?;
@@ -218,18 +218,19 @@ impl<'a> ImportRun<'a> {
         if batch.is_empty() {
             return Ok(None);
         }
-        let split = |it: Converted| ((it.message.identity.room, it.place, it.losses), it.message);
+        let split =
+            |it: Converted| ((it.message.identity.room, it.location, it.losses), it.message);
         let (details, messages): (Vec<_>, Vec<_>) = batch.into_iter().map(split).unzip();
         let Response::Messages(mut outcomes) = self.server.call(&Request::Messages(messages))?
         else {
             return Err(unexpected());
         };
-        for ((room, place, losses), outcome) in details.into_iter().zip(&outcomes) {
-            self.summary.count(outcome, &place);
+        for ((room, location, losses), outcome) in details.into_iter().zip(&outcomes) {
+            self.summary.count(outcome, &location);
             if *outcome != ImportOutcome::Added {
                 continue;
             }
-            losses.into_iter().for_each(|loss| self.summary.notes.add(loss, || place.clone()));
+            losses.into_iter().for_each(|loss| self.summary.notes.add(loss, || location.clone()));
             match self.capacities.get_mut(&room) {
                 Some(0) => self.summary.over_retention += 1,
                 Some(capacity) => *capacity -= 1,
@@ -248,8 +249,8 @@ impl<'a> ImportRun<'a> {
     ) -> io::Result<()> {
         let file = match CheckedFile::read(self.archive, record, path) {
             Ok(file) => file,
-            Err(why) => {
-                let example = || format!("{}: {why}", converted.place);
+            Err(error) => {
+                let example = || format!("{}: {error}", converted.location);
                 self.summary.skipped.add("its file is missing or damaged", example);
                 return Ok(());
             }

@@ -28,7 +28,7 @@ pub(super) struct Converter<'a> {
 pub(super) struct Converted {
     pub(super) message: ImportedMessage,
     /// Where to find it in the archive.
-    pub(super) place: String,
+    pub(super) location: String,
     pub(super) losses: Vec<&'static str>,
 }
 
@@ -86,8 +86,9 @@ impl<'a> Converter<'a> {
         message.rank = u16::try_from(rank).unwrap_or(u16::MAX);
 
         let room = catalog.rooms.get(&record.room).filter(|room| !room.name.is_empty());
-        let place = format!("{} at {}", room.map_or(&record.room, |room| &room.name), record.time);
-        Converted { message, place, losses }
+        let location =
+            format!("{} at {}", room.map_or(&record.room, |room| &room.name), record.time);
+        Converted { message, location, losses }
     }
 
     /// A reply whose parent is missing replies to the start of its thread.

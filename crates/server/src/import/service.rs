@@ -73,7 +73,7 @@ impl From<ImportError> for Obstacle {
     fn from(error: ImportError) -> Self {
         match error {
             ImportError::Busy => Self::Other("the servers to store the rooms".into()),
-            ImportError::Refused(why) => Self::Blocked(ImportBlocked::Refused(why)),
+            ImportError::Refused(reason) => Self::Blocked(ImportBlocked::Refused(reason)),
         }
     }
 }
@@ -94,9 +94,9 @@ impl ImportService {
             let is_last = matches!(request, Request::Finish);
             match session.execute(request).await {
                 Ok(response) => response.send(session.stream).await?,
-                Err(why) => {
-                    tracing::warn!("an import has stopped: {why}");
-                    return Response::Failed(why.to_string()).send(session.stream).await;
+                Err(error) => {
+                    tracing::warn!("an import has stopped: {error}");
+                    return Response::Failed(error.to_string()).send(session.stream).await;
                 }
             }
             if is_last {
@@ -113,8 +113,8 @@ impl Session<'_> {
                 self.begin(source, is_dry_run).await?;
             }
             Request::Begin { .. } => {
-                let why = "this chatty-server is a different version from the running one";
-                return Err(io::Error::other(why));
+                let reason = "this chatty-server is a different version from the running one";
+                return Err(io::Error::other(reason));
             }
             Request::User(user) => return self.user(user).await,
             Request::Room(room) => return self.room(room).await,
@@ -143,7 +143,7 @@ impl Session<'_> {
         let (mut reported_at, mut had_quorum_at) = (Instant::now(), Instant::now());
         loop {
             let (step, state) = (step.clone(), self.state.clone());
-            let result = self.service.inbox.ask(move |replica, now| {
+            let result = self.service.inbox.request(move |replica, now| {
                 step(replica, now, &mut state.lock().unwrap_or_else(PoisonError::into_inner))
             });
             let obstacle = match result.await {
@@ -157,8 +157,8 @@ impl Session<'_> {
                 return Err(io::Error::other("a majority of the servers must be running"));
             }
             let awaited = match obstacle {
-                Obstacle::Blocked(ImportBlocked::Refused(why)) => {
-                    return Err(io::Error::other(why));
+                Obstacle::Blocked(ImportBlocked::Refused(reason)) => {
+                    return Err(io::Error::other(reason));
                 }
                 Obstacle::Blocked(ImportBlocked::Servers(names)) => {
                     Vec::from_iter(names.iter().map(Slot::as_str)).join(" and ")

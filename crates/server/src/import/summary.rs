@@ -43,19 +43,20 @@ impl<'a> Summary<'a> {
         }
     }
 
-    /// Counts a message that the server has seen. `place` says where it is in the archive.
-    pub(super) fn count(&mut self, outcome: &ImportOutcome, place: &str) {
+    /// Counts a message that the server has seen. `location` says where it is in the archive.
+    pub(super) fn count(&mut self, outcome: &ImportOutcome, location: &str) {
         let (reason, detail) = match outcome {
             ImportOutcome::Added => return self.imported += 1,
             ImportOutcome::Present => return self.present += 1,
             ImportOutcome::Deleted => ("deleted since an earlier import", None),
             ImportOutcome::Expired => ("older than the room's retention limit", None),
             ImportOutcome::Future => ("dated in the future", None),
-            ImportOutcome::FileRefused(why) => ("its file exceeds a storage limit", Some(why)),
-            ImportOutcome::Invalid(why) => ("not a valid message", Some(why)),
+            ImportOutcome::FileRefused(cause) => ("its file exceeds a storage limit", Some(cause)),
+            ImportOutcome::Invalid(cause) => ("not a valid message", Some(cause)),
             _ => ("refused by the server", None),
         };
-        self.skipped.add(reason, || detail.map_or(place.into(), |why| format!("{place}: {why}")));
+        self.skipped
+            .add(reason, || detail.map_or(location.into(), |cause| format!("{location}: {cause}")));
     }
 
     fn skipped_total(&self) -> u64 {
@@ -79,7 +80,7 @@ impl<'a> Summary<'a> {
             let (status, name, reason) = match outcome {
                 RoomOutcome::Created(name) => ("created", Some(name), None),
                 RoomOutcome::Exists(name) => ("present", Some(name), None),
-                RoomOutcome::Skipped(why) => ("skipped", None, Some(why)),
+                RoomOutcome::Skipped(cause) => ("skipped", None, Some(cause)),
             };
             json!({
                 "id": room.id, "kind": room.kind, "original_name": room.name,
@@ -116,7 +117,7 @@ impl<'a> Summary<'a> {
                     let kind = if room.kind == RoomKind::Public { "public" } else { "private" };
                     writeln!(f, "  The {kind} room {original} gets the name {name}.")?;
                 }
-                RoomOutcome::Skipped(why) => writeln!(f, "  {original} is skipped: {why}.")?,
+                RoomOutcome::Skipped(reason) => writeln!(f, "  {original} is skipped: {reason}.")?,
                 RoomOutcome::Created(_) | RoomOutcome::Exists(_) => {}
             }
         }

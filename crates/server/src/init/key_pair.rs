@@ -213,7 +213,7 @@ mod tests {
     use crate::system::file_owner::as_owner_of;
 
     /// A cluster, and one of its servers.
-    fn made() -> (TempDir, ServerLayout) {
+    fn create_cluster() -> (TempDir, ServerLayout) {
         let dir = TempDir::new().unwrap();
         init(dir.path(), &ClusterSpec::default()).unwrap();
         let server = Layout::of(dir.path()).server(&Slot::new("s2").unwrap());
@@ -241,7 +241,7 @@ mod tests {
 
     #[test]
     fn restored_pair_is_kept_if_it_matches_the_data() {
-        let (dir, s2) = made();
+        let (dir, s2) = create_cluster();
         let first = read(&s2);
         write_data(&s2);
         reissue(dir.path(), "s2").unwrap();
@@ -258,7 +258,7 @@ mod tests {
 
     #[test]
     fn restored_certificate_without_its_key_gets_a_new_key() {
-        let (dir, s2) = made();
+        let (dir, s2) = create_cluster();
         let first = identity(&s2);
         write_data(&s2);
         reissue(dir.path(), "s2").unwrap();
@@ -267,17 +267,17 @@ mod tests {
         init(dir.path(), &ClusterSpec::default()).unwrap();
 
         assert_eq!(identity(&s2), first);
-        let mended = read(&s2);
-        assert!(has_key(&s2, &mended[0]));
+        let repaired = read(&s2);
+        assert!(has_key(&s2, &repaired[0]));
 
         reissue(dir.path(), "s2").unwrap();
-        let kept = ["server.0.pem", "server.0.key"].map(|file| s2.dir.join(file));
-        assert_eq!(kept.map(|file| fs::read_to_string(file).unwrap()), mended, "of one pair");
+        let backups = ["server.0.pem", "server.0.key"].map(|file| s2.dir.join(file));
+        assert_eq!(backups.map(|file| fs::read_to_string(file).unwrap()), repaired, "of one pair");
     }
 
     #[test]
     fn second_init_renews_an_expiring_certificate_with_the_same_key() {
-        let (dir, s2) = made();
+        let (dir, s2) = create_cluster();
         let [_, key] = read(&s2);
         renew(dir.path(), &["s2".to_owned()], Duration::from_hours(24)).unwrap();
 
@@ -293,34 +293,34 @@ mod tests {
         if !nix::unistd::Uid::effective().is_root() {
             return; // only root can switch users
         }
-        let (dir, s2) = made();
+        let (dir, s2) = create_cluster();
         let (layout, before) = (Layout::of(dir.path()), read(&s2));
         let (authority, newest) = (load_authority(&layout).unwrap(), identity(&s2));
         for folder in [dir.path(), &layout.servers(), &s2.dir] {
             chown(folder, Some(65534), Some(65534)).unwrap();
         }
-        let told = as_owner_of(&s2.dir, || repair(&layout, &authority, &newest)).unwrap();
-        assert_eq!((told, read(&s2)), (None, before));
+        let outcome = as_owner_of(&s2.dir, || repair(&layout, &authority, &newest)).unwrap();
+        assert_eq!((outcome, read(&s2)), (None, before));
     }
 
     #[test]
     fn restored_pair_without_data_is_replaced_and_saved() {
-        let (dir, s2) = made();
+        let (dir, s2) = create_cluster();
         let first = read(&s2);
         let newest = reissue(dir.path(), "s2").unwrap();
         bring_back(&s2, "pem");
         bring_back(&s2, "key");
 
         let layout = Layout::of(dir.path());
-        let told = repair(&layout, &load_authority(&layout).unwrap(), &newest).unwrap().unwrap();
+        let outcome = repair(&layout, &load_authority(&layout).unwrap(), &newest).unwrap().unwrap();
 
         assert_eq!(identity(&s2), newest);
-        let kept = ["server.0.pem", "server.0.key"].map(|file| s2.dir.join(file));
-        assert!(told.ends_with(&format!(
+        let backups = ["server.0.pem", "server.0.key"].map(|file| s2.dir.join(file));
+        assert!(outcome.ends_with(&format!(
             "kept as {} and {}",
-            kept[0].display(),
-            kept[1].display()
+            backups[0].display(),
+            backups[1].display()
         )));
-        assert_eq!(kept.map(|file| fs::read_to_string(file).unwrap()), first);
+        assert_eq!(backups.map(|file| fs::read_to_string(file).unwrap()), first);
     }
 }

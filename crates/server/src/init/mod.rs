@@ -223,19 +223,19 @@ impl Cluster {
     /// Prints the owner link of a new cluster, once. If that is interrupted or fails, the next call
     /// prints it. Prints nothing if the cluster's token key is missing.
     pub(crate) fn print_owner_link(&self, person: &mut impl Write) {
-        let untold = self.layout.owner_link_pending();
-        if !untold.exists() {
+        let pending_marker = self.layout.owner_link_pending();
+        if !pending_marker.exists() {
             return;
         }
         let text = files::read(&self.layout.token_key()).unwrap_or_default();
         let Some((_, key)) = parse_token_key(&text) else { return };
-        let made = OwnerLinks { url: Some(self.url()), cluster: self.id, key }.link();
-        let Ok(link) = made else { return };
+        let links = OwnerLinks { url: Some(self.url()), cluster: self.id, key }.link();
+        let Ok(link) = links else { return };
         if write!(person, "\n{}", owner_link::instructions(&link, self.web_address().as_deref()))
             .is_ok()
         {
             // If the marker stays, the next call prints another link, which is harmless.
-            let _ = files::remove(&untold);
+            let _ = files::remove(&pending_marker);
         }
     }
 }
@@ -244,19 +244,19 @@ impl Cluster {
 ///
 /// # Errors
 /// See [`InitError`]. An interrupted call is finished by the next one.
-pub fn init(dir: &Path, wanted: &ClusterSpec) -> Result<Cluster, InitError> {
+pub fn init(dir: &Path, spec: &ClusterSpec) -> Result<Cluster, InitError> {
     if Layout::of(dir).is_adopted() {
         let advice = "add one with `chatty-server invite` and `join`, or replace the cluster's keys \
                       with `chatty-server recover --new-keys`";
         return Err(InitError::Adopted { dir: dir.to_owned(), advice: advice.into() });
     }
-    init_with(dir, wanted, Setup::default())
+    init_with(dir, spec, Setup::default())
 }
 
 /// The same as [`init`], with another [`Setup`]. An adopted cluster is only checked and opened.
 pub(crate) fn init_with(
     dir: &Path,
-    wanted: &ClusterSpec,
+    spec: &ClusterSpec,
     setup: Setup,
 ) -> Result<Cluster, InitError> {
     let layout = Layout::of(dir);
@@ -264,21 +264,21 @@ pub(crate) fn init_with(
         Some(record) if layout.is_adopted() => {
             let cluster = open(dir)?;
             // A script may repeat the options that created the cluster.
-            let is_as_created = wanted.check_against(dir, &record.servers()).is_ok();
+            let is_as_created = spec.check_against(dir, &record.servers()).is_ok();
             if !is_as_created {
-                wanted.check_against(dir, &cluster.servers)?;
+                spec.check_against(dir, &cluster.servers)?;
             }
             let with_data = cluster.with_only(|server| layout.server(&server.name).has_data());
             setup.check_guests(&layout, &with_data.servers)?;
             return Ok(cluster);
         }
         Some(record) => {
-            wanted.check_against(dir, &record.servers())?;
+            spec.check_against(dir, &record.servers())?;
             setup.check_guests(&layout, &record.servers())?;
             (load_authority(&layout)?, record)
         }
         None => {
-            let servers = wanted.servers()?;
+            let servers = spec.servers()?;
             leftovers::check(&layout)?;
             files::create_folder(&layout.authority_dir(), Readable::ByOwner)?;
             let authority = make_authority(&layout)?;
@@ -405,8 +405,8 @@ fn make_authority(layout: &Layout) -> Result<Authority, InitError> {
         return load_authority(layout);
     }
     let file = layout.authority_cert();
-    let made = Authority::generate(ClusterId::new(random::uuid_v4()?));
-    let authority = made.map_err(|source| InitError::Pki { file: file.clone(), source })?;
+    let created = Authority::generate(ClusterId::new(random::uuid_v4()?));
+    let authority = created.map_err(|source| InitError::Pki { file: file.clone(), source })?;
     files::write(&layout.authority_key(), &authority.key_pem(), Readable::ByOwner)?;
     files::write(&file, authority.cert_pem(), Readable::ByAll)?;
     Ok(authority)

@@ -53,16 +53,16 @@ mod tests {
     fn steps_differ_for_local_and_remote_servers() {
         let dir = TempDir::new().unwrap();
         let here = init(&dir.path().join("my cluster"), &ClusterSpec::default()).unwrap();
-        let told = next_steps(&here, Path::new("target/release/chatty-server"));
+        let steps = next_steps(&here, Path::new("target/release/chatty-server"));
         let config = dir.path().join("my cluster/servers/s3/server.toml");
         let command = format!("  target/release/chatty-server run --config '{}'", config.display());
-        assert!(told.lines().any(|line| line == command), "{told}");
-        assert!(told.contains("\n  target/release/chatty --cluster '"), "{told}");
+        assert!(steps.lines().any(|line| line == command), "{steps}");
+        assert!(steps.contains("\n  target/release/chatty --cluster '"), "{steps}");
 
         let named = vec![("s1".to_owned(), "10.0.0.1:7400".to_owned())];
         let there = ClusterSpec { named, ..ClusterSpec::default() };
         let there = init(&dir.path().join("there"), &there).unwrap();
-        let told = next_steps(&there, Path::new("chatty-server"));
-        assert!(told.contains("there/servers/s1 (reachable at 10.0.0.1:7400)"), "{told}");
+        let steps = next_steps(&there, Path::new("chatty-server"));
+        assert!(steps.contains("there/servers/s1 (reachable at 10.0.0.1:7400)"), "{steps}");
     }
 }

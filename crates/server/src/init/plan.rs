@@ -52,17 +52,17 @@ impl ClusterSpec {
 
     /// Checks that an existing cluster matches the request.
     pub(super) fn check_against(&self, dir: &Path, held: &[ServerAddr]) -> Result<(), InitError> {
-        let differs = |asked: String| {
+        let differs = |requested: String| {
             Err(InitError::Differs {
                 dir: dir.to_owned(),
                 is: describe(held),
-                asked,
+                asked: requested,
                 what: "omit the options, or use another --dir",
             })
         };
         if !self.named.is_empty() {
-            let asked = self.servers()?;
-            return if asked == held { Ok(()) } else { differs(describe(&asked)) };
+            let requested = self.servers()?;
+            return if requested == held { Ok(()) } else { differs(describe(&requested)) };
         }
         if let Some(count) = self.count
             && usize::from(count) != held.len()
@@ -72,8 +72,8 @@ impl ClusterSpec {
         }
         let Some(base_port) = self.base_port else { return Ok(()) };
         let count = u16::try_from(held.len()).ok();
-        let asked = Self { count, ..self.clone() }.servers()?;
-        if asked == held {
+        let requested = Self { count, ..self.clone() }.servers()?;
+        if requested == held {
             Ok(())
         } else {
             differs(format!("servers starting at port {base_port}"))

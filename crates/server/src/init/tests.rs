@@ -75,12 +75,12 @@ fn owner_link_is_printed_once_and_survives_an_interrupted_call() {
 
     // Like a closed pipe.
     cluster.print_owner_link(&mut std::io::Cursor::new([0_u8; 0]));
-    let mut told = Vec::new();
-    cluster.print_owner_link(&mut told);
-    let once = String::from_utf8(told.clone()).unwrap();
+    let mut events = Vec::new();
+    cluster.print_owner_link(&mut events);
+    let once = String::from_utf8(events.clone()).unwrap();
     assert!(once.starts_with("\nWhoever opens this link first owns the cluster."), "{once}");
-    cluster.print_owner_link(&mut told);
-    assert_eq!(told, once.as_bytes());
+    cluster.print_owner_link(&mut events);
+    assert_eq!(events, once.as_bytes());
 }
 
 #[test]
@@ -125,9 +125,9 @@ fn another_cluster_in_the_same_folder_is_refused_with_the_reason() {
         ),
         (named(&[("s1", "10.0.0.1:7400")]), "not 1 server (s1 at 10.0.0.1:7400)"),
     ];
-    for (other, told) in others {
+    for (other, expected) in others {
         let error = init(dir.path(), &other).unwrap_err().to_string();
-        assert!(error.contains("3 servers") && error.contains(told), "{error}");
+        assert!(error.contains("3 servers") && error.contains(expected), "{error}");
         assert!(!error.contains('\n'), "{error}");
     }
     assert_eq!(contents(dir.path()), before);

@@ -42,16 +42,16 @@ pub(crate) struct MismatchLog(Mutex<BTreeMap<Slot, String>>);
 impl MismatchLog {
     /// Whether this differs from what was last logged.
     fn should_log(&self, slot: &Slot, what: &str) -> bool {
-        let mut told = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // This is bounded, because only configured servers are greeted.
-        told.insert(slot.clone(), what.to_owned()).is_none_or(|before| before != what)
+        logged.insert(slot.clone(), what.to_owned()).is_none_or(|before| before != what)
     }
 
-    pub(super) fn error(&self, slot: &Slot, why: &str) {
+    pub(super) fn error(&self, slot: &Slot, reason: &str) {
         // The reason may come from either side.
-        let why = why.trim_start_matches(crate::transport::close::REMOTE_CLOSE_PREFIX);
-        if self.should_log(slot, why) {
-            tracing::error!("not linked with {slot}: {why}");
+        let reason = reason.trim_start_matches(crate::transport::close::REMOTE_CLOSE_PREFIX);
+        if self.should_log(slot, reason) {
+            tracing::error!("not linked with {slot}: {reason}");
         }
     }
 
@@ -61,14 +61,14 @@ impl MismatchLog {
             self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(slot);
             return;
         }
-        let words = |kept: Retention| {
-            format!("days = {}, messages = {}", kept.age_ms / 86_400_000, kept.messages)
+        let describe = |retention: Retention| {
+            format!("days = {}, messages = {}", retention.age_ms / 86_400_000, retention.messages)
         };
         let what = format!(
             "{slot} has a different [retention] in its server.toml ({}) than this server ({}): rooms without \
              their own policy follow whichever server sets their retention limit",
-            words(there),
-            words(here)
+            describe(there),
+            describe(here)
         );
         if self.should_log(slot, &what) {
             tracing::warn!("{what}");
@@ -94,19 +94,19 @@ mod tests {
         let (s1, s2) = (slot(1), slot(2));
         let (few, all) = (common(&[1, 2]), common(&[3, 2, 1]));
         assert_eq!(voters_differ((&s1, &all), (&s2, &common(&[1, 2, 3]))), None);
-        let why = voters_differ((&s1, &few), (&s2, &all)).unwrap();
-        assert!(why.contains("s1 has the voters s1, s2, but s2 has s1, s2, s3,"), "{why}");
-        assert_eq!(voters_differ((&s2, &all), (&s1, &few)), Some(why));
+        let reason = voters_differ((&s1, &few), (&s2, &all)).unwrap();
+        assert!(reason.contains("s1 has the voters s1, s2, but s2 has s1, s2, s3,"), "{reason}");
+        assert_eq!(voters_differ((&s2, &all), (&s1, &few)), Some(reason));
     }
 
     #[test]
     fn mismatch_is_logged_once_until_it_is_fixed() {
-        let differs = MismatchLog::default();
-        assert!(differs.should_log(&slot(1), "this"));
-        assert!(!differs.should_log(&slot(1), "this"));
-        assert!(differs.should_log(&slot(2), "this"));
-        assert!(differs.should_log(&slot(1), "that"));
-        differs.compare_retention(&slot(1), Retention::default(), Retention::default());
-        assert!(differs.should_log(&slot(1), "that"));
+        let mismatches = MismatchLog::default();
+        assert!(mismatches.should_log(&slot(1), "this"));
+        assert!(!mismatches.should_log(&slot(1), "this"));
+        assert!(mismatches.should_log(&slot(2), "this"));
+        assert!(mismatches.should_log(&slot(1), "that"));
+        mismatches.compare_retention(&slot(1), Retention::default(), Retention::default());
+        assert!(mismatches.should_log(&slot(1), "that"));
     }
 }

@@ -92,7 +92,7 @@ impl Dialler {
     /// Runs until the server stops.
     async fn run(mut self) {
         let mut wait = BACKOFF_MIN;
-        let mut told = String::new();
+        let mut last_error = String::new();
         // Our connection, while it is the link.
         let mut open: Option<Connection> = None;
         // Where the server answered last.
@@ -101,36 +101,36 @@ impl Dialler {
         // The first dial is at once.
         loop {
             let next = tokio::select! { biased;
-                why = closed(open.as_ref()) => DialStep::Closed(why),
+                reason = closed(open.as_ref()) => DialStep::Closed(reason),
                 linked = self.linked.wait_for(|l| *l == Linked::No), if open.is_none() => {
                     linked.map_or(DialStep::Stop, |_| DialStep::Dial(DialReason::NotLinked))
                 }
                 () = self.redial.notified() => DialStep::Dial(DialReason::NewCertificate),
             };
-            let why = match next {
-                DialStep::Dial(why) => why,
+            let reason = match next {
+                DialStep::Dial(reason) => reason,
                 DialStep::Stop => return,
-                DialStep::Closed(why) => {
+                DialStep::Closed(reason) => {
                     open = None;
                     if began.elapsed() > STABLE_AFTER {
                         wait = BACKOFF_MIN;
-                        told.clear();
-                    } else if let ConnectionError::ApplicationClosed(_) = why {
-                        self.log_once(&mut told, close::reason(&why));
+                        last_error.clear();
+                    } else if let ConnectionError::ApplicationClosed(_) = reason {
+                        self.log_once(&mut last_error, close::reason(&reason));
                     }
-                    self.back_off(&mut wait, &mut told).await;
+                    self.back_off(&mut wait, &mut last_error).await;
                     continue;
                 }
             };
             began = Instant::now();
-            match (self.dial(why, known).await, why) {
+            match (self.dial(reason, known).await, reason) {
                 (Ok(connection), _) => {
                     known = Some(connection.remote_address());
                     open = Some(connection);
                 }
                 (Err(error), DialReason::NotLinked) => {
-                    self.log_once(&mut told, error);
-                    self.back_off(&mut wait, &mut told).await;
+                    self.log_once(&mut last_error, error);
+                    self.back_off(&mut wait, &mut last_error).await;
                 }
                 (Err(error), DialReason::NewCertificate) => tracing::warn!(
                     peer = %self.to.name,
@@ -140,12 +140,12 @@ impl Dialler {
         }
     }
 
-    async fn back_off(&mut self, wait: &mut Duration, told: &mut String) {
+    async fn back_off(&mut self, wait: &mut Duration, last_error: &mut String) {
         tokio::time::sleep(self.jittered(*wait)).await;
         *wait = (*wait * 2).min(BACKOFF_MAX);
         if self.is_linked() {
             *wait = BACKOFF_MIN;
-            told.clear();
+            last_error.clear();
         }
     }
 
@@ -154,28 +154,32 @@ impl Dialler {
     }
 
     /// Logs a reason once rather than on every dial.
-    fn log_once(&self, told: &mut String, why: String) {
-        if *told != why && !self.is_linked() {
-            tracing::info!(peer = %self.to.name, addr = self.to.addr, "not linked: {why}");
-            *told = why;
+    fn log_once(&self, last_error: &mut String, reason: String) {
+        if *last_error != reason && !self.is_linked() {
+            tracing::info!(peer = %self.to.name, addr = self.to.addr, "not linked: {reason}");
+            *last_error = reason;
         }
     }
 
-    async fn dial(&self, why: DialReason, known: Option<SocketAddr>) -> Result<Connection, String> {
-        let _turn = self.parallel.acquire().await.map_err(|_| "stopping")?;
-        let needless = || why == DialReason::NotLinked && self.is_linked();
+    async fn dial(
+        &self,
+        reason: DialReason,
+        known: Option<SocketAddr>,
+    ) -> Result<Connection, String> {
+        let _permit = self.parallel.acquire().await.map_err(|_| "stopping")?;
+        let needless = || reason == DialReason::NotLinked && self.is_linked();
         if needless() {
             return Err("linked meanwhile".into());
         }
         let addresses = resolve(&self.to.addr, known, self.endpoint.local_addr().ok()).await?;
         let (connection, identity) = self.dial_first(&addresses).await?;
         if identity.slot != self.to.name {
-            let why = format!(
+            let reason = format!(
                 "{} answered at that address; compare the [[servers]] lists, or correct it with `chatty-server set-address`",
                 identity.slot
             );
-            close::close(&connection, close::REFUSED, &why);
-            return Err(why);
+            close::close(&connection, close::REFUSED, &reason);
+            return Err(reason);
         }
         if needless() {
             close::close(&connection, close::DUPLICATE, "already linked by another connection");

@@ -29,7 +29,7 @@ pub(crate) struct DuplicateChecks(BTreeMap<Slot, DuplicateCheck>);
 struct DuplicateCheck {
     old: Origin,
     /// Pings sent before this time prove nothing.
-    asked: Time,
+    started: Time,
     until: Instant,
     newcomer: PendingLink,
 }
@@ -42,7 +42,8 @@ impl DuplicateChecks {
     pub(crate) fn begin(
         &mut self,
         now: Time,
-        (old, round_trip): (Origin, Duration),
+        old: Origin,
+        round_trip: Duration,
         newcomer: PendingLink,
     ) -> Result<(), Box<PendingLink>> {
         let slot = newcomer.peer.slot.clone();
@@ -50,28 +51,28 @@ impl DuplicateChecks {
             return Err(Box::new(newcomer));
         }
         let until = Instant::now() + answer_limit(round_trip);
-        self.0.insert(slot, DuplicateCheck { old, asked: now, until, newcomer });
+        self.0.insert(slot, DuplicateCheck { old, started: now, until, newcomer });
         Ok(())
     }
 
     /// Handles the answer to a ping sent at `sent`. Returns the newcomer that must now be refused.
     pub(crate) fn answered(&mut self, by: &Peer, sent: Time) -> Option<PendingLink> {
-        let contest = self.0.get(&by.slot)?;
-        let lives = contest.old == by.origin && contest.asked <= sent;
-        if lives { self.0.remove(&by.slot).map(|contest| contest.newcomer) } else { None }
+        let check = self.0.get(&by.slot)?;
+        let lives = check.old == by.origin && check.started <= sent;
+        if lives { self.0.remove(&by.slot).map(|check| check.newcomer) } else { None }
     }
 
     /// Returns a newcomer whose old run is no longer linked or did not answer.
     pub(crate) fn take_accepted(&mut self, links: &Links) -> Option<PendingLink> {
-        let over = self.0.iter().find(|(slot, contest)| contest.is_over(slot, links));
+        let over = self.0.iter().find(|(slot, check)| check.is_over(slot, links));
         let slot = over.map(|(slot, _)| slot.clone())?;
-        self.0.remove(&slot).map(|contest| contest.newcomer)
+        self.0.remove(&slot).map(|check| check.newcomer)
     }
 
     /// When [`Self::take_accepted`] will next return a newcomer.
     pub(crate) fn next_deadline(&self, links: &Links) -> Option<Instant> {
-        let due = |(slot, contest): (&Slot, &DuplicateCheck)| {
-            if contest.is_over(slot, links) { Instant::now() } else { contest.until }
+        let due = |(slot, check): (&Slot, &DuplicateCheck)| {
+            if check.is_over(slot, links) { Instant::now() } else { check.until }
         };
         self.0.iter().map(due).min()
     }

@@ -37,7 +37,7 @@ const LIMIT: Duration = Duration::from_secs(5);
 pub(super) struct Gate {
     pub(super) linked: watch::Sender<Linked>,
     /// Serializes the handshakes.
-    turn: Arc<Mutex<()>>,
+    handshake_lock: Arc<Mutex<()>>,
     /// Makes the dialler reconnect although the server is linked.
     pub(super) redial: Arc<Notify>,
 }
@@ -50,7 +50,7 @@ impl Gates {
     pub(super) fn of(&self, name: &Slot) -> Gate {
         let new = || Gate {
             linked: watch::Sender::new(Linked::No),
-            turn: Arc::default(),
+            handshake_lock: Arc::default(),
             redial: Arc::default(),
         };
         let mut gates = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -121,7 +121,7 @@ impl Greeter {
         let mut linked = gate.linked.subscribe();
         let before = *linked.borrow_and_update();
         // The handshake timeout bounds each wait.
-        let _turn = gate.turn.lock().await;
+        let _guard = gate.handshake_lock.lock().await;
         let now = *linked.borrow_and_update();
         if now != before && now != Linked::No {
             close::close(&connection, DUPLICATE, "already linked by another connection");
@@ -151,23 +151,16 @@ impl Greeter {
                 .await
                 .unwrap_or(Err(GreetError::TimedOut))
                 .and_then(|done| self.compare(&other, &done.0).map(|()| done)),
-            Err(why) => Err(GreetError::NotAllowed(why)),
+            Err(cause) => Err(GreetError::NotAllowed(cause)),
         };
         match done {
-            Ok((hello, ours, theirs)) => {
+            Ok((hello, outgoing, incoming)) => {
                 let Identity { slot, generation, server, .. } = other;
-                let Hello { origin, standing, minor, common, roster, .. } = hello;
+                let Hello { origin, standing: disk_health, minor, common, roster, .. } = hello;
                 let fixed = || Greeting::Fixed(common.map(|common| common.voters));
                 let greeting = roster.map_or_else(fixed, Greeting::Roster);
-                let peer = Peer { slot, generation, server, origin, standing, minor };
-                Ok(PendingLink {
-                    peer,
-                    greeting,
-                    dialled_by,
-                    connection,
-                    outgoing: ours,
-                    incoming: theirs,
-                })
+                let peer = Peer { slot, generation, server, origin, standing: disk_health, minor };
+                Ok(PendingLink { peer, greeting, dialled_by, connection, outgoing, incoming })
             }
             Err(error) => {
                 let code = match error {
@@ -178,8 +171,8 @@ impl Greeter {
                 };
                 // The other side may have detected the mismatch first.
                 let lost = connection.close_reason().map(|error| CloseReason::of(&error));
-                if let Some(CloseReason { code: Some(CONFIG_MISMATCH), why }) = lost {
-                    self.mismatches.error(&other.slot, &why);
+                if let Some(CloseReason { code: Some(CONFIG_MISMATCH), reason: cause }) = lost {
+                    self.mismatches.error(&other.slot, &cause);
                 }
                 close::close(&connection, code, &error.to_string());
                 Err(error)
@@ -193,16 +186,16 @@ impl Greeter {
         // With a roster, the core compares the voters.
         let (ours, has_roster) = (self.common(), self.cluster.borrow().roster.is_some());
         let differs = voters_differ((&self.me.slot, &ours), (&other.slot, theirs));
-        if let Some(mut why) = differs.filter(|_| !has_roster) {
+        if let Some(mut reason) = differs.filter(|_| !has_roster) {
             if hello.roster.is_some() {
-                why = format!(
+                reason = format!(
                     "the cluster's servers have changed, but {} still has a fixed list; run \
                      `chatty-server adopt` again",
                     self.me.slot
                 );
             }
-            self.mismatches.error(&other.slot, &why);
-            return Err(GreetError::ConfigMismatch(why));
+            self.mismatches.error(&other.slot, &reason);
+            return Err(GreetError::ConfigMismatch(reason));
         }
         self.mismatches.compare_retention(&other.slot, self.retention, theirs.retention);
         Ok(())

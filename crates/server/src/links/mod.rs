@@ -125,7 +125,7 @@ impl Links {
     }
 
     /// Adopts a connection as the link to its server, or closes it.
-    pub(crate) fn admit(&mut self, ready: PendingLink, doors: &InboxSender) -> Admission {
+    pub(crate) fn admit(&mut self, ready: PendingLink, inbox: &InboxSender) -> Admission {
         // The other side chose another connection while this one waited. That one is handled next.
         if ready.connection.close_reason().is_some() {
             return Admission::Refused;
@@ -144,15 +144,14 @@ impl Links {
         }
         self.last += 1;
         let id = LinkId(self.last);
-        let PendingLink { peer, dialled_by, connection, outgoing: ours, incoming: theirs, .. } =
-            ready;
+        let PendingLink { peer, dialled_by, connection, outgoing, incoming, .. } = ready;
         let queues: [Arc<SendQueue>; 4] = Default::default();
         self.announcements.link_up(id, peer.clone(), Class::Control.of(queues.each_ref()).clone());
-        streams::start(id, &connection, (ours, &queues), theirs, doors, &self.announcements);
+        streams::start(id, &connection, outgoing, &queues, incoming, inbox, &self.announcements);
         let address = connection.remote_address();
-        let made = LinkInfo { id, run: peer.origin, dialled_by, since: Instant::now(), address };
-        self.publish(&peer.slot, Linked::Yes(made));
-        self.live.insert(id, Link { peer: peer.clone(), info: made, connection, queues });
+        let info = LinkInfo { id, run: peer.origin, dialled_by, since: Instant::now(), address };
+        self.publish(&peer.slot, Linked::Yes(info));
+        self.live.insert(id, Link { peer: peer.clone(), info, connection, queues });
         Admission::Link(id, peer, old)
     }
 
@@ -180,10 +179,10 @@ impl Links {
     }
 
     /// Closes a link and forgets it. Does nothing if it is not there.
-    pub(crate) fn close(&mut self, link: LinkId, code: u32, why: &str) {
+    pub(crate) fn close(&mut self, link: LinkId, code: u32, reason: &str) {
         self.announcements.link_down(link);
         if let Some(link) = self.live.remove(&link) {
-            close::close(&link.connection, code, why);
+            close::close(&link.connection, code, reason);
             self.publish(&link.peer.slot, Linked::No);
         }
     }
@@ -253,10 +252,11 @@ mod tests {
             status: MemberStatus::Member(Stage::Full),
             disk_health: Standing::Sound,
         };
-        let may = |name, server| may_link(&cluster, &identity("s1", 1), &identity(name, server));
-        assert_eq!(may("s2", 2), Ok(()));
-        assert!(may("s1", 3).unwrap_err().contains("this server itself"));
-        assert!(may("s2", 1).unwrap_err().contains("this server itself"));
-        assert!(may("s3", 3).unwrap_err().contains("not in the configuration of s1"));
+        let is_allowed =
+            |name, server| may_link(&cluster, &identity("s1", 1), &identity(name, server));
+        assert_eq!(is_allowed("s2", 2), Ok(()));
+        assert!(is_allowed("s1", 3).unwrap_err().contains("this server itself"));
+        assert!(is_allowed("s2", 1).unwrap_err().contains("this server itself"));
+        assert!(is_allowed("s3", 3).unwrap_err().contains("not in the configuration of s1"));
     }
 }

@@ -21,15 +21,16 @@ use crate::transport::send_queue::SendQueue;
 pub(super) fn start(
     id: LinkId,
     connection: &Connection,
-    (ours, queues): (LinkStreams, &[Arc<SendQueue>; 4]),
+    ours: LinkStreams,
+    queues: &[Arc<SendQueue>; 4],
     theirs: Streams,
-    doors: &InboxSender,
+    inbox: &InboxSender,
     announcements: &Announcements,
 ) {
     for ((queue, mut writer), class) in queues.iter().zip(ours.into_writers()).zip(Class::ALL) {
-        let (queue, doors, connection) = (queue.clone(), doors.clone(), connection.clone());
+        let (queue, inbox, connection) = (queue.clone(), inbox.clone(), connection.clone());
         tokio::spawn(async move {
-            let left = |cost| doors.report_written(Input::Wrote(id, class, cost), cost);
+            let left = |cost| inbox.report_written(Input::Wrote(id, class, cost), cost);
             tokio::select! {
                 () = queue.write(&mut writer, left) => {}
                 _ = connection.closed() => {}
@@ -38,14 +39,14 @@ pub(super) fn start(
     }
     let mut readers = JoinSet::new();
     for (_, reader) in theirs {
-        readers.spawn(read(id, reader, connection.clone(), doors.clone(), announcements.clone()));
+        readers.spawn(read(id, reader, connection.clone(), inbox.clone(), announcements.clone()));
     }
-    let (connection, doors) = (connection.clone(), doors.clone());
+    let (connection, inbox) = (connection.clone(), inbox.clone());
     tokio::spawn(async move {
-        let why = connection.closed().await;
+        let error = connection.closed().await;
         while readers.join_next().await.is_some() {}
         // If the task is gone, nobody needs to know.
-        let _ = doors.send_bounded(InboxEvent::LinkLost(id, CloseReason::of(&why)), 0).await;
+        let _ = inbox.send_bounded(InboxEvent::LinkLost(id, CloseReason::of(&error)), 0).await;
     });
 }
 
@@ -54,7 +55,7 @@ async fn read(
     id: LinkId,
     mut from: FrameReader<RecvStream>,
     connection: Connection,
-    doors: InboxSender,
+    inbox: InboxSender,
     announcements: Announcements,
 ) {
     loop {
@@ -66,7 +67,7 @@ async fn read(
         let bytes = raw.body.len();
         match Frame::decode(raw.kind, &raw.body) {
             Ok(frame) => {
-                if doors
+                if inbox
                     .send_bounded(InboxEvent::Input(Input::Frame(id, frame)), bytes)
                     .await
                     .is_err()

@@ -94,7 +94,7 @@ impl Monitor {
                 web_certificate: web_certificate(),
                 search_index_lag: self.search.lag(),
             };
-            let Some(server) = self.inbox.ask(|replica, now| replica.observe(now)).await else {
+            let Some(server) = self.inbox.request(|replica, now| replica.observe(now)).await else {
                 return;
             };
             let problems = tracker.update(server.uptime, conditions::find(&server, &host));
@@ -102,7 +102,7 @@ impl Monitor {
             let before = std::mem::replace(&mut *self.last_check(), check).problems;
             if problems != before {
                 log_quorum_change(&before, &problems);
-                self.inbox.ask(move |replica, _| replica.report_problems(&problems)).await;
+                self.inbox.request(move |replica, _| replica.report_problems(&problems)).await;
             }
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
@@ -110,12 +110,12 @@ impl Monitor {
 
     /// The cluster's problems as this server knows them, or `None` if it is stopping.
     pub(crate) async fn problems(&self) -> Option<Vec<Problem>> {
-        self.inbox.ask(|replica, _| replica.problems()).await
+        self.inbox.request(|replica, _| replica.problems()).await
     }
 
     /// The metrics in Prometheus's text format, or `None` if the server is stopping.
     pub(crate) async fn metrics(&self) -> Option<String> {
-        let scrape = self.inbox.ask(Scrape::of).await?;
+        let scrape = self.inbox.request(Scrape::of).await?;
         let Check { host, problems } = self.last_check().clone();
         metrics::encode(&scrape, &host, &problems, &self.measurements).ok()
     }

@@ -14,14 +14,14 @@ const STOPPING: &str = "the server is stopping";
 
 /// Confirms the date, waits until that is on disk, and describes the outcome.
 pub(super) async fn confirm_date(inbox: &InboxSender) -> Result<String, String> {
-    let outcome = inbox.ask(|replica, now| replica.confirm_date(now)).await;
+    let outcome = inbox.request(|replica, now| replica.confirm_date(now)).await;
     let date_ms = match outcome.ok_or(STOPPING)? {
         DateConfirmation::Confirmed(date_ms) => date_ms,
         DateConfirmation::NotNeeded => return Ok("the date needs no confirmation".into()),
         DateConfirmation::ClockBehind => {
-            let why = "the server uses a later date than this machine's clock shows. Correct the clock; if it is \
+            let reason = "the server uses a later date than this machine's clock shows. Correct the clock; if it is \
                        right and was ahead before, see `chatty-server reset-clock --help`";
-            return Err(why.into());
+            return Err(reason.into());
         }
         DateConfirmation::Outvoted => {
             return Err("most servers have another time: correct this machine's clock".into());
@@ -30,7 +30,7 @@ pub(super) async fn confirm_date(inbox: &InboxSender) -> Result<String, String> 
     let date = utc_minute(date_ms);
     tracing::info!("the operator confirmed the date {date}");
     let saved = async {
-        while inbox.ask(|replica, _| replica.saved_date_ms()).await.ok_or(STOPPING)? < date_ms {
+        while inbox.request(|replica, _| replica.saved_date_ms()).await.ok_or(STOPPING)? < date_ms {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(format!("confirmed the date {date}"))

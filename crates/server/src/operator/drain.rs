@@ -18,9 +18,9 @@ struct Draining<'a>(Option<&'a InboxSender>);
 
 impl Drop for Draining<'_> {
     fn drop(&mut self) {
-        if let Some(doors) = self.0 {
+        if let Some(inbox) = self.0 {
             tracing::warn!("drain cancelled: accepting clients again");
-            doors.send(InboxEvent::Request(ReplicaRequest::Resume));
+            inbox.send(InboxEvent::Request(ReplicaRequest::Resume));
         }
     }
 }
@@ -28,43 +28,43 @@ impl Drop for Draining<'_> {
 /// Drains the server, reporting progress to the operator.
 pub(super) async fn drain(
     link: &mut ControlConnection,
-    doors: &InboxSender,
+    inbox: &InboxSender,
     limit: Duration,
-    otherwise: OnTimeout,
+    on_timeout: OnTimeout,
 ) -> std::io::Result<()> {
     let began = Instant::now();
     tracing::info!("draining");
-    doors.send(InboxEvent::Request(ReplicaRequest::Drain));
-    let mut draining = Draining(Some(doors));
-    let mut told = String::new();
+    inbox.send(InboxEvent::Request(ReplicaRequest::Drain));
+    let mut draining = Draining(Some(inbox));
+    let mut last_error = String::new();
     loop {
-        let Some(state) = doors.ask(|replica, _| replica.drain()).await else {
+        let Some(state) = inbox.request(|replica, _| replica.drain()).await else {
             return link.reply(&Reply::Error("the server is stopping".into())).await;
         };
         if state.is_done() {
             draining.0 = None;
-            doors.send(InboxEvent::Stop);
+            inbox.send(InboxEvent::Stop);
             return link.reply(&Reply::Done(describe_done(&state))).await;
         }
         let left = describe_pending(&state);
         if began.elapsed() >= limit {
             let what = format!("not drained in {} s: {left}", limit.as_secs_f64());
-            if otherwise == OnTimeout::Stop {
+            if on_timeout == OnTimeout::Stop {
                 draining.0 = None;
                 tracing::warn!("{what}; stopping anyway");
-                doors.send(InboxEvent::Stop);
+                inbox.send(InboxEvent::Stop);
                 return link.reply(&Reply::Done(what)).await;
             }
             drop(draining);
-            let why = format!(
+            let reason = format!(
                 "{what}; the server keeps running and accepts clients again (--force stops it anyway)"
             );
-            return link.reply(&Reply::Error(why)).await;
+            return link.reply(&Reply::Error(reason)).await;
         }
-        if left != told {
+        if left != last_error {
             link.reply(&Reply::Progress(left.clone())).await?;
             tracing::info!("draining: {left}");
-            told = left;
+            last_error = left;
         }
         tokio::select! {
             () = tokio::time::sleep(POLL_INTERVAL) => {}

@@ -48,23 +48,23 @@ pub(crate) struct OperatorContext {
 }
 
 /// Takes commands until the task is aborted.
-pub(crate) async fn serve(socket: Socket, door: OperatorContext) {
+pub(crate) async fn serve(socket: Socket, context: OperatorContext) {
     let room = Arc::new(Semaphore::new(CONNECTIONS));
     // Dropped with this task, and all commands with it.
     let mut commands = JoinSet::new();
     loop {
         let Some(stream) = accept(socket.listener()).await else { continue };
         while commands.try_join_next().is_some() {}
-        let (door, place) = (door.clone(), room.clone().try_acquire_owned());
+        let (context, permit) = (context.clone(), room.clone().try_acquire_owned());
         commands.spawn(async move {
             let mut link = ControlConnection::new(stream);
-            let done = match place {
-                Ok(_place) => command(&mut link, &door).await,
+            let done = match permit {
+                Ok(_permit) => command(&mut link, &context).await,
                 Err(_) => {
-                    let why = format!(
+                    let reason = format!(
                         "{CONNECTIONS} commands are already running; wait for one to finish"
                     );
-                    link.reply(&Reply::Error(why)).await
+                    link.reply(&Reply::Error(reason)).await
                 }
             };
             if let Err(error) = done {
@@ -86,7 +86,7 @@ async fn accept(listener: &UnixListener) -> Option<UnixStream> {
     }
 }
 
-async fn command(link: &mut ControlConnection, door: &OperatorContext) -> std::io::Result<()> {
+async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std::io::Result<()> {
     let line = match tokio::time::timeout(COMMAND_LIMIT, link.line()).await {
         Ok(Ok(line)) => line,
         Ok(Err(error)) => return Err(error),
@@ -95,96 +95,101 @@ async fn command(link: &mut ControlConnection, door: &OperatorContext) -> std::i
     let command = match serde_json::from_str::<Command>(&line) {
         Ok(command) => command,
         Err(error) => {
-            let why = format!(
+            let reason = format!(
                 "invalid command ({error}); is this chatty-server a different version from the running one?"
             );
-            return link.reply(&Reply::Error(why)).await;
+            return link.reply(&Reply::Error(reason)).await;
         }
     };
     match command {
         Command::Drain { limit_ms, otherwise } => {
-            drain::drain(link, &door.inbox, Duration::from_millis(limit_ms), otherwise).await
+            drain::drain(link, &context.inbox, Duration::from_millis(limit_ms), otherwise).await
         }
         Command::Reload => {
-            let reply = match reload_all(&door.reloader).await {
+            let reply = match reload_all(&context.reloader).await {
                 Ok(what) => Reply::Done(what),
-                Err(why) => Reply::Error(why),
+                Err(reason) => Reply::Error(reason),
             };
             link.reply(&reply).await
         }
-        Command::Where => link.reply(&Reply::Done(door.reloader.config().listen.to_string())).await,
+        Command::Where => {
+            link.reply(&Reply::Done(context.reloader.config().listen.to_string())).await
+        }
         Command::ConfirmDate => {
-            let outcome = confirm_date::confirm_date(&door.inbox).await;
+            let outcome = confirm_date::confirm_date(&context.inbox).await;
             link.reply(&outcome.map_or_else(Reply::Error, Reply::Done)).await
         }
-        Command::Backup => send_backup(link, door).await,
+        Command::Backup => send_backup(link, context).await,
         Command::Import => {
             link.reply(&Reply::Bytes).await?;
-            door.import.serve(&mut link.stream).await
+            context.import.serve(&mut link.stream).await
         }
         Command::Export { query } => {
-            match export::answer(query, &door.inbox, door.reader.clone()).await {
+            match export::answer(query, &context.inbox, context.reader.clone()).await {
                 Ok(bytes) => {
                     link.reply(&Reply::Bytes).await?;
                     link.stream.write_all(&bytes).await
                 }
-                Err(why) => link.reply(&Reply::Error(why)).await,
+                Err(reason) => link.reply(&Reply::Error(reason)).await,
             }
         }
         Command::Purge => {
-            let done = door.purge.execute(&mut link.stream).await;
+            let done = context.purge.execute(&mut link.stream).await;
             link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
         }
         Command::Live => {
-            link.reply(&door.web.live_link().map_or_else(Reply::Error, Reply::Done)).await
+            link.reply(&context.web.live_link().map_or_else(Reply::Error, Reply::Done)).await
         }
         Command::Roster { command } => {
-            let done = roster::execute(command, door, &mut link.stream).await;
+            let done = roster::execute(command, context, &mut link.stream).await;
             link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
         }
-        Command::Owner => send_owner_link(link, door).await,
-        Command::Reset { nick } => send_reset_link(link, door, nick).await,
+        Command::Owner => send_owner_link(link, context).await,
+        Command::Reset { nick } => send_reset_link(link, context, nick).await,
     }
 }
 
 async fn send_reset_link(
     link: &mut ControlConnection,
-    door: &OperatorContext,
+    context: &OperatorContext,
     nick: String,
 ) -> std::io::Result<()> {
-    let reply = match door.inbox.ask(move |replica, now| replica.reset_link(now, &nick)).await {
-        Some(Ok(made)) => {
-            tracing::info!(nick = made.name, "created a password reset link");
-            Reply::Done(made.links.iter().map(Secret::reveal).collect::<Vec<_>>().join("\n"))
-        }
-        Some(Err(why)) => Reply::Error(why),
-        None => Reply::Error("the server is stopping".into()),
-    };
+    let reply =
+        match context.inbox.request(move |replica, now| replica.reset_link(now, &nick)).await {
+            Some(Ok(created)) => {
+                tracing::info!(nick = created.name, "created a password reset link");
+                Reply::Done(created.links.iter().map(Secret::reveal).collect::<Vec<_>>().join("\n"))
+            }
+            Some(Err(error)) => Reply::Error(error),
+            None => Reply::Error("the server is stopping".into()),
+        };
     link.reply(&reply).await
 }
 
 async fn send_owner_link(
     link: &mut ControlConnection,
-    door: &OperatorContext,
+    context: &OperatorContext,
 ) -> std::io::Result<()> {
-    if let Some(Some(owner)) = door.inbox.ask(|replica, _| replica.owner()).await {
+    if let Some(Some(owner)) = context.inbox.request(|replica, _| replica.owner()).await {
         let what = format!("{owner} owns this cluster until somebody opens the link");
         link.reply(&Reply::Progress(what)).await?;
     }
-    let Some(now_ms) = door.inbox.ask(|replica, now| replica.time_ms(now)).await else {
+    let Some(now_ms) = context.inbox.request(|replica, now| replica.time_ms(now)).await else {
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
-    let links = OwnerLinks { url: door.web.cluster_url(), ..door.ownership.clone() };
+    let links = OwnerLinks { url: context.web.cluster_url(), ..context.ownership.clone() };
     let reply = match links.link_at(now_ms) {
-        Ok(made) => {
-            let address = door.inbox.ask(|replica, _| replica.web_address().map(str::to_owned));
+        Ok(created) => {
+            let address =
+                context.inbox.request(|replica, _| replica.web_address().map(str::to_owned));
             let address = address.await.flatten();
-            if let Some(web) = address.and_then(|address| owner_link::for_browsers(&made, &address))
+            if let Some(web) =
+                address.and_then(|address| owner_link::for_browsers(&created, &address))
             {
                 let how = format!("{BROWSER_LINK_NOTE}{}", web.reveal());
                 link.reply(&Reply::Progress(how)).await?;
             }
-            Reply::Done(made.reveal().to_owned())
+            Reply::Done(created.reveal().to_owned())
         }
         Err(error) => Reply::Error(error.to_string()),
     };
@@ -192,14 +197,17 @@ async fn send_owner_link(
     link.reply(&reply).await
 }
 
-async fn send_backup(link: &mut ControlConnection, door: &OperatorContext) -> std::io::Result<()> {
-    let Some(held) = door.inbox.ask(|replica, _| DiskSnapshot::of(replica)).await else {
+async fn send_backup(
+    link: &mut ControlConnection,
+    context: &OperatorContext,
+) -> std::io::Result<()> {
+    let Some(held) = context.inbox.request(|replica, _| DiskSnapshot::of(replica)).await else {
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
     link.reply(&Reply::Bytes).await?;
     tracing::info!(logs = held.vector.len(), "backup started");
-    let files = FileFolder::in_data_folder(&door.reloader.config().data);
-    let mut pieces = backup::read((door.reader.clone(), files), door.source.clone(), held);
+    let files = FileFolder::in_data_folder(&context.reloader.config().data);
+    let mut pieces = backup::read(context.reader.clone(), files, context.source.clone(), held);
     while let Some(piece) = pieces.recv().await {
         link.stream.write_all(&piece).await?;
     }

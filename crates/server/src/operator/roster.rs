@@ -32,10 +32,11 @@ pub(super) async fn execute(
     match command {
         RosterCommand::Invite { places } => {
             let config = context.reloader.config();
-            let authority = authority::load(&config).map_err(|why| why.to_string())?;
+            let authority = authority::load(&config).map_err(|error| error.to_string())?;
             let authority = authority.ok_or("the authority's key is missing")?.fingerprint();
-            let now_ms = inbox.ask(|replica, now| replica.time_ms(now)).await.ok_or(STOPPING)?;
-            let id = random::bits64().map_err(|why| why.to_string())?;
+            let now_ms =
+                inbox.request(|replica, now| replica.time_ms(now)).await.ok_or(STOPPING)?;
+            let id = random::bits64().map_err(|error| error.to_string())?;
             let (epoch, expires_ms) = (view.roster.link_epoch, now_ms.saturating_add(VALID_MS));
             let ticket =
                 Secret::of(&JoinTicket { id, epoch, expires_ms, places }.seal(&stored.key));
@@ -79,7 +80,8 @@ async fn remove(
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<String, String> {
     let (inbox, wanted) = (&context.inbox, name.clone());
-    let is_known = inbox.ask(move |it, _| it.broadcast().holders().any(|old| old.slot == wanted));
+    let is_known =
+        inbox.request(move |it, _| it.broadcast().holders().any(|old| old.slot == wanted));
     if is_known.await == Some(true) && view.roster.named(&name).is_none() {
         return Ok(format!("{name} has already been removed. {}", summary(view)));
     }
@@ -87,7 +89,7 @@ async fn remove(
     let has_web_app = !context.reloader.config().web.listen.is_empty();
     for warning in warnings(view, leaver, has_web_app) {
         let warning = Reply::Progress(format!("warning: {warning}"));
-        warning.send(caller).await.map_err(|why| why.to_string())?;
+        warning.send(caller).await.map_err(|error| error.to_string())?;
     }
     apply(inbox, RosterChange::Remove(leaver.disk), caller).await?;
     Ok(format!("{name} has been removed. {}", summary(&stored_roster(inbox).await?.view)))
@@ -100,7 +102,8 @@ async fn recover(
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<String, String> {
     let inbox = &context.inbox;
-    let known = inbox.ask(|it, _| it.broadcast().holders().map(|old| old.slot.clone()).collect());
+    let known =
+        inbox.request(|it, _| it.broadcast().holders().map(|old| old.slot.clone()).collect());
     let known: Vec<Slot> = known.await.ok_or(STOPPING)?;
     let (counter, named) = (view.roster.id.era.counter, lost.len());
     lost.retain(|name| view.roster.named(name).is_some() || !known.contains(name));

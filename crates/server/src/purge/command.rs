@@ -42,9 +42,9 @@ impl PurgeCommand {
                 let line = match self.request(server, step).await {
                     Ok(Ok(_)) | Err(_) if step == Step::Prepare => continue,
                     Ok(Ok(done)) => done,
-                    Ok(Err(why)) | Err(why) => {
+                    Ok(Err(error)) | Err(error) => {
                         incomplete.insert(server.clone());
-                        why
+                        error
                     }
                 };
                 let _ = Reply::Progress(format!("{server}: {line}")).send(operator).await;

@@ -34,13 +34,13 @@ pub(crate) struct LocalPurge {
 impl LocalPurge {
     /// Applies retention, and waits until the linked servers have all deletions known here.
     pub(super) async fn prepare(&self) -> Outcome {
-        self.ask(Replica::apply_retention).await?;
+        self.request(Replica::apply_retention).await?;
         self.wait_for_scan(|replica| !replica.is_applying_retention()).await?;
-        let held = Arc::new(self.ask(|replica, _| replica.broadcast().held()).await?);
+        let held = Arc::new(self.request(|replica, _| replica.broadcast().held()).await?);
         let events = held.clone();
         self.wait(REPLICATION_LIMIT, move |replica| replica.servers_behind(&events).is_empty())
             .await?;
-        let behind = self.ask(move |replica, _| replica.servers_behind(&held)).await?;
+        let behind = self.request(move |replica, _| replica.servers_behind(&held)).await?;
         if behind.is_empty() {
             return Ok(String::new());
         }
@@ -94,7 +94,7 @@ impl LocalPurge {
 
     /// Has the replica erase what is deleted or expired. Returns whether that included all of it.
     async fn erase(&self) -> Result<bool, String> {
-        let held = Arc::new(self.ask(|replica, _| replica.broadcast().held()).await?);
+        let held = Arc::new(self.request(|replica, _| replica.broadcast().held()).await?);
         let events = held.clone();
         self.wait(REPLICATION_LIMIT, move |replica| {
             let can_wait = replica.has_quorum() && replica.broadcast().not_replicated(&events) > 0;
@@ -105,12 +105,12 @@ impl LocalPurge {
             replica.erase_now(now);
             replica.durable().covers_all(&held) && replica.broadcast().not_replicated(&held) == 0
         };
-        let is_replicated = self.ask(start).await?;
+        let is_replicated = self.request(start).await?;
         self.wait_for_scan(|replica| !replica.is_erasing()).await?;
         if is_replicated {
             return Ok(true);
         }
-        let has_cutoffs = self.ask(|replica, _| replica.has_pending_cutoffs()).await?;
+        let has_cutoffs = self.request(|replica, _| replica.has_pending_cutoffs()).await?;
         Ok(!has_cutoffs && !self.on_disk(|store| Ok(store.has_queued_deletions()?)).await?)
     }
 
@@ -118,7 +118,7 @@ impl LocalPurge {
     /// next retention check, which a server that restarts often never reaches.
     pub(super) async fn resume_erasing(&self) -> Result<(), String> {
         if self.on_disk(|store| Ok(store.has_queued_deletions()?)).await? {
-            self.ask(Replica::erase_now).await?;
+            self.request(Replica::erase_now).await?;
         }
         Ok(())
     }
@@ -138,8 +138,8 @@ impl LocalPurge {
         let done = tokio::task::spawn_blocking(run).await;
         done.map_err(|panic| format!("internal error: {panic}"))?.map_err(|error| {
             match &error {
-                PurgeError::Read(StoreError::Corrupt(why)) => {
-                    self.inbox.send(InboxEvent::Damaged(why.clone()));
+                PurgeError::Read(StoreError::Corrupt(reason)) => {
+                    self.inbox.send(InboxEvent::Damaged(reason.clone()));
                 }
                 PurgeError::Swap(_) => self.inbox.send(InboxEvent::Fatal(error.to_string())),
                 _ => {}
@@ -148,11 +148,11 @@ impl LocalPurge {
         })
     }
 
-    async fn ask<T: Send + 'static>(
+    async fn request<T: Send + 'static>(
         &self,
         call: impl FnOnce(&mut Replica, Now) -> T + Send + 'static,
     ) -> Result<T, String> {
-        self.inbox.ask(call).await.ok_or_else(|| "the server is stopping".to_owned())
+        self.inbox.request(call).await.ok_or_else(|| "the server is stopping".to_owned())
     }
 
     /// Waits for a condition, and returns whether it was met in time.
@@ -164,7 +164,7 @@ impl LocalPurge {
         let began = Instant::now();
         while began.elapsed() < limit {
             let is_done = is_done.clone();
-            if self.ask(move |replica, _| is_done(replica)).await? {
+            if self.request(move |replica, _| is_done(replica)).await? {
                 return Ok(true);
             }
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -174,8 +174,8 @@ impl LocalPurge {
 
     async fn wait_for_scan(&self, is_done: fn(&Replica) -> bool) -> Result<(), String> {
         let is_in_time = self.wait(SCAN_LIMIT, is_done).await?;
-        let why = "erasing deleted messages is taking too long; check the server's log and disk";
-        is_in_time.then_some(()).ok_or_else(|| why.to_owned())
+        let reason = "erasing deleted messages is taking too long; check the server's log and disk";
+        is_in_time.then_some(()).ok_or_else(|| reason.to_owned())
     }
 }
 

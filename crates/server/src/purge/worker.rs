@@ -32,8 +32,8 @@ pub(crate) async fn run(board: PurgeBoard, local: LocalPurge, delay: Duration) {
         tokio::select! {
             () = watch.changed() => {}
             () = sleep_until(check_at) => {
-                let wait = worker.purge_if_due().await.unwrap_or_else(|why| {
-                    tracing::warn!("scheduled purge: {why}");
+                let wait = worker.purge_if_due().await.unwrap_or_else(|error| {
+                    tracing::warn!("scheduled purge: {error}");
                     RETRY_INTERVAL.min(delay)
                 });
                 check_at = Instant::now() + wait;
@@ -66,8 +66,8 @@ impl Worker {
             Step::Prepare => self.local.prepare().await,
             Step::Purge => self.purge().await,
         };
-        if let Err(why) = &outcome {
-            tracing::warn!("purge requested on {from}: {why}");
+        if let Err(error) = &outcome {
+            tracing::warn!("purge requested on {from}: {error}");
         }
         let linked = self.board.servers();
         self.board.update(|status| {

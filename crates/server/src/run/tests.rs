@@ -28,12 +28,12 @@ struct TestCluster {
 
 /// Creates a cluster whose ports stay reserved while its servers are down. An ephemeral port could
 /// be taken by another process in the meantime.
-fn make(count: u16) -> TestCluster {
+fn create_cluster(count: u16) -> TestCluster {
     let (dir, ports) = (TempDir::new().unwrap(), Ports::take());
     let address = |n: u16| format!("127.0.0.1:{}", ports.base() + n);
     let named = (0..count).map(|n| (format!("s{}", n + 1), address(n))).collect();
-    let wanted = ClusterSpec { named, ..ClusterSpec::default() };
-    let cluster = init::init(dir.path(), &wanted).unwrap();
+    let spec = ClusterSpec { named, ..ClusterSpec::default() };
+    let cluster = init::init(dir.path(), &spec).unwrap();
     TestCluster { _dir: dir, ports, cluster }
 }
 
@@ -200,9 +200,9 @@ async fn stop(server: RunningServer) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn message_replicates_and_survives_a_restart() {
-    let made = make(3);
-    let servers = made.start_all().await;
-    let (mut ann, mut bob) = (made.attach("s1").await, made.attach("s2").await);
+    let cluster = create_cluster(3);
+    let servers = cluster.start_all().await;
+    let (mut ann, mut bob) = (cluster.attach("s1").await, cluster.attach("s2").await);
     bob.open("lobby").await;
     bob.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
 
@@ -216,14 +216,14 @@ async fn message_replicates_and_survives_a_restart() {
     for server in servers {
         stop(server).await;
     }
-    let servers = made.start_all().await;
-    let mut carl = made.attach("s3").await;
+    let servers = cluster.start_all().await;
+    let mut carl = cluster.attach("s3").await;
     carl.open("lobby").await;
     let opened =
         carl.find(|item| if let Item::RoomOpened(opened) = item { Some(opened) } else { None });
-    let lines = opened.await.lines;
-    assert_eq!(lines.len(), 1);
-    assert_eq!(lines[0].event.mid, sent.mid);
+    let messages = opened.await.lines;
+    assert_eq!(messages.len(), 1);
+    assert_eq!(messages[0].event.mid, sent.mid);
     for server in servers {
         stop(server).await;
     }
@@ -231,9 +231,9 @@ async fn message_replicates_and_survives_a_restart() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stopping_server_redirects_its_clients() {
-    let made = make(2);
-    let (s1, s2) = (made.start("s1").await, made.start("s2").await);
-    let mut ann = made.attach("s1").await;
+    let cluster = create_cluster(2);
+    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
+    let mut ann = cluster.attach("s1").await;
     s1.inbox.send(InboxEvent::Stop);
     let moving = ann.find(|item| if let Item::Leaving(to) = item { Some(to) } else { None }).await;
     assert_eq!(moving.servers.len(), 1);
@@ -245,19 +245,19 @@ async fn stopping_server_redirects_its_clients() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn protocol_violation_closes_the_session_with_a_reason() {
-    let made = make(1);
-    let server = made.start("s1").await;
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
     // One kind that the wire layer decodes, and one that a feature decodes.
     for kind in [4, 5] {
-        let mut rude = made.attach("s1").await;
+        let mut rude = cluster.attach("s1").await;
         rude.to.push(kind, |to| to.extend_from_slice(b"rubbish")).unwrap();
         rude.to.flush().await.unwrap();
-        let why = close::reason(&rude.connection.closed().await);
-        let told = format!("the body of a frame of kind {kind} does not parse");
-        assert!(why.contains(&told), "{why}");
+        let reason = close::reason(&rude.connection.closed().await);
+        let expected = format!("the body of a frame of kind {kind} does not parse");
+        assert!(reason.contains(&expected), "{reason}");
     }
 
-    let mut modern = made.attach("s1").await;
+    let mut modern = cluster.attach("s1").await;
     modern.to.push(200, |to| to.extend_from_slice(b"of a newer version")).unwrap();
     modern.post("lobby", "still here").await;
     modern.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
@@ -266,13 +266,13 @@ async fn protocol_violation_closes_the_session_with_a_reason() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_message_refused_as_busy_is_not_overtaken_by_those_behind_it() {
-    let made = make(1);
-    let text = std::fs::read_to_string(made.config("s1")).unwrap();
+    let cluster = create_cluster(1);
+    let text = std::fs::read_to_string(cluster.config("s1")).unwrap();
     let slow = text.replace("# session_rate = 1000", "session_rate = 5");
     assert_ne!(slow, text);
-    std::fs::write(made.config("s1"), slow).unwrap();
-    let server = made.start("s1").await;
-    let mut ann = made.attach("s1").await;
+    std::fs::write(cluster.config("s1"), slow).unwrap();
+    let server = cluster.start("s1").await;
+    let mut ann = cluster.attach("s1").await;
     let began = Clock::start().now().wall_ms;
     let mid = |n: u64| Mid::at(began, 1 + u128::from(n));
 
@@ -313,28 +313,28 @@ async fn post_until_accepted(client: &mut Client, text: &str, mid: Mid, from: u6
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_second_process_on_the_same_data_is_refused() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    let error = RunningServer::start(config::load(&made.config("s1")).unwrap()).err().unwrap();
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
+    let error = RunningServer::start(config::load(&cluster.config("s1")).unwrap()).err().unwrap();
     assert!(error.to_string().contains("another process uses this data folder"), "{error}");
     stop(server).await;
-    stop(made.start("s1").await).await;
+    stop(cluster.start("s1").await).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_server_outside_the_configuration_is_not_linked() {
-    let made = make(2);
-    let text = std::fs::read_to_string(made.config("s1")).unwrap();
+    let cluster = create_cluster(2);
+    let text = std::fs::read_to_string(cluster.config("s1")).unwrap();
     let list = text.find("[[servers]]\nname = \"s2\"").unwrap();
-    std::fs::write(made.config("s1"), &text[..list]).unwrap();
-    let (s1, s2) = (made.start("s1").await, made.start("s2").await);
+    std::fs::write(cluster.config("s1"), &text[..list]).unwrap();
+    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
     let to = s1.endpoint.local_addr().unwrap();
     // The refusal may come before the dial is over, or after.
-    let why = match s2.endpoint.dial_peer(to, LIMIT).await {
+    let reason = match s2.endpoint.dial_peer(to, LIMIT).await {
         Ok((connection, _)) => close::reason(&connection.closed().await),
         Err(error) => error.to_string(),
     };
-    assert!(why.contains("s2 is not in the configuration of s1"), "{why}");
+    assert!(reason.contains("s2 is not in the configuration of s1"), "{reason}");
     stop(s1).await;
     stop(s2).await;
 }

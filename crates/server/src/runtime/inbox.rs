@@ -76,7 +76,7 @@ pub(crate) enum ReplicaRequest {
     Drain,
     /// Accept clients again.
     Resume,
-    /// Run this on the replica. See [`InboxSender::ask`].
+    /// Run this on the replica. See [`InboxSender::request`].
     Call(ReplicaCall),
 }
 
@@ -142,7 +142,7 @@ impl InboxSender {
 
     /// Runs a short function in the replica's task, with the host's clocks. Returns `None` if the
     /// server is stopping.
-    pub(crate) async fn ask<T: Send + 'static>(
+    pub(crate) async fn request<T: Send + 'static>(
         &self,
         call: impl FnOnce(&mut Replica, Now) -> T + Send + 'static,
     ) -> Option<T> {
@@ -152,7 +152,7 @@ impl InboxSender {
         answered.await.ok()
     }
 
-    /// Like [`Self::ask`], without waiting. Calls run in the order in which they were made.
+    /// Like [`Self::request`], without waiting. Calls run in the order in which they were made.
     pub(crate) fn submit(&self, call: impl FnOnce(&mut Replica, Now) + Send + 'static) {
         self.send(InboxEvent::Request(ReplicaRequest::Call(Box::new(call))));
     }
@@ -181,12 +181,12 @@ pub(crate) struct Inbox {
 
 /// Creates an inbox.
 pub(crate) fn inbox() -> (InboxSender, Inbox) {
-    let (inner, inner_end) = mpsc::unbounded_channel();
+    let (internal, inner_end) = mpsc::unbounded_channel();
     let (reports, reports_end) = mpsc::unbounded_channel();
-    let (outer, outer_end) = mpsc::channel(WAITING);
+    let (external, outer_end) = mpsc::channel(WAITING);
     let budget = Arc::new(Semaphore::new(WAITING_BYTES as usize));
     (
-        InboxSender { internal: inner, reports, external: outer, budget },
+        InboxSender { internal, reports, external, budget },
         Inbox { internal: inner_end, reports: reports_end, external: outer_end },
     )
 }

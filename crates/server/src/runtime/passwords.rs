@@ -45,11 +45,11 @@ pub(crate) struct PasswordWorker {
 
 impl PasswordWorker {
     /// Starts the thread. It ends when this is dropped.
-    pub(crate) fn start(doors: &InboxSender) -> io::Result<Self> {
+    pub(crate) fn start(inbox: &InboxSender) -> io::Result<Self> {
         let (jobs, to_do) = mpsc::sync_channel(WAITING_MAX);
-        let answers = doors.clone();
+        let answers = inbox.clone();
         thread::Builder::new().name("passwords".into()).spawn(move || run(&to_do, &answers))?;
-        Ok(Self { jobs, inbox: doors.clone() })
+        Ok(Self { jobs, inbox: inbox.clone() })
     }
 
     /// Queues a job. `PasswordDone` follows.
@@ -65,23 +65,23 @@ impl PasswordWorker {
     }
 }
 
-fn run(jobs: &Receiver<Job>, doors: &InboxSender) {
+fn run(jobs: &Receiver<Job>, inbox: &InboxSender) {
     while let Ok((since, token, work)) = jobs.recv() {
         let done = if since.elapsed() > QUEUE_TIMEOUT {
             PasswordDone::Busy
         } else {
-            look_at(&work).unwrap_or_else(PasswordDone::Failed)
+            execute(&work).unwrap_or_else(PasswordDone::Failed)
         };
-        send_result(doors, token, done);
+        send_result(inbox, token, done);
     }
 }
 
-fn send_result(doors: &InboxSender, token: ReadToken, done: PasswordDone) {
-    doors.send(InboxEvent::Input(Input::PasswordDone(token, done)));
+fn send_result(inbox: &InboxSender, token: ReadToken, done: PasswordDone) {
+    inbox.send(InboxEvent::Input(Input::PasswordDone(token, done)));
 }
 
 /// Runs a job. The error reveals nothing about the password.
-fn look_at(work: &PasswordWork) -> Result<PasswordDone, String> {
+fn execute(work: &PasswordWork) -> Result<PasswordDone, String> {
     match work {
         PasswordWork::Hash(new) => Ok(PasswordDone::Hashed(hash(new)?)),
         // The name has no password. Hash anyway, so that the timing does not reveal that.
@@ -90,14 +90,14 @@ fn look_at(work: &PasswordWork) -> Result<PasswordDone, String> {
             Ok(PasswordDone::Wrong)
         }
         PasswordWork::Check { given, hashes } => {
-            for (place, kept) in hashes.iter().enumerate() {
-                if verify(given, kept)? {
-                    return Ok(PasswordDone::Matched(place));
+            for (index, stored) in hashes.iter().enumerate() {
+                if verify(given, stored)? {
+                    return Ok(PasswordDone::Matched(index));
                 }
             }
             Ok(PasswordDone::Wrong)
         }
-        PasswordWork::Change { given, hash: kept, new } => match verify(given, kept)? {
+        PasswordWork::Change { given, hash: stored, new } => match verify(given, stored)? {
             true => Ok(PasswordDone::Hashed(hash(new)?)),
             false => Ok(PasswordDone::Wrong),
         },
@@ -105,12 +105,12 @@ fn look_at(work: &PasswordWork) -> Result<PasswordDone, String> {
 }
 
 fn hash(password: &Secret) -> Result<String, String> {
-    let params = Params::new(MEMORY_KIB, PASSES, LANES, None).map_err(|why| why.to_string())?;
-    let salt = random::bits128().map_err(|why| why.to_string())?.to_be_bytes();
+    let params = Params::new(MEMORY_KIB, PASSES, LANES, None).map_err(|error| error.to_string())?;
+    let salt = random::bits128().map_err(|error| error.to_string())?.to_be_bytes();
     let argon2 = Argon2::new(Algorithm::Argon2id, Version::V0x13, params);
     let hash: Result<PasswordHash, Error> =
         argon2.hash_password_with_salt(password.reveal().as_bytes(), &salt);
-    hash.map(|hash| hash.to_string()).map_err(|why| why.to_string())
+    hash.map(|hash| hash.to_string()).map_err(|error| error.to_string())
 }
 
 /// Whether a password matches a hash.
@@ -119,7 +119,7 @@ fn verify(password: &Secret, hash: &str) -> Result<bool, String> {
         match Argon2::default().verify_password(spelling.reveal().as_bytes(), hash) {
             Ok(()) => return Ok(true),
             Err(Error::PasswordInvalid) => {}
-            Err(why) => return Err(why.to_string()),
+            Err(error) => return Err(error.to_string()),
         }
     }
     Ok(false)
@@ -139,8 +139,8 @@ mod tests {
 
     #[tokio::test]
     async fn only_the_right_password_matches_its_hash() {
-        let (doors, mut inbox) = inbox();
-        let passwords = PasswordWorker::start(&doors).unwrap();
+        let (sender, mut inbox) = inbox();
+        let passwords = PasswordWorker::start(&sender).unwrap();
         let secret = Secret::new;
         passwords.submit(ReadToken(1), PasswordWork::Hash(secret("correct horse")));
         let (1, PasswordDone::Hashed(hash)) = done(&mut inbox).await else { panic!() };
@@ -180,25 +180,25 @@ mod tests {
 
     #[test]
     fn unknown_user_takes_as_long_as_a_wrong_password() {
-        let kept = hash(&Secret::new("correct horse")).unwrap();
+        let stored = hash(&Secret::new("correct horse")).unwrap();
         let takes = |hashes: Vec<String>| {
             let work = PasswordWork::Check { given: Secret::new("wrong horse"), hashes };
             let took = (0..3).map(|_| {
                 let began = Instant::now();
-                assert_eq!(look_at(&work), Ok(PasswordDone::Wrong));
+                assert_eq!(execute(&work), Ok(PasswordDone::Wrong));
                 began.elapsed()
             });
             took.min().unwrap()
         };
-        let (nobody, wrong) = (takes(Vec::new()), takes(vec![kept]));
+        let (nobody, wrong) = (takes(Vec::new()), takes(vec![stored]));
         assert!(nobody * 2 > wrong, "{nobody:?}, and {wrong:?} for a wrong one");
     }
 
     #[tokio::test]
     async fn full_queue_refuses_immediately() {
-        let (doors, mut inbox) = inbox();
+        let (sender, mut inbox) = inbox();
         let (jobs, _to_do) = mpsc::sync_channel(1);
-        let passwords = PasswordWorker { jobs, inbox: doors };
+        let passwords = PasswordWorker { jobs, inbox: sender };
         for token in 1..=2 {
             passwords.submit(ReadToken(token), PasswordWork::Hash(Secret::new("correct horse")));
         }
@@ -207,13 +207,13 @@ mod tests {
 
     #[tokio::test]
     async fn expired_job_is_not_hashed() {
-        let (doors, mut inbox) = inbox();
+        let (sender, mut inbox) = inbox();
         let (jobs, to_do) = mpsc::sync_channel(1);
         let long_ago = Instant::now().checked_sub(2 * QUEUE_TIMEOUT).unwrap();
         let work = PasswordWork::Hash(Secret::new("correct horse"));
         jobs.send((long_ago, ReadToken(1), work)).unwrap();
         drop(jobs);
-        run(&to_do, &doors);
+        run(&to_do, &sender);
         assert_eq!(done(&mut inbox).await, (1, PasswordDone::Busy));
     }
 }

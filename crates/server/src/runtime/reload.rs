@@ -6,30 +6,30 @@ use crate::identity::certificate::CertificateReloader;
 use crate::logging;
 
 /// Reloads both and describes the outcome. Whatever cannot be loaded stays unchanged.
-pub(crate) async fn reload_all(renewer: &CertificateReloader) -> Result<String, String> {
-    let certificate = renewer.reload_now().await;
-    let running = renewer.config();
+pub(crate) async fn reload_all(reloader: &CertificateReloader) -> Result<String, String> {
+    let certificate = reloader.reload_now().await;
+    let running = reloader.config();
     // Reading the file blocks.
     let read = tokio::task::spawn_blocking(move || log_level(&running)).await;
     let level = read.unwrap_or_else(|panic| Err(format!("internal error: {panic}")));
     match (certificate, level) {
         (Ok(certificate), Ok(level)) => Ok(format!("{certificate}{level}")),
-        (Err(why), Ok(_)) => Err(why),
-        (Ok(_), Err(why)) => Err(format!("{why}; the log level is unchanged")),
-        (Err(why), Err(other)) => Err(format!("{why}; {other}")),
+        (Err(error), Ok(_)) => Err(error),
+        (Ok(_), Err(error)) => Err(format!("{error}; the log level is unchanged")),
+        (Err(error), Err(other)) => Err(format!("{error}; {other}")),
     }
 }
 
 fn log_level(running: &Config) -> Result<String, String> {
     let new = config::load(&running.file).map_err(|error| error.to_string())?;
-    let mut told = String::new();
+    let mut last_error = String::new();
     if logging::set_level(&new.log.level) {
-        told = format!("; the log level is now {}", new.log.level);
+        last_error = format!("; the log level is now {}", new.log.level);
     }
     if differs_beyond_the_level(running, &new) {
-        told.push_str("; other changes to server.toml take effect after a restart");
+        last_error.push_str("; other changes to server.toml take effect after a restart");
     }
-    Ok(told)
+    Ok(last_error)
 }
 
 fn differs_beyond_the_level(running: &Config, new: &Config) -> bool {

@@ -19,7 +19,7 @@ pub(crate) async fn run(
     folder: PathBuf,
     reader: FjallReader,
     mut cluster: ClusterWatch,
-    doors: InboxSender,
+    inbox: InboxSender,
 ) {
     if store::unrecovered(&folder).is_empty()
         || cluster.wait_for(|cluster| cluster.disk_health == Standing::Sound).await.is_err()
@@ -29,14 +29,14 @@ pub(crate) async fn run(
     // Reading files blocks.
     let salvaging = tokio::task::spawn_blocking(move || {
         for aside in store::unrecovered(&folder) {
-            match salvage(&aside, &reader, &doors) {
+            match salvage(&aside, &reader, &inbox) {
                 Ok(0) => tracing::info!("{}: nothing left to recover", aside.display()),
                 Ok(events) => tracing::warn!(
                     "{}: recovered {events} events that no other server had",
                     aside.display()
                 ),
-                Err(why) => tracing::error!(
-                    "{}: kept, because it may hold events that no server has: {why}",
+                Err(error) => tracing::error!(
+                    "{}: kept, because it may hold events that no server has: {error}",
                     aside.display()
                 ),
             }
@@ -47,17 +47,17 @@ pub(crate) async fn run(
 }
 
 /// Returns the number of rewritten events.
-fn salvage(aside: &Path, reader: &FjallReader, doors: &InboxSender) -> Result<u64, StoreError> {
-    let mut said = 0;
+fn salvage(aside: &Path, reader: &FjallReader, inbox: &InboxSender) -> Result<u64, StoreError> {
+    let mut sent = 0;
     for _ in 0..TRIES {
         let missing = store::salvage_events(aside, reader, |events| {
-            doors.send(InboxEvent::Input(Input::Recovered(events)));
+            inbox.send(InboxEvent::Input(Input::Recovered(events)));
         })?;
         if missing == 0 {
             store::mark_recovered(aside).map_err(|error| StoreError::Io(error.to_string()))?;
-            return Ok(said);
+            return Ok(sent);
         }
-        said += missing;
+        sent += missing;
     }
     Err(StoreError::Io("some events could not be recovered yet; retrying at the next start".into()))
 }

@@ -34,9 +34,9 @@ impl Signals {
     }
 
     /// Forwards signals to this server. Before this call, there is nothing to shut down cleanly.
-    pub(crate) fn forward_to(&self, doors: InboxSender, renewer: CertificateReloader) {
+    pub(crate) fn forward_to(&self, inbox: InboxSender, reloader: CertificateReloader) {
         // There is one server in a process.
-        let _ = self.0.set(Server { inbox: doors, reloader: renewer });
+        let _ = self.0.set(Server { inbox, reloader });
     }
 
     async fn run(self, [mut terminate, mut interrupt]: [Signal; 2], mut hangup: Signal) {
@@ -79,7 +79,7 @@ impl Signals {
             let Some(server) = signals.0.get() else { return };
             match reload_all(&server.reloader).await {
                 Ok(what) => tracing::info!("reloaded: {what}"),
-                Err(why) => tracing::error!("reload failed: {why}"),
+                Err(error) => tracing::error!("reload failed: {error}"),
             }
         });
     }

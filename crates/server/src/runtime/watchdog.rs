@@ -71,14 +71,14 @@ pub struct Heartbeat(Arc<State>);
 
 #[derive(Debug)]
 struct State {
-    turns: AtomicU64,
+    beats: AtomicU64,
     doing: AtomicU8,
 }
 
 impl Default for Heartbeat {
     fn default() -> Self {
         Self(Arc::new(State {
-            turns: AtomicU64::new(0),
+            beats: AtomicU64::new(0),
             doing: AtomicU8::new(Activity::Waiting as u8),
         }))
     }
@@ -87,16 +87,16 @@ impl Default for Heartbeat {
 impl Heartbeat {
     /// Records the start of a loop iteration.
     pub fn beat(&self) {
-        self.0.turns.fetch_add(1, Ordering::Relaxed);
+        self.0.beats.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Records the loop's current activity.
-    pub fn set_activity(&self, what: Activity) {
-        self.0.doing.store(what as u8, Ordering::Relaxed);
+    pub fn set_activity(&self, activity: Activity) {
+        self.0.doing.store(activity as u8, Ordering::Relaxed);
     }
 
-    fn turns(&self) -> u64 {
-        self.0.turns.load(Ordering::Relaxed)
+    fn beats(&self) -> u64 {
+        self.0.beats.load(Ordering::Relaxed)
     }
 
     fn description(&self) -> &'static str {
@@ -113,21 +113,21 @@ struct StallDetector {
     /// was frozen too.
     gap_max: Duration,
     checked_at: Duration,
-    turns: u64,
+    beats: u64,
     stalled: Duration,
 }
 
 impl StallDetector {
-    fn new(limit: Duration, at: Duration, turns: u64) -> Self {
-        Self { limit, gap_max: period(limit) * 2, checked_at: at, turns, stalled: Duration::ZERO }
+    fn new(limit: Duration, at: Duration, beats: u64) -> Self {
+        Self { limit, gap_max: period(limit) * 2, checked_at: at, beats, stalled: Duration::ZERO }
     }
 
     /// Performs a check, and returns the stall time if it exceeds the limit.
-    fn check(&mut self, at: Duration, turns: u64) -> Option<Duration> {
+    fn check(&mut self, at: Duration, beats: u64) -> Option<Duration> {
         let gap = at.saturating_sub(self.checked_at);
         self.checked_at = at;
-        if turns != self.turns {
-            self.turns = turns;
+        if beats != self.beats {
+            self.beats = beats;
             self.stalled = Duration::ZERO;
             return None;
         }
@@ -153,17 +153,17 @@ impl Watchdog {
     /// # Errors
     /// The thread cannot be created.
     pub fn start(
-        pulse: Heartbeat,
+        heartbeat: Heartbeat,
         limit: Duration,
         end: impl FnOnce(String) + Send + 'static,
     ) -> io::Result<Self> {
         let (alive, gone) = mpsc::channel();
         let began = Instant::now();
-        let mut count = StallDetector::new(limit, Duration::ZERO, pulse.turns());
+        let mut detector = StallDetector::new(limit, Duration::ZERO, heartbeat.beats());
         std::thread::Builder::new().name("watchdog".into()).spawn(move || {
             while gone.recv_timeout(period(limit)) == Err(mpsc::RecvTimeoutError::Timeout) {
-                if let Some(still) = count.check(began.elapsed(), pulse.turns()) {
-                    return end(stall_report(still, pulse.description()));
+                if let Some(still) = detector.check(began.elapsed(), heartbeat.beats()) {
+                    return end(stall_report(still, heartbeat.description()));
                 }
             }
         })?;
@@ -172,24 +172,24 @@ impl Watchdog {
 }
 
 /// Writes the report to standard error, and exits with [`EXIT_CODE`].
-pub fn end_process(words: String) {
-    let (said, heard) = mpsc::channel();
-    let say = move || {
+pub fn end_process(text: String) {
+    let (sender, receiver) = mpsc::channel();
+    let report = move || {
         // Bypass the logger, where the loop may be stuck.
-        let words = words.trim_end();
-        let object = logging::json_line("ERROR", words);
-        let line = object.unwrap_or_else(|| format!("chatty-server: {words}"));
+        let text = text.trim_end();
+        let object = logging::json_line("ERROR", text);
+        let line = object.unwrap_or_else(|| format!("chatty-server: {text}"));
         let _ = writeln!(io::stderr(), "{line}");
-        let _ = said.send(());
+        let _ = sender.send(());
     };
-    if std::thread::Builder::new().spawn(say).is_ok() {
-        let _ = heard.recv_timeout(REPORT_LIMIT);
+    if std::thread::Builder::new().spawn(report).is_ok() {
+        let _ = receiver.recv_timeout(REPORT_LIMIT);
     }
     std::process::exit(EXIT_CODE.into());
 }
 
 fn stall_report(still: Duration, doing: &str) -> String {
-    let mut words = format!(
+    let mut report = format!(
         "the event loop has been stalled for {:.1} s; it is stuck at: {doing}. The watchdog is terminating the \
          process. Threads (name, state, CPU ticks, kernel wait channel):\n",
         still.as_secs_f64()
@@ -203,7 +203,7 @@ fn stall_report(still: Duration, doing: &str) -> String {
             stat.rsplit_once(") ").map_or("", |(_, rest)| rest).split(' ').collect();
         let field = |n: usize| fields.get(n).copied().unwrap_or("?");
         let _ = writeln!(
-            words,
+            report,
             "  {:<16} {} {}+{} {}",
             file("comm").trim(),
             field(0),
@@ -213,10 +213,10 @@ fn stall_report(still: Duration, doing: &str) -> String {
         );
         // For root only.
         for line in file("stack").lines() {
-            let _ = writeln!(words, "    {line}");
+            let _ = writeln!(report, "    {line}");
         }
     }
-    words
+    report
 }
 
 #[cfg(test)]
@@ -229,51 +229,51 @@ mod tests {
 
     #[test]
     fn stall_is_detected_at_the_limit() {
-        let mut count = StallDetector::new(s(30), s(0), 7);
-        assert!((1..30).all(|at| count.check(s(at), 7).is_none()));
-        assert_eq!(count.check(s(30), 7), Some(s(30)));
+        let mut detector = StallDetector::new(s(30), s(0), 7);
+        assert!((1..30).all(|at| detector.check(s(at), 7).is_none()));
+        assert_eq!(detector.check(s(30), 7), Some(s(30)));
     }
 
     #[test]
     fn every_beat_resets_the_count() {
-        let mut count = StallDetector::new(s(30), s(0), 0);
+        let mut detector = StallDetector::new(s(30), s(0), 0);
         for at in 1..200 {
-            assert_eq!(count.check(s(at), at / 29), None, "at {at} s");
+            assert_eq!(detector.check(s(at), at / 29), None, "at {at} s");
         }
     }
 
     #[test]
     fn idle_loop_may_be_half_a_second_late_at_the_shortest_limit() {
-        let mut count = StallDetector::new(s(1), s(0), 0);
+        let mut detector = StallDetector::new(s(1), s(0), 0);
         let looks = (1_u32..).map(|nth| period(s(1)) * nth);
         for at in looks.take_while(|at| *at < BEAT_INTERVAL + Duration::from_millis(500)) {
-            assert_eq!(count.check(at, 0), None, "at {at:?}");
+            assert_eq!(detector.check(at, 0), None, "at {at:?}");
         }
     }
 
     #[test]
     fn frozen_time_does_not_count() {
-        let mut count = StallDetector::new(s(30), s(0), 0);
-        assert!((1..=20).all(|at| count.check(s(at), 0).is_none()));
+        let mut detector = StallDetector::new(s(30), s(0), 0);
+        assert!((1..=20).all(|at| detector.check(s(at), 0).is_none()));
         // Frozen for an hour, then 9 more seconds: 20 + 1 + 8.
-        assert!((3620..=3628).all(|at| count.check(s(at), 0).is_none()));
-        assert_eq!(count.check(s(3629), 0), Some(s(30)));
+        assert!((3620..=3628).all(|at| detector.check(s(at), 0).is_none()));
+        assert_eq!(detector.check(s(3629), 0), Some(s(30)));
     }
 
     #[test]
     fn stall_report_names_the_activity() {
-        let pulse = Heartbeat::default();
-        pulse.beat();
-        pulse.set_activity(Activity::Deliver);
+        let heartbeat = Heartbeat::default();
+        heartbeat.beat();
+        heartbeat.set_activity(Activity::Deliver);
         let (end, ended) = mpsc::channel();
         let limit = Duration::from_millis(60);
         let _watchdog =
-            Watchdog::start(pulse, limit, move |words| end.send(words).unwrap()).unwrap();
+            Watchdog::start(heartbeat, limit, move |report| end.send(report).unwrap()).unwrap();
 
-        let words = ended.recv_timeout(s(20)).expect("it is noticed");
+        let report = ended.recv_timeout(s(20)).expect("it is noticed");
 
-        assert!(words.contains("it is stuck at: output: an item to clients"), "{words}");
-        assert!(words.contains("watchdog"), "the threads are named: {words}");
+        assert!(report.contains("it is stuck at: output: an item to clients"), "{report}");
+        assert!(report.contains("watchdog"), "the threads are named: {report}");
     }
 
     #[test]
@@ -281,7 +281,7 @@ mod tests {
         let (end, ended) = mpsc::channel::<String>();
         let limit = Duration::from_secs(30);
         let watchdog =
-            Watchdog::start(Heartbeat::default(), limit, move |words| drop(end.send(words)))
+            Watchdog::start(Heartbeat::default(), limit, move |report| drop(end.send(report)))
                 .unwrap();
         drop(watchdog);
         // The thread is gone, and `end` with it.

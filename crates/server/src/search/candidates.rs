@@ -95,9 +95,10 @@ impl Snapshot {
                 let mut messages = CurrentMessages::new(view);
                 for entry in entries.iter().filter(|entry| query.rooms.contains(&entry.event.room))
                 {
-                    if let Some(line) = messages.written_by(entry)?.filter(|it| query.is_match(it))
+                    if let Some(message) =
+                        messages.written_by(entry)?.filter(|it| query.is_match(it))
                     {
-                        candidates.insert(line.key());
+                        candidates.insert(message.key());
                     }
                 }
                 Ok(())

@@ -102,9 +102,9 @@ impl Indexer {
                     self.open = None;
                     let _ = done.send(folder::delete(&self.settings.folder));
                 }
-                Some(Command::Rebuild(why)) => {
+                Some(Command::Rebuild(reason)) => {
                     if self.snapshot.send_replace(None).is_some() {
-                        self.discard(&why);
+                        self.discard(&reason);
                     }
                 }
             }
@@ -152,14 +152,14 @@ impl Indexer {
                     self.wait_for_batch().await;
                 }
                 Err(error @ IndexError::Store(_)) => return Err(error),
-                Err(why) => self.discard(&why),
+                Err(cause) => self.discard(&cause),
             }
         }
         self.catch_up().await
     }
 
-    fn discard(&mut self, why: &IndexError) {
-        tracing::warn!("discarding the search index: {why}");
+    fn discard(&mut self, cause: &IndexError) {
+        tracing::warn!("discarding the search index: {cause}");
         self.open = None;
         if let Err(error) = folder::delete(&self.settings.folder) {
             tracing::warn!("cannot delete {}: {error}", self.settings.folder.display());
@@ -246,8 +246,8 @@ impl Indexer {
                 lines.collect::<Result<Vec<_>, StoreError>>()
             })
         })?;
-        for line in &lines {
-            writer.add_document(self.fields.document(line))?;
+        for message in &lines {
+            writer.add_document(self.fields.document(message))?;
         }
         // These can hide so many messages that searches would check nothing else.
         for register in entries.iter().filter_map(|entry| write_of(entry.log, &entry.event)) {

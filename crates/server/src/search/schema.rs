@@ -67,14 +67,14 @@ pub(super) fn register_tokenizer(index: &Index) {
 
 impl Fields {
     /// The document for a message.
-    pub(super) fn document(self, line: &Line) -> TantivyDocument {
-        let (event, mut document) = (&line.event, TantivyDocument::new());
+    pub(super) fn document(self, message: &Line) -> TantivyDocument {
+        let (event, mut document) = (&message.event, TantivyDocument::new());
         document.add_text(self.text, event.text().unwrap_or_default());
         document.add_bytes(self.room, &event.room.to_bytes());
         document.add_bytes(self.author, &event.actor.to_bytes());
         document.add_u64(self.sent_ms, event.mid.unix_ms());
         document.add_u64(self.hlc, event.hlc.bits());
-        document.add_bytes(self.origin, &line.origin.to_bytes());
+        document.add_bytes(self.origin, &message.origin.to_bytes());
         document.add_u64(self.seq, event.seq);
         document
     }

@@ -120,9 +120,9 @@ impl Fixture {
         index
     }
 
-    fn query(&self, words: &str) -> SearchQuery {
+    fn query(&self, text: &str) -> SearchQuery {
         SearchQuery {
-            pattern: Pattern::parse(words),
+            pattern: Pattern::parse(text),
             rooms: [LOBBY].into(),
             authors: Vec::new(),
             keys: Key::MIN..Key::MAX,
@@ -132,10 +132,10 @@ impl Fixture {
         }
     }
 
-    fn texts(&self, index: &SearchIndex, words: &str) -> Vec<String> {
-        let found = index.search(&self.query(words)).unwrap();
-        assert_eq!((found.next, found.is_cut), (None, false), "{words}");
-        found.lines.iter().map(|line| line.event.text().unwrap().to_owned()).collect()
+    fn texts(&self, index: &SearchIndex, text: &str) -> Vec<String> {
+        let found = index.search(&self.query(text)).unwrap();
+        assert_eq!((found.next, found.is_cut), (None, false), "{text}");
+        found.lines.iter().map(|message| message.event.text().unwrap().to_owned()).collect()
     }
 
     /// Writes enough messages that the indexer commits without waiting.
@@ -214,7 +214,7 @@ fn all_pages(mut query: SearchQuery, search: impl Fn(&SearchQuery) -> Found) -> 
     let mut keys = Vec::new();
     loop {
         let found = search(&query);
-        keys.extend(found.lines.iter().map(|line| line.key()));
+        keys.extend(found.lines.iter().map(|message| message.key()));
         let Some(next) = found.next else { return keys };
         query.keys.end = next;
     }

@@ -127,10 +127,10 @@ fn scrubbed(store: &FjallStore, within: &Arc<Vector>) -> Option<String> {
         let query = Query::Scrub { at: here, within: within.clone(), rooms: rooms.clone() };
         match catch_unwind(AssertUnwindSafe(|| reader.read(&query))) {
             Ok(Ok(Rows::Scrubbed(piece))) => match piece.problem() {
-                Some(why) => return Some(why.into()),
+                Some(reason) => return Some(reason.into()),
                 None => at = piece.next,
             },
-            Ok(Err(StoreError::Corrupt(why))) => return Some(why),
+            Ok(Err(StoreError::Corrupt(reason))) => return Some(reason),
             Ok(other) => panic!("{other:?}"),
             Err(_) => return Some("the database gave up".into()),
         }
@@ -142,13 +142,13 @@ fn scrubbed(store: &FjallStore, within: &Arc<Vector>) -> Option<String> {
 fn started(folder: &Path) -> OpenedStore {
     let db = folder.join("db");
     for _ in 0..3 {
-        let begun = open_for_run(&db, Origin::new(100), 0).unwrap();
-        let within = Arc::new(begun.loaded.logs.iter().map(|l| (l.log, l.upto)).collect());
-        match scrubbed(&begun.store, &within) {
-            None => return begun,
-            Some(why) => {
-                drop(begun);
-                note_damage(&db, &why).unwrap();
+        let opened = open_for_run(&db, Origin::new(100), 0).unwrap();
+        let within = Arc::new(opened.loaded.logs.iter().map(|l| (l.log, l.upto)).collect());
+        match scrubbed(&opened.store, &within) {
+            None => return opened,
+            Some(reason) => {
+                drop(opened);
+                note_damage(&db, &reason).unwrap();
             }
         }
     }
@@ -157,11 +157,11 @@ fn started(folder: &Path) -> OpenedStore {
 
 /// Asserts that the store holds a prefix of what was written, and is marked lossy if it is
 /// incomplete. Returns whether something was lost.
-fn assert_honest(begun: &OpenedStore, written: &[Entry], what: &str) -> bool {
+fn assert_honest(opened: &OpenedStore, written: &[Entry], what: &str) -> bool {
     let mut short = false;
     for n in 0..LOGS {
         let all: Vec<&Entry> = written.iter().filter(|entry| entry.log == log(n)).collect();
-        let held = begun.loaded.logs.iter().find(|held| held.log == log(n));
+        let held = opened.loaded.logs.iter().find(|held| held.log == log(n));
         let upto = held.map_or(0, |held| held.upto);
         assert!(upto <= all.len() as u64, "{what}: more than was written");
         if let Some(last) = (upto as usize).checked_sub(1) {
@@ -169,14 +169,14 @@ fn assert_honest(begun: &OpenedStore, written: &[Entry], what: &str) -> bool {
         }
         short |= upto < all.len() as u64;
     }
-    let lossy = begun.loaded.disk_health == Standing::Lossy;
+    let lossy = opened.loaded.disk_health == Standing::Lossy;
     assert!(lossy || !short, "{what}: events are missing and the disk does not say so");
     short
 }
 
 /// Fetches the lost events again, and asserts that all rooms are as before.
-fn fetched_again(begun: OpenedStore, written: &[Entry], what: &str) {
-    let OpenedStore { mut store, loaded, .. } = begun;
+fn fetched_again(opened: OpenedStore, written: &[Entry], what: &str) {
+    let OpenedStore { mut store, loaded, .. } = opened;
     let held: BTreeMap<Log, u64> = loaded.logs.iter().map(|held| (held.log, held.upto)).collect();
     let is_held =
         |entry: &&Entry| held.get(&entry.log).is_some_and(|upto| entry.event.seq <= *upto);
@@ -196,9 +196,9 @@ fn fetched_again(begun: OpenedStore, written: &[Entry], what: &str) {
 }
 
 /// Corrupts each file of a database (a large one in four places), each time in a fresh copy.
-/// Asserts that valid data is kept and the rest can be fetched again. `strike` receives the file,
+/// Asserts that valid data is kept and the rest can be fetched again. `corrupt` receives the file,
 /// its written length and the attempt number, and describes what it did.
-fn corrupt_each(seed: u64, strike: impl Fn(&Path, u64, u32, &mut Rng) -> Option<String>) {
+fn corrupt_each(seed: u64, corrupt: impl Fn(&Path, u64, u32, &mut Rng) -> Option<String>) {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), EVENTS_WITH_TABLES);
     let whole = folder.path().join("db");
@@ -210,12 +210,12 @@ fn corrupt_each(seed: u64, strike: impl Fn(&Path, u64, u32, &mut Rng) -> Option<
         for nth in 0..if bytes > 100_000 { 4 } else { 1 } {
             let struck = copied(folder.path());
             let target = struck.path().join("db").join(name);
-            let Some(how) = strike(&target, bytes, nth, &mut rng) else { continue };
+            let Some(how) = corrupt(&target, bytes, nth, &mut rng) else { continue };
             let what = format!("{} of {bytes} bytes, {how}", name.display());
-            let begun = started(struck.path());
-            if assert_honest(&begun, &written, &what) {
+            let opened = started(struck.path());
+            if assert_honest(&opened, &written, &what) {
                 lost += 1;
-                fetched_again(begun, &written, &what);
+                fetched_again(opened, &written, &what);
             }
         }
     }
@@ -231,10 +231,10 @@ fn interrupted_repair_is_repeated() {
     // As after a crash between quarantining and creating the new database.
     fs::rename(&db, db.with_extension("damaged")).unwrap();
     fs::create_dir(db.with_extension("new")).unwrap();
-    let begun = open_for_run(&db, Origin::new(100), 0).unwrap();
-    assert!(!assert_honest(&begun, &written, "all of it could be proved"));
-    assert_eq!(begun.loaded.disk_health, Standing::Lossy);
-    assert_eq!(begun.prev.map(|(run, _)| run), None, "the run before wrote nothing");
+    let opened = open_for_run(&db, Origin::new(100), 0).unwrap();
+    assert!(!assert_honest(&opened, &written, "all of it could be proved"));
+    assert_eq!(opened.loaded.disk_health, Standing::Lossy);
+    assert_eq!(opened.prev.map(|(run, _)| run), None, "the run before wrote nothing");
 }
 
 #[test]
@@ -270,8 +270,8 @@ fn oversized_table_of_contents_is_damage_and_does_not_abort() {
         changed += 1;
     }
     assert!(changed > 0, "the database's files look otherwise");
-    let begun = started(folder.path());
-    assert!(assert_honest(&begun, &written, "contents"), "nothing of it could be opened");
+    let opened = started(folder.path());
+    assert!(assert_honest(&opened, &written, "contents"), "nothing of it could be opened");
 }
 
 #[test]
@@ -282,8 +282,8 @@ fn damaged_run_row_is_not_copied() {
         let tables = Tables::open(&folder.path().join("db"), 0).unwrap();
         super::put_run(&tables, b"x").unwrap();
     }
-    let begun = started(folder.path());
-    assert!(!assert_honest(&begun, &written, "run"), "no event was damaged");
+    let opened = started(folder.path());
+    assert!(!assert_honest(&opened, &written, "run"), "no event was damaged");
 }
 
 /// Changes the last byte of a part of every version of a keyspace; how many were changed.
@@ -314,8 +314,8 @@ fn corrupt_version_file_is_damage_and_does_not_abort() {
         let written = filled(folder.path(), 300);
         let changed = change_versions(&folder.path().join("db/keyspaces/1"), part, to);
         assert_eq!(changed, 1, "the database's files look otherwise");
-        let begun = started(folder.path());
-        assert!(assert_honest(&begun, &written, "a version"), "nothing of it could be opened");
+        let opened = started(folder.path());
+        assert!(assert_honest(&opened, &written, "a version"), "nothing of it could be opened");
     }
 }
 
@@ -325,29 +325,29 @@ fn journal_is_cut_before_an_oversized_row() {
     let written = filled(folder.path(), 300);
     let db = folder.path().join("db");
     let path = db.join("0.jnl");
-    let sound = fs::read(&path).unwrap();
+    let intact = fs::read(&path).unwrap();
     super::integrity::journal::check(&db).unwrap();
-    assert_eq!(fs::read(&path).unwrap(), sound, "a sound one is left alone");
+    assert_eq!(fs::read(&path).unwrap(), intact, "a sound one is left alone");
 
     // The first row of the last batch comes after the previous batch's end and its own start
     // marker.
     let ends = |bytes: &[u8]| bytes == b"FJL\x03";
-    let last = sound.windows(4).rposition(ends).unwrap();
-    let batch = sound[..last].windows(4).rposition(ends).unwrap() + 4;
+    let last = intact.windows(4).rposition(ends).unwrap();
+    let batch = intact[..last].windows(4).rposition(ends).unwrap() + 4;
     let row = batch + 13;
-    assert_eq!(sound[row], 2, "the database's journal looks otherwise");
+    assert_eq!(intact[row], 2, "the database's journal looks otherwise");
     // A length of 2 GiB, either uncompressed or as stored.
     for (compression, length) in [(1, row + 16), (0, row + 20)] {
-        let mut content = sound.clone();
+        let mut content = intact.clone();
         content[row + 2] = compression;
         content[length] = 0x7f;
         fs::write(&path, &content).unwrap();
         super::integrity::journal::check(&db).unwrap();
-        assert_eq!(fs::read(&path).unwrap(), sound[..batch]);
+        assert_eq!(fs::read(&path).unwrap(), intact[..batch]);
     }
-    let begun = started(folder.path());
-    assert!(assert_honest(&begun, &written, "a journal"), "a batch is gone");
-    let held: u64 = begun.loaded.logs.iter().map(|log| log.upto).sum();
+    let opened = started(folder.path());
+    assert!(assert_honest(&opened, &written, "a journal"), "a batch is gone");
+    let held: u64 = opened.loaded.logs.iter().map(|log| log.upto).sum();
     assert_eq!(held, 200, "the batches before it are there");
 }
 
@@ -369,8 +369,8 @@ fn keys_of_the_wrong_length_neither_stall_a_repair_nor_hide_a_log() {
         tables.db.persist(fjall::PersistMode::SyncAll).unwrap();
     }
     note_damage(&db, "a test").unwrap();
-    let begun = started(folder.path());
-    assert!(!assert_honest(&begun, &written, "long keys"), "no event was damaged");
+    let opened = started(folder.path());
+    assert!(!assert_honest(&opened, &written, "long keys"), "no event was damaged");
 }
 
 #[test]
@@ -382,9 +382,9 @@ fn events_lost_from_the_journal_are_refetched_despite_flushed_tables() {
     let journal = folder.path().join("db/0.jnl");
     let cut = written_bytes(&journal) / 2;
     fs::File::options().write(true).open(&journal).unwrap().set_len(cut).unwrap();
-    let begun = open_for_run(&folder.path().join("db"), Origin::new(100), 0).unwrap();
-    assert!(assert_honest(&begun, &written, "half a journal"));
-    fetched_again(begun, &written, "half a journal");
+    let opened = open_for_run(&folder.path().join("db"), Origin::new(100), 0).unwrap();
+    assert!(assert_honest(&opened, &written, "half a journal"));
+    fetched_again(opened, &written, "half a journal");
 }
 
 #[test]
@@ -402,9 +402,9 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
     fs::write(db.join("1.jnl"), newer).unwrap();
     let struck = copied(folder.path());
 
-    let begun = open_for_run(&db, Origin::new(100), 0).unwrap();
-    assert_eq!(begun.loaded.disk_health, Standing::Sound, "both are whole");
-    assert!(!assert_honest(&begun, &written, "two journals"));
+    let opened = open_for_run(&db, Origin::new(100), 0).unwrap();
+    assert_eq!(opened.loaded.disk_health, Standing::Sound, "both are whole");
+    assert!(!assert_honest(&opened, &written, "two journals"));
 
     // A missing page, an invalid end marker, and an unknown row kind.
     let changes: [(_, &[u8]); 3] =
@@ -416,17 +416,17 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
         let mut content = older.to_vec();
         content[at..][..bytes.len()].copy_from_slice(bytes);
         fs::write(again.path().join("db/0.jnl"), content).unwrap();
-        let begun = open_for_run(&again.path().join("db"), Origin::new(100), 0).unwrap();
-        assert!(assert_honest(&begun, &written, &what));
-        fetched_again(begun, &written, &what);
+        let opened = open_for_run(&again.path().join("db"), Origin::new(100), 0).unwrap();
+        assert!(assert_honest(&opened, &written, &what));
+        fetched_again(opened, &written, &what);
     }
     // The remains of a write that ran out of space in the last non-empty journal are not damage.
     fs::write(struck.path().join("db/2.jnl"), [0; 10_000]).unwrap();
     let torn = [newer, &newer[..newer.len() / 2], &[0; 10_000]].concat();
     fs::write(struck.path().join("db/1.jnl"), torn).unwrap();
-    let begun = open_for_run(&struck.path().join("db"), Origin::new(100), 0).unwrap();
-    assert_eq!(begun.loaded.disk_health, Standing::Sound, "a torn end");
-    assert!(!assert_honest(&begun, &written, "a torn end"));
+    let opened = open_for_run(&struck.path().join("db"), Origin::new(100), 0).unwrap();
+    assert_eq!(opened.loaded.disk_health, Standing::Sound, "a torn end");
+    assert!(!assert_honest(&opened, &written, "a torn end"));
 }
 
 #[test]
@@ -448,18 +448,18 @@ fn index_rows_of_lost_events_are_dropped_with_them() {
         to.db.persist(fjall::PersistMode::SyncAll).unwrap();
     }
     fs::copy(db.with_extension("high"), short.path().join("db.high")).unwrap();
-    let begun = open_for_run(&short.path().join("db"), Origin::new(100), 0).unwrap();
-    assert!(assert_honest(&begun, &written, "100 lost"));
-    let held = Arc::new(begun.loaded.logs.iter().map(|log| (log.log, log.upto)).collect());
-    assert_eq!(scrubbed(&begun.store, &held), None);
-    let mut places = 0;
-    super::with_tables(&begun.store.shared, |tables| {
-        places = tables.tl.iter().count();
+    let opened = open_for_run(&short.path().join("db"), Origin::new(100), 0).unwrap();
+    assert!(assert_honest(&opened, &written, "100 lost"));
+    let held = Arc::new(opened.loaded.logs.iter().map(|log| (log.log, log.upto)).collect());
+    assert_eq!(scrubbed(&opened.store, &held), None);
+    let mut positions = 0;
+    super::with_tables(&opened.store.shared, |tables| {
+        positions = tables.tl.iter().count();
         Ok(())
     })
     .unwrap();
-    assert_eq!(places, 200, "lines that no event stands for");
-    fetched_again(begun, &written, "100 lost");
+    assert_eq!(positions, 200, "lines that no event stands for");
+    fetched_again(opened, &written, "100 lost");
 }
 
 #[test]
@@ -473,11 +473,11 @@ fn read_only_open_creates_nothing_and_does_not_block_a_repair() {
     // As after a crash in the middle of a repair.
     note_damage(&db, "a test").unwrap();
     fs::rename(&db, db.with_extension("damaged")).unwrap();
-    let Err(StoreError::Corrupt(why)) = open_to_read(&db) else { panic!("it was opened") };
-    assert!(why.contains("start the server"), "{why}");
+    let Err(StoreError::Corrupt(reason)) = open_to_read(&db) else { panic!("it was opened") };
+    assert!(reason.contains("start the server"), "{reason}");
     assert!(!db.exists(), "a database was made");
-    let begun = open_for_run(&db, Origin::new(100), 0).unwrap();
-    assert!(!assert_honest(&begun, &written, "all of it could be proved"));
+    let opened = open_for_run(&db, Origin::new(100), 0).unwrap();
+    assert!(!assert_honest(&opened, &written, "all of it could be proved"));
 }
 
 mod long {
@@ -496,8 +496,8 @@ mod long {
             let name = file.strip_prefix(&whole).unwrap();
             let struck = copied(folder.path());
             fs::remove_file(struck.path().join("db").join(name)).unwrap();
-            let begun = started(struck.path());
-            assert_honest(&begun, &written, &format!("without {}", name.display()));
+            let opened = started(struck.path());
+            assert_honest(&opened, &written, &format!("without {}", name.display()));
         }
     }
 

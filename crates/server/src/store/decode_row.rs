@@ -169,14 +169,14 @@ mod tests {
     #[test]
     fn log_longer_than_the_maximum_is_damage() {
         let log = Log::of(Origin::new(1));
-        for (upto, sound) in [(SEQ_MAX, true), (SEQ_MAX + 1, false), (u64::MAX, false)] {
+        for (upto, is_valid) in [(SEQ_MAX, true), (SEQ_MAX + 1, false), (u64::MAX, false)] {
             let mut head = upto.to_be_bytes().to_vec();
             head.extend([0; 16]);
             let read = read_row(Table::Meta, &log_key(log), &head);
-            assert_eq!(read.is_ok(), sound, "a head of {upto}");
+            assert_eq!(read.is_ok(), is_valid, "a head of {upto}");
             let disk = disk_key(ServerId::new(1), log);
             let read = read_row(Table::Meta, &disk, &upto.to_be_bytes());
-            assert_eq!(read.is_ok(), sound, "another disk that holds {upto}");
+            assert_eq!(read.is_ok(), is_valid, "another disk that holds {upto}");
         }
     }
 

@@ -306,8 +306,8 @@ pub(super) fn read_slot(key: &[u8], value: &[u8]) -> Option<NameHolder> {
     })
 }
 
-pub(super) fn health_value(standing: Standing) -> Vec<u8> {
-    chatty_core::types::to_bytes(&standing)
+pub(super) fn health_value(disk_health: Standing) -> Vec<u8> {
+    chatty_core::types::to_bytes(&disk_health)
 }
 
 pub(super) fn read_health(value: &[u8]) -> Result<Standing, StoreError> {

@@ -129,9 +129,9 @@ impl PendingWrite {
     }
 }
 
-fn unconfirmed(why: &str) -> StoreError {
+fn unconfirmed(reason: &str) -> StoreError {
     StoreError::Unusable(format!(
-        "the disk did not confirm a write ({why}); check the disk, then start the server again"
+        "the disk did not confirm a write ({reason}); check the disk, then start the server again"
     ))
 }
 
@@ -144,14 +144,14 @@ impl FjallStore {
         Self::open_staggered(folder, 0)
     }
 
-    /// Like [`Self::open`], for one of several replicas. Each `turn` compacts at different times.
+    /// Like [`Self::open`], for one of several replicas. Each `stagger` compacts at different times.
     ///
     /// # Errors
     /// As for [`Self::open`].
-    pub fn open_staggered(folder: &Path, turn: usize) -> Result<Self, StoreError> {
+    pub fn open_staggered(folder: &Path, stagger: usize) -> Result<Self, StoreError> {
         integrity::manifest::check(folder)?;
         integrity::journal::check(folder)?;
-        let (store, before) = Self::open_unchecked(folder, turn)?;
+        let (store, before) = Self::open_unchecked(folder, stagger)?;
         let events = event_count(&store.heads);
         match before.filter(|before| *before > events) {
             Some(before) => {
@@ -163,12 +163,12 @@ impl FjallStore {
 
     /// Opens the database without checking for lost events. Also returns the previous event count,
     /// if known.
-    fn open_unchecked(folder: &Path, turn: usize) -> Result<(Self, Option<u64>), StoreError> {
-        let tables = Tables::open(folder, turn)?;
+    fn open_unchecked(folder: &Path, stagger: usize) -> Result<(Self, Option<u64>), StoreError> {
+        let tables = Tables::open(folder, stagger)?;
         let heads = read_heads(&tables)?;
         check_heads(&tables, &heads)?;
-        let newest = RecentIds::after(SnapshotView::now(&tables).newest_mid_ms()?).into();
-        let (high, before) = HighWaterMark::open(folder)?;
+        let recent_ids = RecentIds::after(SnapshotView::now(&tables).newest_mid_ms()?).into();
+        let (high_water, before) = HighWaterMark::open(folder)?;
         // New entries in a folder are durable only once the folder is synced, and the database does
         // not do that for its keyspaces.
         let keyspaces = folder.join(integrity::manifest::KEYSPACES);
@@ -179,13 +179,13 @@ impl FjallStore {
             .map_err(|error| StoreError::Io(error.to_string()))?;
         let store = Self {
             folder: folder.to_owned(),
-            stagger: turn,
+            stagger,
             shared: Arc::new(RwLock::new(Some(tables))),
             durable: watch::Sender::new(heads.values().map(|head| (head.log, head.upto)).collect()),
             heads,
             write_state: WriteState::Healthy,
-            high_water: high,
-            recent_ids: newest,
+            high_water,
+            recent_ids,
             reserve: 0,
             reopened: false,
         };
@@ -309,7 +309,7 @@ impl FjallStore {
             error => WriteState::Unconfirmed(error.to_string()),
         };
         match &self.write_state {
-            WriteState::Unconfirmed(why) => unconfirmed(why),
+            WriteState::Unconfirmed(reason) => unconfirmed(reason),
             WriteState::Healthy | WriteState::Full(_) => store_error(error),
         }
     }
@@ -431,7 +431,7 @@ impl Store for FjallStore {
     fn commit(&mut self, batch: &Batch) -> Result<Committed, StoreError> {
         match &self.write_state {
             WriteState::Healthy => {}
-            WriteState::Unconfirmed(why) => return Err(unconfirmed(why)),
+            WriteState::Unconfirmed(reason) => return Err(unconfirmed(reason)),
             WriteState::Full(unsure) => {
                 self.check_minimum_space()?;
                 if let Some(arrived) = self.reopen(unsure.clone())?
@@ -567,8 +567,8 @@ fn check_heads(tables: &Tables, heads: &BTreeMap<Log, LoadedLog>) -> Result<(), 
     for log in repair::rebuild::logs(tables) {
         let (last, upto) = (view.last_of(log)?, heads.get(&log).map_or(0, |head| head.upto));
         if last != upto {
-            let why = format!("log {log} has {last} events, but its head says {upto}");
-            return Err(StoreError::Corrupt(why));
+            let reason = format!("log {log} has {last} events, but its head says {upto}");
+            return Err(StoreError::Corrupt(reason));
         }
     }
     Ok(())

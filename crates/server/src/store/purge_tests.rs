@@ -138,8 +138,8 @@ fn purge_fails_when_too_many_rows_change() {
 fn purge_is_refused_without_free_space() {
     let folder = TempDir::new().unwrap();
     let store = with_erased_message(folder.path()).0.with_reserve(u64::MAX);
-    let why = store.purger().begin().map(drop).unwrap_err().to_string();
-    assert!(why.contains("not enough free space") && why.contains("free up space"), "{why}");
+    let error = store.purger().begin().map(drop).unwrap_err().to_string();
+    assert!(error.contains("not enough free space") && error.contains("free up space"), "{error}");
     assert!(is_purge_needed(&store));
 }
 

@@ -31,9 +31,9 @@ struct Half {
 impl RecentIds {
     /// Creates an empty filter for a disk whose message IDs go up to this unix millisecond.
     pub(super) fn after(upto_ms: u64) -> Self {
-        let floor_ms = upto_ms.saturating_add(1);
+        let cutoff_ms = upto_ms.saturating_add(1);
         let (young, old) = (Half::default(), Half::default());
-        Self { hasher: RandomState::new(), cutoff_ms: floor_ms, young, old }
+        Self { hasher: RandomState::new(), cutoff_ms, young, old }
     }
 
     /// Whether the identity is certainly not on disk. Also records that it may be from now on.

@@ -56,8 +56,8 @@ fn decode(bytes: &[u8]) -> Result<StoredRoster, Error> {
     let (json, checksum) = (lines.next().unwrap_or_default(), lines.next());
     let is_intact = checksum == Some(blake3::hash(json.as_bytes()).to_hex().as_str());
     serde_json::from_str(json).ok().filter(|_| is_intact).ok_or_else(|| {
-        let why = "the server list is damaged; add this server again with `chatty-server join`";
-        Error::new(ErrorKind::InvalidData, why)
+        let reason = "the server list is damaged; add this server again with `chatty-server join`";
+        Error::new(ErrorKind::InvalidData, reason)
     })
 }
 

@@ -31,8 +31,8 @@ fn start(folder: &Path) -> OpenedStore {
     open_for_run(&folder.join("db"), Origin::new(100), 0).unwrap()
 }
 
-fn held(begun: &OpenedStore) -> u64 {
-    begun.loaded.logs.iter().map(|log| log.upto).sum()
+fn held(opened: &OpenedStore) -> u64 {
+    opened.loaded.logs.iter().map(|log| log.upto).sum()
 }
 
 /// Overwrites bytes of the journal.
@@ -45,10 +45,10 @@ fn corrupt_journal(folder: &Path, at: usize, with: &[u8]) {
 
 /// Rewrites the events that only the quarantined database has into this run's log, and returns
 /// their number.
-fn rewrite_salvaged(begun: &mut OpenedStore, aside: &Path) -> u64 {
+fn rewrite_salvaged(opened: &mut OpenedStore, aside: &Path) -> u64 {
     let anew = Log::of(Origin::new(100));
-    let (reader, mut seq, mut chain) = (begun.store.reader(), 0, 0);
-    let said = salvage_events(aside, &reader, |events| {
+    let (reader, mut seq, mut chain) = (opened.store.reader(), 0, 0);
+    let outcome = salvage_events(aside, &reader, |events| {
         let entries = events.into_iter().map(|Entry { event, .. }| {
             seq += 1;
             // It keeps its wall time but gets a new position in the order.
@@ -57,9 +57,9 @@ fn rewrite_salvaged(begun: &mut OpenedStore, aside: &Path) -> u64 {
             Entry { log: anew, event: event.into(), chain }
         });
         let batch = Batch { entries: entries.collect(), ..Batch::default() };
-        begun.store.commit(&batch).unwrap();
+        opened.store.commit(&batch).unwrap();
     });
-    said.unwrap()
+    outcome.unwrap()
 }
 
 #[test]
@@ -74,9 +74,9 @@ fn torn_write_loses_only_itself() {
         let from = before + third * lost;
         corrupt_journal(folder.path(), from, &vec![0; third.min(end - from)]);
         fs::remove_file(folder.path().join("db.high")).unwrap();
-        let begun = start(folder.path());
+        let opened = start(folder.path());
         assert_eq!(
-            (held(&begun), begun.loaded.disk_health),
+            (held(&opened), opened.loaded.disk_health),
             (2 * BATCH, Standing::Sound),
             "{lost}"
         );
@@ -93,12 +93,12 @@ fn damaged_batch_loses_only_its_events_and_later_ones_are_salvaged() {
         let ends = batch_ends(&fs::read(folder.path().join(JOURNAL)).unwrap());
         let second = ends[ends.len() - 4];
         corrupt_journal(folder.path(), second + at, &[0xff]);
-        let mut begun = start(folder.path());
-        assert_eq!((held(&begun), begun.loaded.disk_health), (BATCH, Standing::Lossy));
+        let mut opened = start(folder.path());
+        assert_eq!((held(&opened), opened.loaded.disk_health), (BATCH, Standing::Lossy));
         let aside = unrecovered(&folder.path().join("db")).pop().unwrap();
-        assert_eq!(rewrite_salvaged(&mut begun, &aside), 2 * BATCH, "byte {at}");
+        assert_eq!(rewrite_salvaged(&mut opened, &aside), 2 * BATCH, "byte {at}");
         assert_eq!(
-            salvage_events(&aside, &begun.store.reader(), |_| {}),
+            salvage_events(&aside, &opened.store.reader(), |_| {}),
             Ok(0),
             "all of it is there"
         );
@@ -120,10 +120,10 @@ fn only_the_winning_register_write_is_salvaged() {
         }
         log.append(&mut store, Body::Leave(Leave { nick: "ann".into() }));
     }
-    let (mut begun, aside) = start_damaged(folder.path());
-    assert_eq!(rewrite_salvaged(&mut begun, &aside), 601);
+    let (mut opened, aside) = start_damaged(folder.path());
+    assert_eq!(rewrite_salvaged(&mut opened, &aside), 601);
     let member = RegisterKey::Member(RoomId::new(77), AccountId::new(7));
-    let registers = begun.store.load().unwrap().registers;
+    let registers = opened.store.load().unwrap().registers;
     let state = registers.into_iter().find(|(key, _)| *key == member).map(|(_, state)| state);
     assert!(matches!(state, Some(Register::Member { state: Membership::Left, .. })), "{state:?}");
 }
@@ -155,17 +155,17 @@ fn room_created_after_damage(folder: &Path) -> (OpenedStore, PathBuf) {
 #[test]
 fn room_creation_is_salvaged_once() {
     let folder = TempDir::new().unwrap();
-    let (mut begun, aside) = room_created_after_damage(folder.path());
-    assert_eq!(rewrite_salvaged(&mut begun, &aside), 1);
-    assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
+    let (mut opened, aside) = room_created_after_damage(folder.path());
+    assert_eq!(rewrite_salvaged(&mut opened, &aside), 1);
+    assert_eq!(salvage_events(&aside, &opened.store.reader(), |_| {}), Ok(0));
 }
 
 #[test]
 fn room_creation_is_not_salvaged_if_the_room_was_recreated() {
     let folder = TempDir::new().unwrap();
-    let (mut begun, aside) = room_created_after_damage(folder.path());
-    LogWriter::of(51, 2_000_000).append(&mut begun.store, room_created());
-    assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
+    let (mut opened, aside) = room_created_after_damage(folder.path());
+    LogWriter::of(51, 2_000_000).append(&mut opened.store, room_created());
+    assert_eq!(salvage_events(&aside, &opened.store.reader(), |_| {}), Ok(0));
 }
 
 /// Writes the events of one log from a start time, each in its own commit.
@@ -247,13 +247,13 @@ fn history(store: &mut FjallStore) -> Vec<String> {
     let within =
         Arc::new(store.load().unwrap().logs.iter().map(|log| (log.log, log.upto)).collect());
     let page = Query::Page { room: RoomId::new(77), before: Key::MAX, limit: 50, within };
-    let Rows::Page(lines, _) = store.reader().read(&page).unwrap() else { panic!("no page") };
+    let Rows::Page(entries, _) = store.reader().read(&page).unwrap() else { panic!("no page") };
     let describe = |event: &Event| {
         let reactions = event.details().annotations.unwrap_or_default().reactions;
         let emoji: String = reactions.into_iter().map(|reaction| reaction.emoji).collect();
         format!("{}{emoji}", event.text().unwrap())
     };
-    lines.iter().map(|line| describe(&line.event)).collect()
+    entries.iter().map(|message| describe(&message.event)).collect()
 }
 
 #[test]
@@ -269,13 +269,13 @@ fn edits_reactions_and_tombstones_after_the_damage_are_salvaged_once() {
     log.edit(&mut store, deleted, "another secret");
     log.delete(&mut store, deleted);
     drop(store);
-    let (mut begun, aside) = start_damaged(folder.path());
-    assert_eq!(history(&mut begun.store), ["helo", "secret"]);
+    let (mut opened, aside) = start_damaged(folder.path());
+    assert_eq!(history(&mut opened.store), ["helo", "secret"]);
 
-    assert_eq!(rewrite_salvaged(&mut begun, &aside), 5, "all but the deleted message's edit");
+    assert_eq!(rewrite_salvaged(&mut opened, &aside), 5, "all but the deleted message's edit");
 
-    assert_eq!(history(&mut begun.store), ["hello👍"]);
-    assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
+    assert_eq!(history(&mut opened.store), ["hello👍"]);
+    assert_eq!(salvage_events(&aside, &opened.store.reader(), |_| {}), Ok(0));
 }
 
 #[test]
@@ -286,9 +286,9 @@ fn edit_is_not_salvaged_over_a_newer_one() {
     log.send(&mut store, "damaged");
     log.edit(&mut store, message, "second");
     drop(store);
-    let (mut begun, aside) = start_damaged(folder.path());
-    LogWriter::of(51, 2_000_000).edit(&mut begun.store, message, "third");
-    assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
+    let (mut opened, aside) = start_damaged(folder.path());
+    LogWriter::of(51, 2_000_000).edit(&mut opened.store, message, "third");
+    assert_eq!(salvage_events(&aside, &opened.store.reader(), |_| {}), Ok(0));
 }
 
 #[test]
@@ -307,19 +307,19 @@ fn only_copy_of_a_deleted_message_is_not_salvaged() {
             delete(&mut log, &mut store, secret);
         }
         drop(store);
-        let (mut begun, aside) = start_damaged(folder.path());
+        let (mut opened, aside) = start_damaged(folder.path());
         if !is_on_damaged_disk {
-            delete(&mut LogWriter::of(51, 2_000_000), &mut begun.store, secret);
+            delete(&mut LogWriter::of(51, 2_000_000), &mut opened.store, secret);
         }
 
-        let salvaged = rewrite_salvaged(&mut begun, &aside);
+        let salvaged = rewrite_salvaged(&mut opened, &aside);
 
         assert_eq!(salvaged, u64::from(is_on_damaged_disk), "at most the deletion");
         let message = Identity { room: RoomId::new(77), account: AccountId::new(7), mid: secret };
         let deletion =
             |tables: &Tables| AnnotationReader::new(&SnapshotView::now(tables)).deletion(&message);
-        assert!(with_tables(&begun.store.shared, deletion).unwrap().is_some());
-        assert_eq!(salvage_events(&aside, &begun.store.reader(), |_| {}), Ok(0));
+        assert!(with_tables(&opened.store.shared, deletion).unwrap().is_some());
+        assert_eq!(salvage_events(&aside, &opened.store.reader(), |_| {}), Ok(0));
     }
 }
 
@@ -331,9 +331,9 @@ fn name_of_a_deleted_account_is_not_salvaged() {
     log.append(&mut store, Nick { nick: "ann".into(), before: String::new() }.into());
     log.send(&mut store, "later");
     drop(store);
-    let (mut begun, aside) = start_damaged(folder.path());
-    LogWriter::of(51, 2_000_000).erase_account(&mut begun.store);
-    assert_eq!(rewrite_salvaged(&mut begun, &aside), 0);
+    let (mut opened, aside) = start_damaged(folder.path());
+    LogWriter::of(51, 2_000_000).erase_account(&mut opened.store);
+    assert_eq!(rewrite_salvaged(&mut opened, &aside), 0);
 }
 
 #[test]
@@ -341,16 +341,16 @@ fn quarantined_database_is_kept_until_it_is_recovered() {
     let folder = TempDir::new().unwrap();
     let db = folder.path().join("db");
     filled(folder.path(), BATCH);
-    let mend = || {
+    let repair = || {
         note_damage(&db, "a test").unwrap();
         drop(start(folder.path()));
     };
-    mend();
-    mend();
+    repair();
+    repair();
     let asides = unrecovered(&db);
     assert_eq!(asides, [db.with_extension("damaged"), db.with_extension("damaged-2")]);
     mark_recovered(&asides[0]).unwrap();
-    mend();
+    repair();
     assert_eq!(unrecovered(&db), [db.with_extension("damaged-2"), db.with_extension("damaged-3")]);
     assert!(!asides[0].exists());
 }
@@ -404,11 +404,14 @@ fn events_after_an_unreadable_table_block_are_salvaged() {
     content[60_000] ^= 1;
     fs::write(&table, content).unwrap();
     note_damage(&folder.path().join("db"), "a test").unwrap();
-    let mut begun = start(folder.path());
-    let kept = held(&begun);
+    let mut opened = start(folder.path());
+    let retained = held(&opened);
     let aside = unrecovered(&folder.path().join("db")).pop().unwrap();
-    let said = rewrite_salvaged(&mut begun, &aside);
-    let lost = all - kept - said;
-    assert!(said > 0 && (1..=100).contains(&lost), "{kept} kept, {said} said again, {lost} lost");
-    assert!(begun.loaded.logs.iter().all(|held| held.log != log(9)), "no other logs");
+    let outcome = rewrite_salvaged(&mut opened, &aside);
+    let lost = all - retained - outcome;
+    assert!(
+        outcome > 0 && (1..=100).contains(&lost),
+        "{retained} kept, {outcome} said again, {lost} lost"
+    );
+    assert!(opened.loaded.logs.iter().all(|held| held.log != log(9)), "no other logs");
 }

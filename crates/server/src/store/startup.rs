@@ -19,27 +19,27 @@ pub struct OpenedStore {
     pub loaded: LoadedState,
 }
 
-/// Opens the database in `folder` and records the start of a run. For `turn`, see
+/// Opens the database in `folder` and records the start of a run. For `stagger`, see
 /// [`FjallStore::open_staggered`].
 ///
 /// # Errors
 /// The disk failed, or the database must not be used. The run must not start.
-pub fn open_for_run(folder: &Path, run: Origin, turn: usize) -> Result<OpenedStore, StoreError> {
+pub fn open_for_run(folder: &Path, run: Origin, stagger: usize) -> Result<OpenedStore, StoreError> {
     recover_from_purge(folder)?;
-    if let Some(why) = needs_repair(folder) {
-        repair_and_log(folder, &why, turn)?;
+    if let Some(reason) = needs_repair(folder) {
+        repair_and_log(folder, &reason, stagger)?;
     }
-    match open(folder, run, turn) {
-        Err(StoreError::Corrupt(why)) => {
-            note_damage(folder, &why).map_err(|error| {
+    match open(folder, run, stagger) {
+        Err(StoreError::Corrupt(reason)) => {
+            note_damage(folder, &reason).map_err(|error| {
                 StoreError::Unusable(format!(
-                    "damaged ({why}), and the damage cannot be recorded: {error}"
+                    "damaged ({reason}), and the damage cannot be recorded: {error}"
                 ))
             })?;
-            repair_and_log(folder, &why, turn)?;
-            open(folder, run, turn)
+            repair_and_log(folder, &reason, stagger)?;
+            open(folder, run, stagger)
         }
-        begun => begun,
+        opened => opened,
     }
 }
 
@@ -49,9 +49,9 @@ fn recover_from_purge(folder: &Path) -> Result<(), StoreError> {
     })
 }
 
-fn open(folder: &Path, run: Origin, turn: usize) -> Result<OpenedStore, StoreError> {
+fn open(folder: &Path, run: Origin, stagger: usize) -> Result<OpenedStore, StoreError> {
     guarded("opening it", || {
-        let mut store = FjallStore::open_staggered(folder, turn)?;
+        let mut store = FjallStore::open_staggered(folder, stagger)?;
         let prev = store.begin_run(run)?;
         let loaded = store.load()?;
         Ok(OpenedStore { store, prev, loaded })
@@ -65,15 +65,15 @@ fn open(folder: &Path, run: Origin, turn: usize) -> Result<OpenedStore, StoreErr
 pub fn check_readable(folder: &Path) -> Result<(), StoreError> {
     // Check this first, because there is no database in the middle of a repair.
     match needs_repair(folder) {
-        Some(why) => Err(needs_repair_error(&why)),
+        Some(reason) => Err(needs_repair_error(&reason)),
         None if folder.exists() || purge::old_path(folder).exists() => Ok(()),
         None => Err(StoreError::Unusable("there is no data: no server has run here yet".into())),
     }
 }
 
-fn needs_repair_error(why: &str) -> StoreError {
+fn needs_repair_error(reason: &str) -> StoreError {
     StoreError::Corrupt(format!(
-        "{why}; start the server so that it repairs its data, then try again"
+        "{reason}; start the server so that it repairs its data, then try again"
     ))
 }
 
@@ -85,22 +85,22 @@ pub fn open_to_read(folder: &Path) -> Result<FjallStore, StoreError> {
     check_readable(folder)?;
     recover_from_purge(folder)?;
     guarded("opening it", || FjallStore::open(folder)).map_err(|error| match error {
-        StoreError::Corrupt(why) => needs_repair_error(&why),
+        StoreError::Corrupt(reason) => needs_repair_error(&reason),
         error => error,
     })
 }
 
-fn repair_and_log(folder: &Path, why: &str, turn: usize) -> Result<(), StoreError> {
+fn repair_and_log(folder: &Path, reason: &str, stagger: usize) -> Result<(), StoreError> {
     tracing::error!(
-        "DAMAGED: {}: {why}; copying the data that can be verified; the rest will be fetched from the other servers",
+        "DAMAGED: {}: {reason}; copying the data that can be verified; the rest will be fetched from the other servers",
         folder.display()
     );
-    let RepairSummary { kept, opened, quarantined: aside } = repair(folder, turn)?;
+    let RepairSummary { kept: retained, opened, quarantined } = repair(folder, stagger)?;
     let how = if opened { "" } else { " (it could not be opened)" };
     tracing::warn!(
-        "repaired: {kept} events were verified and kept{how}; the damaged database is in {}, and events that \
+        "repaired: {retained} events were verified and kept{how}; the damaged database is in {}, and events that \
          exist only there will be recovered after syncing with the other servers",
-        aside.display()
+        quarantined.display()
     );
     Ok(())
 }

@@ -62,13 +62,13 @@ pub(crate) struct Tables {
 }
 
 impl Tables {
-    /// Opens or creates the database in this folder. Its journals must already be checked. `turn`
+    /// Opens or creates the database in this folder. Its journals must already be checked. `stagger`
     /// is the server's index among the replicas.
-    pub(super) fn open(folder: &Path, turn: usize) -> Result<Self, StoreError> {
+    pub(super) fn open(folder: &Path, stagger: usize) -> Result<Self, StoreError> {
         toc::check(folder)?;
         manifest::check(folder)?;
         let db = open_database(folder)?;
-        let parts = STAGGER_STEPS + u64::try_from(turn).unwrap_or(0) % STAGGER_STEPS;
+        let parts = STAGGER_STEPS + u64::try_from(stagger).unwrap_or(0) % STAGGER_STEPS;
         let open = |name, table| {
             let compaction = Leveled::default()
                 .with_table_target_size(TABLE_BYTES)

@@ -266,8 +266,8 @@ fn delivered_since(store: &FjallStore, cursor: &[(u128, u64)]) -> Vec<Key> {
     let within = Arc::new([(log(1), 1), (log(2), 1)].into_iter().collect());
     let rooms = [RoomId::new(0)].into();
     let since = Query::Since { cursor, within, rooms, scan_max: 99, bytes_max: usize::MAX };
-    let Rows::Since(lines) = store.reader().read(&since).unwrap() else { panic!("{since:?}") };
-    lines.iter().map(Line::key).collect()
+    let Rows::Since(entries) = store.reader().read(&since).unwrap() else { panic!("{since:?}") };
+    entries.iter().map(Line::key).collect()
 }
 
 #[test]
@@ -319,8 +319,8 @@ fn a_batch_that_does_not_continue_its_log_changes_nothing() {
     batches[2].disks.push((ServerId::new(1), log(1), 7));
     let refused = store.commit(&batches[2]).unwrap_err();
 
-    let StoreError::Corrupt(why) = refused else { panic!("{refused:?}") };
-    assert!(why.contains("event 5") && why.contains("expected event 3"), "{why}");
+    let StoreError::Corrupt(reason) = refused else { panic!("{refused:?}") };
+    assert!(reason.contains("event 5") && reason.contains("expected event 3"), "{reason}");
     assert_eq!(store.load().unwrap(), before);
     store.commit(&batches[1]).unwrap();
 }
@@ -515,8 +515,8 @@ fn a_run_names_the_newest_run_before_it_that_wrote_events() {
 
 /// Writes 9 MiB of messages: more than the memtable of the logs holds on the first server, and less
 /// than on the second.
-fn filled(folder: &Path, turn: usize) -> FjallStore {
-    let mut store = FjallStore::open_staggered(folder, turn).unwrap();
+fn filled(folder: &Path, stagger: usize) -> FjallStore {
+    let mut store = FjallStore::open_staggered(folder, stagger).unwrap();
     for mut batch in some_batches(290) {
         for entry in &mut batch.entries {
             let event = Arc::make_mut(&mut entry.event);
@@ -579,14 +579,17 @@ fn after_an_fsync_that_failed_nothing_more_is_written_before_the_next_run() {
     store.commit(&batches[0]).unwrap();
     store.commit(&batches[1]).unwrap();
     let lost = std::io::Error::from_raw_os_error(5);
-    let told = store.failed(fjall::Error::Io(lost), pending_write());
-    assert!(matches!(&told, StoreError::Unusable(why) if why.contains("check the disk")), "{told}");
+    let error = store.failed(fjall::Error::Io(lost), pending_write());
+    assert!(
+        matches!(&error, StoreError::Unusable(reason) if reason.contains("check the disk")),
+        "{error}"
+    );
     assert!(matches!(store.commit(&batches[2]), Err(StoreError::Unusable(_))));
     drop(store);
 
-    let mut begun = open_for_run(&db, Origin::new(9), 0).unwrap();
-    assert_eq!(begun.loaded.logs.iter().map(|log| log.upto).sum::<u64>(), 4);
-    begun.store.commit(&batches[2]).unwrap();
+    let mut opened = open_for_run(&db, Origin::new(9), 0).unwrap();
+    assert_eq!(opened.loaded.logs.iter().map(|log| log.upto).sum::<u64>(), 4);
+    opened.store.commit(&batches[2]).unwrap();
 }
 
 #[test]

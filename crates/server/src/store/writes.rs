@@ -115,8 +115,8 @@ impl<'a> Writes<'a> {
             }
             Row::ForgetDisk(server) => self.forget_disk(*server)?,
             Row::Slot(holder) => self.put(slot_key(&holder.slot), slot_value(holder)),
-            Row::DiskHealth(standing) => {
-                self.put(tag::HEALTH.to_vec(), health_value(*standing));
+            Row::DiskHealth(disk_health) => {
+                self.put(tag::HEALTH.to_vec(), health_value(*disk_health));
             }
             Row::Time(time) => self.put(tag::TIME.to_vec(), time_value(*time)),
         }
@@ -201,8 +201,7 @@ impl<'a> Writes<'a> {
 
     /// Writes everything in one journal record and waits until the disk has it.
     pub(super) fn commit(self) -> fjall::Result<()> {
-        let Self { last, changed, mut once, mut mids, positions: places, meta, erased_ms, .. } =
-            self;
+        let Self { last, changed, mut once, mut mids, positions, meta, erased_ms, .. } = self;
         // Insert in key order, so that neighbours are written together.
         mids.sort_unstable_by_key(|(key, _)| *key);
         for (key, keys) in mids {
@@ -216,7 +215,7 @@ impl<'a> Writes<'a> {
         for (log, (first, chunk)) in last {
             once.insert(Table::Log, event_key(log, first), chunk.into_value());
         }
-        for (key, change) in places {
+        for (key, change) in positions {
             match change {
                 Change::Put => once.insert(Table::Timelines, key, []),
                 Change::Remove => once.remove(Table::Timelines, key),

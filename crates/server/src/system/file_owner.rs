@@ -54,10 +54,10 @@ pub fn with_owner_hint(path: &Path, error: io::Error) -> io::Error {
     match seen.map(|(path, owner)| (path, Uid::from_raw(owner))) {
         Some((path, owner)) if owner != me => {
             let (path, owner, me) = (path.display(), name(owner), name(me));
-            let why = format!(
+            let reason = format!(
                 "{error}; {path} belongs to {owner}: change its owner to {me} (chown), or run this as {owner}"
             );
-            io::Error::new(io::ErrorKind::PermissionDenied, why)
+            io::Error::new(io::ErrorKind::PermissionDenied, reason)
         }
         _ => error,
     }
@@ -84,9 +84,9 @@ mod tests {
             return; // only root can write files for another user
         }
         let folder = tempfile::TempDir::new().unwrap();
-        let (his, new) = (folder.path().join("his"), folder.path().join("his/data"));
-        fs::create_dir(&his).unwrap();
-        std::os::unix::fs::chown(&his, Some(65534), Some(65534)).unwrap();
+        let (theirs, new) = (folder.path().join("his"), folder.path().join("his/data"));
+        fs::create_dir(&theirs).unwrap();
+        std::os::unix::fs::chown(&theirs, Some(65534), Some(65534)).unwrap();
         std::os::unix::fs::chown(folder.path(), Some(65534), None).unwrap();
         as_owner_of(&new, || {
             fs::create_dir(&new).unwrap();
@@ -116,7 +116,7 @@ mod tests {
         let error =
             as_owner_of(folder.path(), || fs::read(&file).map_err(|e| with_owner_hint(&file, e)));
 
-        let why = format!("{} belongs to root: change its owner to ", file.display());
-        assert!(error.unwrap_err().to_string().contains(&why), "{why}");
+        let reason = format!("{} belongs to root: change its owner to ", file.display());
+        assert!(error.unwrap_err().to_string().contains(&reason), "{reason}");
     }
 }

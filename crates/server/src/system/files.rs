@@ -118,10 +118,10 @@ pub fn create_folder(path: &Path, who: Readable) -> Result<(), FileError> {
     };
     let new = path.ancestors().take_while(|folder| !folder.as_os_str().is_empty());
     let new: Vec<&Path> = new.take_while(|folder| !folder.exists()).collect();
-    let made = fs::DirBuilder::new().recursive(true).mode(mode).create(path);
+    let created = fs::DirBuilder::new().recursive(true).mode(mode).create(path);
     // Otherwise a power cut could lose the new folders and their contents.
-    let made = made.and_then(|()| new.into_iter().try_for_each(sync_parent));
-    made.map_err(FileError::new(path, "creating the folder"))
+    let created = created.and_then(|()| new.into_iter().try_for_each(sync_parent));
+    created.map_err(FileError::new(path, "creating the folder"))
 }
 
 /// Follows symbolic links to the file that a write to `path` should replace. That file need not exist.
@@ -137,11 +137,11 @@ pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
         let target = path.with_file_name(fs::read_link(&path)?);
         let is_trusted = [0, rustix::process::geteuid().as_raw()].contains(&link.uid());
         if !is_trusted && fs::metadata(target.with_file_name("."))?.uid() != link.uid() {
-            let why = format!(
+            let reason = format!(
                 "it is another user's link to {}; use that path if you mean it",
                 target.display()
             );
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, reason));
         }
         path = target;
     }

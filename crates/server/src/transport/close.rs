@@ -27,7 +27,7 @@ pub(crate) struct CloseReason {
     /// The remote close code, if the other side closed the connection.
     pub(crate) code: Option<u32>,
     /// A description for the log.
-    pub(crate) why: String,
+    pub(crate) reason: String,
 }
 
 impl CloseReason {
@@ -38,7 +38,7 @@ impl CloseReason {
             }
             _ => None,
         };
-        Self { code, why: reason(error) }
+        Self { code, reason: reason(error) }
     }
 }
 
@@ -46,9 +46,9 @@ impl CloseReason {
 pub(crate) const REMOTE_CLOSE_PREFIX: &str = "closed by the other side: ";
 
 /// Closes a connection. If it is already closed, the first reason is kept.
-pub(crate) fn close(connection: &Connection, code: u32, why: &str) {
+pub(crate) fn close(connection: &Connection, code: u32, reason: &str) {
     if connection.close_reason().is_none() {
-        connection.close(VarInt::from_u32(code), why.as_bytes());
+        connection.close(VarInt::from_u32(code), reason.as_bytes());
     }
 }
 

@@ -97,7 +97,7 @@ fn refresh(cluster: &mut Cluster, edit: impl FnOnce(&mut Vec<ServerAddr>)) -> Ou
     let layout = cluster.layout.clone();
     let dir = layout.dir();
     as_owner_of(dir, || {
-        let _turn = lock_file(dir, File::open(dir))?;
+        let _guard = lock_file(dir, File::open(dir))?;
         let saved = Adoption::load(&layout)?.ok_or("the cluster's adoption.json is missing")?;
         let (mut adoption, key) = (saved.clone(), init::load_authority(&layout)?.roster_key());
         for entry in fs::read_dir(layout.servers()).into_iter().flatten().flatten() {
@@ -166,7 +166,7 @@ fn linked(cluster: &Cluster) -> Outcome<Vec<Config>> {
 pub(super) fn join_empty(cluster: &mut Cluster, server: &ServerAddr) -> Outcome {
     let layout = cluster.layout.clone();
     let home = layout.server(&server.name);
-    let turn = lock_server(&home)?;
+    let lock = lock_server(&home)?;
     if home.has_data() {
         // Another command was faster.
         return Ok(());
@@ -184,7 +184,7 @@ pub(super) fn join_empty(cluster: &mut Cluster, server: &ServerAddr) -> Outcome 
             replaces: Some(roster.clone()),
         };
         refounding.write(&home.config(), &home.configured_data(), || Ok(()))?;
-        drop(turn);
+        drop(lock);
         start(&cluster.with_only(|it| it == server), "it is ready", status::all_ready)?;
     } else {
         let running = linked(cluster)?;

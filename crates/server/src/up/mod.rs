@@ -80,14 +80,14 @@ pub fn up(
         print_out(table.trim_end())?;
         return Err(UpError::NotReady { servers: cluster.layout.servers() });
     }
-    let said = print_out(format!(
+    let printed = print_out(format!(
         "{table}\n{}\n\n{}",
         cluster.url(),
         output::next_steps(&cluster, dir).trim_end()
     ));
     // The link is secret, and piped standard output may be stored somewhere.
     cluster.print_owner_link(&mut io::stderr());
-    Ok(said?)
+    Ok(printed?)
 }
 
 /// Starts only these servers of an existing cluster, and returns when they respond. It does not
@@ -157,14 +157,14 @@ fn create_or_open(
         location::check_ports(first, servers.saturating_add(irc_offset.unwrap_or(0)))?;
         (count, base_port) = (Some(servers), Some(first));
     }
-    let wanted = ClusterSpec { count, base_port, named: Vec::new() };
+    let spec = ClusterSpec { count, base_port, named: Vec::new() };
     let cluster = as_owner_of(dir, || -> Result<Cluster, UpError> {
         // Secrets are protected by their own folders; clients need to read the rest.
         files::create_folder(dir, Readable::ByAll).map_err(UpError::Folder)?;
         // Canonicalize, since processes are found by this path.
         let dir = dir.canonicalize().map_err(FileError::new(dir, "resolving"))?;
-        let _turn = server::lock_file(&dir, File::open(&dir))?;
-        Ok(init::init_with(&dir, &wanted, Setup { guests, starts_here: true, irc_offset })?)
+        let _guard = server::lock_file(&dir, File::open(&dir))?;
+        Ok(init::init_with(&dir, &spec, Setup { guests, starts_here: true, irc_offset })?)
     })?;
     if is_new {
         print_err(format!("created a cluster in {}", cluster.layout.dir().display()));
@@ -182,7 +182,7 @@ fn start(
     let begin = |server: &ServerAddr| Server::start(&cluster.layout, &server.name);
     let mut servers: Vec<Server> = cluster.servers.iter().map(begin).collect();
     let began = Instant::now();
-    let mut is_told = false;
+    let mut is_reported = false;
     loop {
         for server in &mut servers {
             server.poll();
@@ -193,9 +193,9 @@ fn start(
             if is_late || servers.iter().any(Server::has_failed) || is_enough(&seen) {
                 return Ok(seen);
             }
-            if !is_told && began.elapsed() >= PROGRESS_AFTER {
+            if !is_reported && began.elapsed() >= PROGRESS_AFTER {
                 print_err(format!("waiting until {until}"));
-                is_told = true;
+                is_reported = true;
             }
         }
         std::thread::sleep(POLL_INTERVAL);

@@ -68,8 +68,8 @@ impl Server {
     pub(super) fn poll(&mut self) {
         self.state = match &mut self.state {
             State::Found(process) if process.has_ended() => State::begin(&self.layout, &self.name),
-            State::Started(started) => match started.why_ended() {
-                Some(why) => State::failed(&self.name, &why),
+            State::Started(started) => match started.exit_reason() {
+                Some(reason) => State::failed(&self.name, &reason),
                 None => return,
             },
             _ => return,
@@ -89,18 +89,18 @@ impl Server {
 
 impl State {
     fn begin(layout: &Layout, name: &Slot) -> Self {
-        find_or_start(layout, name).unwrap_or_else(|why| Self::failed(name, &why.to_string()))
+        find_or_start(layout, name).unwrap_or_else(|error| Self::failed(name, &error.to_string()))
     }
 
-    fn failed(name: &Slot, why: &str) -> Self {
-        print_err(format!("{name} did not start:\n  {why}"));
+    fn failed(name: &Slot, reason: &str) -> Self {
+        print_err(format!("{name} did not start:\n  {reason}"));
         Self::Failed
     }
 }
 
 impl Started {
     /// The end of what it logged, if it has ended.
-    fn why_ended(&mut self) -> Option<String> {
+    fn exit_reason(&mut self) -> Option<String> {
         let status = self.child.try_wait().ok().flatten()?;
         let log = fs::read(&self.log).unwrap_or_default();
         let log = String::from_utf8_lossy(log.get(self.log_from..).unwrap_or_default());
@@ -116,7 +116,7 @@ impl Started {
 
 fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
     let home = layout.server(name);
-    let _turn = lock_server(&home)?;
+    let _guard = lock_server(&home)?;
     finish_wipe(layout, name)?;
     let file = home.config();
     if let Some(process) = Process::of(&file) {
@@ -177,7 +177,7 @@ fn finish_wipe(layout: &Layout, name: &Slot) -> Result<(), UpError> {
     }
     let dir = layout.dir();
     as_owner_of(dir, || -> Result<(), UpError> {
-        let _turn = lock_file(dir, File::open(dir))?;
+        let _guard = lock_file(dir, File::open(dir))?;
         // In an adopted cluster, the server has got its new identity by joining.
         if !layout.is_adopted() {
             init::reissue(dir, name.as_str())?;
@@ -195,7 +195,7 @@ fn adopt_stopped(layout: &Layout, config: &Config) -> Outcome {
     let authority = init::load_authority(layout)?;
     let data = DataDir::open(&config.data, &credentials::load(config)?.identity)?;
     let stored = as_owner_of(&config.data, || store_authority(config, &authority, adoption.view));
-    Ok(data.save_roster(&stored.map_err(|why| why.to_string())?)?)
+    Ok(data.save_roster(&stored.map_err(|error| error.to_string())?)?)
 }
 
 /// Waits for a server that was just killed to release its data and port. If something else holds

@@ -60,16 +60,16 @@ async fn query_concurrently(cluster: &Cluster) -> Result<Vec<Option<ServerStatus
     let endpoint = Endpoint::client().map_err(|error| UpError::Query(error.to_string()))?;
     let trust =
         Trust::pinned(cluster.authority).map_err(|error| UpError::Query(error.to_string()))?;
-    let mut asked = Vec::new();
+    let mut requests = Vec::new();
     for server in &cluster.servers {
         let (endpoint, trust, addr) = (endpoint.clone(), trust.clone(), server.addr.clone());
-        asked.push(tokio::spawn(async move {
+        requests.push(tokio::spawn(async move {
             let answer = tokio::time::timeout(ANSWER_LIMIT, query(&endpoint, &trust, &addr)).await;
             answer.ok().flatten()
         }));
     }
     let mut seen = Vec::new();
-    for answer in asked {
+    for answer in requests {
         seen.push(answer.await.ok().flatten());
     }
     endpoint.close("");

@@ -32,23 +32,23 @@ struct Membership {
 
 type Members = BTreeMap<(RoomId, AccountId), Membership>;
 
-pub(super) fn kicked_heard(facts: &HistoryIndex<'_>, found: &mut Findings) {
-    let members = members_of(facts);
-    check_after_close(facts, found);
-    check_received(facts, &members, found);
-    check_sent(facts, &members, found);
+pub(super) fn received_after_kick(index: &HistoryIndex<'_>, found: &mut Findings) {
+    let members = members_of(index);
+    check_after_close(index, found);
+    check_received(index, &members, found);
+    check_sent(index, &members, found);
 }
 
-fn members_of(facts: &HistoryIndex<'_>) -> Members {
+fn members_of(history_index: &HistoryIndex<'_>) -> Members {
     let mut members = Members::new();
-    let ordered = |key: &Key| !facts.history.forked_runs.contains(&key.origin);
-    for (index, Op { what, .. }) in facts.history.ops.iter().enumerate() {
+    let ordered = |key: &Key| !history_index.history.forked_runs.contains(&key.origin);
+    for (index, Op { what, .. }) in history_index.history.ops.iter().enumerate() {
         let OpKind::Client(session, did) = what else { continue };
         let session = *session;
         match did {
             ClientOp::Joined { room, account, key } => {
                 // The user was a member from then on, whenever the others learned of it.
-                let index = index.min(facts.index_at(key.hlc));
+                let index = index.min(history_index.index_at(key.hlc));
                 let change = Change { session, index, key: *key, ordered: ordered(key) };
                 members.entry((*room, *account)).or_default().joins.push(change);
             }
@@ -57,7 +57,7 @@ fn members_of(facts: &HistoryIndex<'_>) -> Members {
                 members.entry((*room, *account)).or_default().kicks.push(change);
             }
             ClientOp::Opened { room, since } => {
-                let of = members.entry((*room, facts.account(session))).or_default();
+                let of = members.entry((*room, history_index.account(session))).or_default();
                 of.admissions.push((index, *since));
             }
             _ => {}
@@ -66,9 +66,9 @@ fn members_of(facts: &HistoryIndex<'_>) -> Members {
     members
 }
 
-fn check_after_close(facts: &HistoryIndex<'_>, found: &mut Findings) {
+fn check_after_close(index: &HistoryIndex<'_>, found: &mut Findings) {
     let mut out: BTreeMap<(Session, RoomId), Time> = BTreeMap::new();
-    for Op { at, what } in &facts.history.ops {
+    for Op { at, what } in &index.history.ops {
         let OpKind::Client(session, did) = what else { continue };
         match did {
             ClientOp::Closed(room) => {
@@ -77,13 +77,13 @@ fn check_after_close(facts: &HistoryIndex<'_>, found: &mut Findings) {
             ClientOp::Opened { room, .. } => {
                 out.remove(&(*session, *room));
             }
-            ClientOp::Saw { room, line, .. } => {
+            ClientOp::Saw { room, line: message, .. } => {
                 if let Some(since) = out.get(&(*session, *room)) {
                     let what = format!(
                         "{} was shown {} of {} {} ms after it was told that it is out",
-                        facts.session(*session),
-                        line.mid,
-                        facts.room(*room),
+                        index.session(*session),
+                        message.mid,
+                        index.room(*room),
                         at.since(*since).as_millis(),
                     );
                     found.add(Rule::KickedHeard, *at, what);
@@ -95,35 +95,37 @@ fn check_after_close(facts: &HistoryIndex<'_>, found: &mut Findings) {
 }
 
 /// Anyone may read a page of a public room, but a kicked user must not get messages pushed.
-fn check_received(facts: &HistoryIndex<'_>, members: &Members, found: &mut Findings) {
+fn check_received(index: &HistoryIndex<'_>, members: &Members, found: &mut Findings) {
     let sessions: BTreeMap<AccountId, BTreeSet<Session>> =
-        facts.accounts.iter().fold(BTreeMap::new(), |mut all, (session, account)| {
+        index.accounts.iter().fold(BTreeMap::new(), |mut all, (session, account)| {
             all.entry(*account).or_insert_with(BTreeSet::new).insert(*session);
             all
         });
-    for sight in facts.observations.iter().filter(|sight| sight.kind == ObservationKind::Live) {
-        let listener = facts.account(sight.session);
-        let of_room = members.range((sight.room, AccountId::default())..);
-        for ((_, account), of) in of_room.take_while(|((room, _), _)| *room == sight.room) {
+    for observation in
+        index.observations.iter().filter(|observation| observation.kind == ObservationKind::Live)
+    {
+        let listener = index.account(observation.session);
+        let of_room = members.range((observation.room, AccountId::default())..);
+        for ((_, account), of) in of_room.take_while(|((room, _), _)| *room == observation.room) {
             if of.kicks.is_empty() {
                 continue;
             }
             let of_account = sessions.get(account).into_iter().flatten();
             if listener != *account {
                 // Another session receives something that the kicked user must not.
-                let is_out = |session: &Session| of.bars(sight, *session).is_some();
+                let is_out = |session: &Session| of.bars(observation, *session).is_some();
                 if of_account.copied().any(|session| is_out(&session)) {
                     found.exercise(Rule::KickedHeard);
                 }
-            } else if let Some((kick, why)) = of.bars(sight, sight.session) {
+            } else if let Some((kick, reason)) = of.bars(observation, observation.session) {
                 let what = format!(
-                    "{} was shown {} of {}, {why} their kick at {}",
-                    facts.session(sight.session),
-                    sight.line.mid,
-                    facts.room(sight.room),
+                    "{} was shown {} of {}, {reason} their kick at {}",
+                    index.session(observation.session),
+                    observation.line.mid,
+                    index.room(observation.room),
                     kick.key,
                 );
-                found.add(Rule::KickedHeard, sight.at, what);
+                found.add(Rule::KickedHeard, observation.at, what);
             }
         }
     }
@@ -131,43 +133,44 @@ fn check_received(facts: &HistoryIndex<'_>, members: &Members, found: &mut Findi
 
 /// A server decides by what is on its disk, so a message sent before anyone received the kick may
 /// be ordered after it.
-fn check_sent(facts: &HistoryIndex<'_>, members: &Members, found: &mut Findings) {
-    let mut said: BTreeMap<Identity, usize> = BTreeMap::new();
-    for sent in facts.sent.values() {
+fn check_sent(history_index: &HistoryIndex<'_>, members: &Members, found: &mut Findings) {
+    let mut message: BTreeMap<Identity, usize> = BTreeMap::new();
+    for sent in history_index.sent.values() {
         let Some(identity) = sent.identity() else { continue };
-        let index = said.entry(identity).or_insert(sent.index);
+        let index = message.entry(identity).or_insert(sent.index);
         *index = (*index).min(sent.index);
     }
-    for (identity, place) in &facts.positions {
-        let Some(said) = said.get(identity).copied() else { continue };
-        let says = members.get(&(identity.room, identity.account));
-        let kick =
-            says.and_then(|of| of.follows(place.key, usize::MAX)).filter(|kick| kick.index < said);
+    for (identity, position) in &history_index.positions {
+        let Some(message) = message.get(identity).copied() else { continue };
+        let membership = members.get(&(identity.room, identity.account));
+        let kick = membership
+            .and_then(|of| of.follows(position.key, usize::MAX))
+            .filter(|kick| kick.index < message);
         if let Some(kick) = kick.map(|kick| kick.key) {
             let what = format!(
                 "{} of {} was taken from him after his kick at {kick} in the same log",
                 identity.mid,
-                facts.room(identity.room),
+                history_index.room(identity.room),
             );
-            found.add(Rule::KickedHeard, end(facts), what);
+            found.add(Rule::KickedHeard, end(history_index), what);
         }
     }
 }
 
 impl Membership {
     /// The kick that forbids delivering this to one of the user's sessions, and why.
-    fn bars(&self, sight: &Observation, session: Session) -> Option<(Change, &'static str)> {
-        let follows = self.follows(sight.line.key, sight.index);
-        let own = || self.was_shown(session, sight.index);
+    fn bars(&self, observation: &Observation, session: Session) -> Option<(Change, &'static str)> {
+        let follows = self.follows(observation.line.key, observation.index);
+        let own = || self.was_shown(session, observation.index);
         follows
             .map(|kick| (kick, "which follows in the same log"))
             .or_else(|| own().map(|kick| (kick, "after that session was shown")))
     }
 
     /// The kick that precedes a message in its own log, unless the user rejoined afterwards.
-    fn follows(&self, line: Key, index: usize) -> Option<Change> {
+    fn follows(&self, key: Key, index: usize) -> Option<Change> {
         let follows =
-            |kick: &&Change| kick.ordered && kick.key.origin == line.origin && kick.key < line;
+            |kick: &&Change| kick.ordered && kick.key.origin == key.origin && kick.key < key;
         self.kicks.iter().filter(follows).find(|kick| !self.has_rejoined(kick, index)).copied()
     }
 

@@ -11,34 +11,34 @@ use super::Findings;
 use crate::history::index::{Answer, Cut, HistoryIndex, ObservationKind, SendOutcome, Sent};
 use crate::history::{ClientOp, OpKind, Rule, Server, Session, Voters};
 
-pub(super) fn lost(facts: &HistoryIndex<'_>, found: &mut Findings) {
-    for ((session, ticket), sent) in &facts.sent {
+pub(super) fn lost(index: &HistoryIndex<'_>, found: &mut Findings) {
+    for ((session, ticket), sent) in &index.sent {
         let (Some(best), Some(identity)) = (HistoryIndex::best(sent), sent.identity()) else {
             continue;
         };
-        if best.level == Level::Stored && facts.is_disk_lost_after(best.server, best.since) {
+        if best.level == Level::Stored && index.is_disk_lost_after(best.server, best.since) {
             continue;
         }
         found.exercise(Rule::Lost);
-        let absent = facts.absent(&identity);
-        let said = |answer: &Answer| {
+        let absent = index.absent(&identity);
+        let describe = |answer: &Answer| {
             format!(
                 "message {ticket} of {} in {} ({}) was acknowledged as {} by {}",
-                facts.session(*session),
-                facts.room(sent.room),
+                index.session(*session),
+                index.room(sent.room),
                 identity.mid,
                 level_name(answer.level),
-                facts.server(answer.server),
+                index.server(answer.server),
             )
         };
         if !absent.is_empty() {
-            let what = format!("{} and is not on {}", said(best), facts.servers(absent));
+            let what = format!("{} and is not on {}", describe(best), index.servers(absent));
             found.add(Rule::Lost, best.at, what);
-        } else if let Some((answer, place)) = facts.lost_event(sent) {
+        } else if let Some((answer, position)) = index.lost_event(sent) {
             let what = format!(
-                "{} at {}, and that event is gone: only its sender's repetition is there, at {place}",
-                said(answer),
-                answer.key.unwrap_or(place),
+                "{} at {}, and that event is gone: only its sender's repetition is there, at {position}",
+                describe(answer),
+                answer.key.unwrap_or(position),
             );
             found.add(Rule::Lost, answer.at, what);
         }
@@ -52,38 +52,42 @@ pub(super) const fn level_name(level: Level) -> &'static str {
     }
 }
 
-pub(super) fn duplicated(facts: &HistoryIndex<'_>, found: &mut Findings) {
-    let mut told: BTreeMap<(Session, Identity), Time> = BTreeMap::new();
-    for sight in facts.observations.iter().filter(|sight| sight.kind == ObservationKind::Live) {
+pub(super) fn duplicated(index: &HistoryIndex<'_>, found: &mut Findings) {
+    let mut reported: BTreeMap<(Session, Identity), Time> = BTreeMap::new();
+    for observation in
+        index.observations.iter().filter(|observation| observation.kind == ObservationKind::Live)
+    {
         found.exercise(Rule::Duplicated);
-        let identity = sight.line.identity(sight.room);
-        if let Some(before) = told.insert((sight.session, identity), sight.at) {
+        let identity = observation.line.identity(observation.room);
+        if let Some(before) = reported.insert((observation.session, identity), observation.at) {
             let what = format!(
                 "{} was shown {} of {} twice, first {} before",
-                facts.session(sight.session),
+                index.session(observation.session),
                 identity.mid,
-                facts.room(sight.room),
-                millis(sight.at, before),
+                index.room(observation.room),
+                millis(observation.at, before),
             );
-            found.add(Rule::Duplicated, sight.at, what);
+            found.add(Rule::Duplicated, observation.at, what);
         }
     }
     let mut pages: BTreeSet<(usize, Identity)> = BTreeSet::new();
-    for sight in facts.observations.iter().filter(|sight| sight.kind == ObservationKind::OnPage) {
-        if !pages.insert((sight.index, sight.line.identity(sight.room))) {
-            let (session, mid) = (facts.session(sight.session), sight.line.mid);
+    for observation in
+        index.observations.iter().filter(|observation| observation.kind == ObservationKind::OnPage)
+    {
+        if !pages.insert((observation.index, observation.line.identity(observation.room))) {
+            let (session, mid) = (index.session(observation.session), observation.line.mid);
             let what = format!("{session} read a page with {mid} twice in it");
-            found.add(Rule::Duplicated, sight.at, what);
+            found.add(Rule::Duplicated, observation.at, what);
         }
     }
-    for (room, timelines) in &facts.finals {
-        for (server, lines) in timelines {
+    for (room, timelines) in &index.finals {
+        for (server, messages) in timelines {
             let mut there = BTreeSet::new();
-            for line in *lines {
-                if !there.insert(line.identity(*room)) {
-                    let (server, room) = (facts.server(*server), facts.room(*room));
-                    let what = format!("{} stands twice in {room} on {server}", line.mid);
-                    found.add(Rule::Duplicated, end(facts), what);
+            for message in *messages {
+                if !there.insert(message.identity(*room)) {
+                    let (server, room) = (index.server(*server), index.room(*room));
+                    let what = format!("{} stands twice in {room} on {server}", message.mid);
+                    found.add(Rule::Duplicated, end(index), what);
                 }
             }
         }
@@ -95,71 +99,72 @@ fn millis(later: Time, earlier: Time) -> String {
 }
 
 /// The time of the last operation.
-pub(super) fn end(facts: &HistoryIndex<'_>) -> Time {
-    facts.history.ops.last().map(|op| op.at).unwrap_or_default()
+pub(super) fn end(index: &HistoryIndex<'_>) -> Time {
+    index.history.ops.last().map(|op| op.at).unwrap_or_default()
 }
 
-pub(super) fn dirty_read(facts: &HistoryIndex<'_>, found: &mut Findings) {
+pub(super) fn dirty_read(index: &HistoryIndex<'_>, found: &mut Findings) {
     // A delivered message must be in the final timelines if its server still has its disk.
     let mut reported = BTreeSet::new();
-    for sight in &facts.observations {
-        let identity = sight.line.identity(sight.room);
-        if facts.may_be_gone(sight.session, sight.index) || reported.contains(&identity) {
+    for observation in &index.observations {
+        let identity = observation.line.identity(observation.room);
+        if index.may_be_gone(observation.session, observation.index) || reported.contains(&identity)
+        {
             continue;
         }
         found.exercise(Rule::DirtyRead);
-        let absent = facts.absent(&identity);
+        let absent = index.absent(&identity);
         if !absent.is_empty() {
             reported.insert(identity);
             let what = format!(
                 "{} was shown {} of {} by {}, and it is not on {}",
-                facts.session(sight.session),
+                index.session(observation.session),
                 identity.mid,
-                facts.room(sight.room),
-                sight.server.map_or("nobody known", |server| facts.server(server)),
-                facts.servers(absent),
+                index.room(observation.room),
+                observation.server.map_or("nobody known", |server| index.server(server)),
+                index.servers(absent),
             );
-            found.add(Rule::DirtyRead, sight.at, what);
+            found.add(Rule::DirtyRead, observation.at, what);
         }
     }
 }
 
-pub(super) fn overheard(facts: &HistoryIndex<'_>, found: &mut Findings) {
-    let accounts: BTreeSet<AccountId> = facts.accounts.values().copied().collect();
+pub(super) fn overheard(index: &HistoryIndex<'_>, found: &mut Findings) {
+    let accounts: BTreeSet<AccountId> = index.accounts.values().copied().collect();
     let mut reported = BTreeSet::new();
-    for sight in &facts.observations {
-        let Some(pair) = facts.history.directs.get(&sight.room) else { continue };
+    for observation in &index.observations {
+        let Some(pair) = index.history.directs.get(&observation.room) else { continue };
         if accounts.iter().any(|account| !pair.contains(account)) {
             found.exercise(Rule::Overheard);
         }
-        let identity = sight.line.identity(sight.room);
-        let account = facts.account(sight.session);
-        if !pair.contains(&account) && reported.insert((sight.session, identity)) {
+        let identity = observation.line.identity(observation.room);
+        let account = index.account(observation.session);
+        if !pair.contains(&account) && reported.insert((observation.session, identity)) {
             let what = format!(
                 "{} was shown {} of {}, which is between {} and {}",
-                facts.session(sight.session),
+                index.session(observation.session),
                 identity.mid,
-                facts.room(sight.room),
+                index.room(observation.room),
                 pair[0],
                 pair[1],
             );
-            found.add(Rule::Overheard, sight.at, what);
+            found.add(Rule::Overheard, observation.at, what);
         }
     }
 }
 
-pub(super) fn minority_replicated(facts: &HistoryIndex<'_>, found: &mut Findings) {
-    for ((session, ticket), sent) in &facts.sent {
+pub(super) fn minority_replicated(index: &HistoryIndex<'_>, found: &mut Findings) {
+    for ((session, ticket), sent) in &index.sent {
         for answer in &sent.answers {
             // The answer to a resent message may name an event from before the partition.
             let is_older = |cut: &Cut| {
-                let from_ms = facts.history.began_ms + cut.from.as_micros() / 1000;
+                let from_ms = index.history.began_ms + cut.from.as_micros() / 1000;
                 answer.key.is_some_and(|key| key.hlc.ms() < from_ms)
             };
             let alone = |cut: &Cut| {
-                !is_older(cut) && is_in_minority(facts, cut, sent, answer.server, answer.at)
+                !is_older(cut) && is_in_minority(index, cut, sent, answer.server, answer.at)
             };
-            if !facts.cuts.iter().any(alone) {
+            if !index.cuts.iter().any(alone) {
                 continue;
             }
             found.exercise(Rule::MinorityReplicated);
@@ -167,9 +172,9 @@ pub(super) fn minority_replicated(facts: &HistoryIndex<'_>, found: &mut Findings
                 let what = format!(
                     "message {ticket} of {} in {}, said and answered during the cut, was called \
                      replicated by {}, whose side has no majority",
-                    facts.session(*session),
-                    facts.room(sent.room),
-                    facts.server(answer.server),
+                    index.session(*session),
+                    index.room(sent.room),
+                    index.server(answer.server),
                 );
                 found.add(Rule::MinorityReplicated, answer.at, what);
             }
@@ -179,7 +184,7 @@ pub(super) fn minority_replicated(facts: &HistoryIndex<'_>, found: &mut Findings
 
 /// Whether the server could not reach a majority between a message's sending and its answer.
 fn is_in_minority(
-    facts: &HistoryIndex<'_>,
+    index: &HistoryIndex<'_>,
     cut: &Cut,
     sent: &Sent,
     server: Server,
@@ -188,64 +193,66 @@ fn is_in_minority(
     let alone = BTreeSet::from([server]);
     let side = cut.sides.iter().find(|side| side.contains(&server)).unwrap_or(&alone);
     let during = cut.from <= sent.at && cut.until.is_none_or(|until| answered < until);
-    if facts.history.voters.is_empty() {
-        return during && side.len() * 2 <= facts.history.servers.len();
+    if index.history.voters.is_empty() {
+        return during && side.len() * 2 <= index.history.servers.len();
     }
     let had_majority = |voters: &Voters| {
         voters.from <= answered
             && voters.until.is_none_or(|until| sent.at <= until)
             && voters.servers.intersection(side).count() * 2 > voters.servers.len()
     };
-    during && !facts.history.voters.iter().any(had_majority)
+    during && !index.history.voters.iter().any(had_majority)
 }
 
-pub(super) fn missed(facts: &HistoryIndex<'_>, found: &mut Findings) {
-    let mut first_said: BTreeMap<RoomId, usize> = BTreeMap::new();
-    for sent in facts.sent.values() {
-        let first = first_said.entry(sent.room).or_insert(sent.index);
+pub(super) fn missed(index: &HistoryIndex<'_>, found: &mut Findings) {
+    let mut first_sent: BTreeMap<RoomId, usize> = BTreeMap::new();
+    for sent in index.sent.values() {
+        let first = first_sent.entry(sent.room).or_insert(sent.index);
         *first = (*first).min(sent.index);
     }
-    let mut told: BTreeMap<(Session, RoomId), BTreeSet<Identity>> = BTreeMap::new();
-    for sight in facts.observations.iter().filter(|sight| sight.kind == ObservationKind::Live) {
-        let identity = sight.line.identity(sight.room);
-        told.entry((sight.session, sight.room)).or_default().insert(identity);
+    let mut reported: BTreeMap<(Session, RoomId), BTreeSet<Identity>> = BTreeMap::new();
+    for observation in
+        index.observations.iter().filter(|observation| observation.kind == ObservationKind::Live)
+    {
+        let identity = observation.line.identity(observation.room);
+        reported.entry((observation.session, observation.room)).or_default().insert(identity);
     }
-    for (session, room) in open_throughout(facts, &first_said) {
+    for (session, room) in open_throughout(index, &first_sent) {
         found.exercise(Rule::Missed);
-        let told = told.remove(&(session, room)).unwrap_or_default();
+        let reported = reported.remove(&(session, room)).unwrap_or_default();
         let due = |identity: &&Identity| {
             identity.room == room
-                && !facts.history.deleted.contains_key(*identity)
-                && !facts.history.may_be_undelivered.contains(&(room, identity.mid))
+                && !index.history.deleted.contains_key(*identity)
+                && !index.history.may_be_undelivered.contains(&(room, identity.mid))
         };
-        let there: BTreeSet<_> = facts.positions.keys().filter(due).copied().collect();
-        let mut missing = there.difference(&told);
+        let there: BTreeSet<_> = index.positions.keys().filter(due).copied().collect();
+        let mut missing = there.difference(&reported);
         if let Some(first) = missing.next() {
             let what = format!(
                 "{} had {} open from before its first message and was not shown {} of its {} \
                  messages, among them {}",
-                facts.session(session),
-                facts.room(room),
+                index.session(session),
+                index.room(room),
                 1 + missing.count(),
                 there.len(),
                 first.mid,
             );
-            found.add(Rule::Missed, end(facts), what);
+            found.add(Rule::Missed, end(index), what);
         }
     }
 }
 
 /// Sessions that had a room open from before its first message until the end.
 fn open_throughout(
-    facts: &HistoryIndex<'_>,
-    first_said: &BTreeMap<RoomId, usize>,
+    history_index: &HistoryIndex<'_>,
+    first_sent: &BTreeMap<RoomId, usize>,
 ) -> BTreeSet<(Session, RoomId)> {
     let mut open = BTreeSet::new();
-    for (index, op) in facts.history.ops.iter().enumerate() {
+    for (index, op) in history_index.history.ops.iter().enumerate() {
         let OpKind::Client(session, did) = &op.what else { continue };
         match did {
             ClientOp::Opened { room, .. }
-                if first_said.get(room).is_none_or(|first| index < *first) =>
+                if first_sent.get(room).is_none_or(|first| index < *first) =>
             {
                 open.insert((*session, *room));
             }
@@ -261,18 +268,18 @@ fn open_throughout(
     open
 }
 
-pub(super) fn invented(facts: &HistoryIndex<'_>, found: &mut Findings) {
+pub(super) fn invented(index: &HistoryIndex<'_>, found: &mut Findings) {
     let mut answered = BTreeSet::new();
     // How many unanswered messages of each account may exist in each room.
     let mut open: BTreeMap<(AccountId, RoomId), usize> = BTreeMap::new();
-    for ((session, _), sent) in &facts.sent {
+    for ((session, _), sent) in &index.sent {
         answered.extend(sent.identity());
         if sent.answers.is_empty() && sent.fate == SendOutcome::Unknown {
-            let account = facts.accounts.get(session).copied().unwrap_or_default();
+            let account = index.accounts.get(session).copied().unwrap_or_default();
             *open.entry((account, sent.room)).or_default() += 1;
         }
     }
-    for identity in facts.positions.keys() {
+    for identity in index.positions.keys() {
         found.exercise(Rule::Invented);
         if answered.contains(identity) {
             continue;
@@ -286,8 +293,8 @@ pub(super) fn invented(facts: &HistoryIndex<'_>, found: &mut Findings) {
             "{} of {} in {} is there, and nobody said it or it was refused",
             identity.mid,
             identity.account,
-            facts.room(identity.room),
+            index.room(identity.room),
         );
-        found.add(Rule::Invented, end(facts), what);
+        found.add(Rule::Invented, end(index), what);
     }
 }

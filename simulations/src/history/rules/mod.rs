@@ -30,27 +30,27 @@ pub struct Verdict {
 
 /// Checks a history against all rules.
 pub fn evaluate(history: &History) -> Verdict {
-    let facts = HistoryIndex::of(history);
+    let index = HistoryIndex::of(history);
     let mut found = Findings::default();
     for rule in Rule::ALL {
         match rule {
-            Rule::Lost => messages::lost(&facts, &mut found),
-            Rule::Duplicated => messages::duplicated(&facts, &mut found),
-            Rule::DirtyRead => messages::dirty_read(&facts, &mut found),
-            Rule::Reordered => timelines::reordered(&facts, &mut found),
-            Rule::ReadYourWrites => sessions::pages(&facts, Rule::ReadYourWrites, &mut found),
-            Rule::MonotonicReads => sessions::pages(&facts, Rule::MonotonicReads, &mut found),
-            Rule::Incomplete => pages::incomplete(&facts, &mut found),
-            Rule::Unmarked => timelines::unmarked(&facts, &mut found),
-            Rule::WritesFollowReads => sessions::writes_follow_reads(&facts, &mut found),
-            Rule::MinorityReplicated => messages::minority_replicated(&facts, &mut found),
-            Rule::Diverged => timelines::diverged(&facts, &mut found),
-            Rule::KickedHeard => kicks::kicked_heard(&facts, &mut found),
-            Rule::Overheard => messages::overheard(&facts, &mut found),
-            Rule::Shared => room_state::shared(&facts, &mut found),
-            Rule::Missed => messages::missed(&facts, &mut found),
-            Rule::Invented => messages::invented(&facts, &mut found),
-            Rule::Unread => timelines::unread(&facts, &mut found),
+            Rule::Lost => messages::lost(&index, &mut found),
+            Rule::Duplicated => messages::duplicated(&index, &mut found),
+            Rule::DirtyRead => messages::dirty_read(&index, &mut found),
+            Rule::Reordered => timelines::reordered(&index, &mut found),
+            Rule::ReadYourWrites => sessions::pages(&index, Rule::ReadYourWrites, &mut found),
+            Rule::MonotonicReads => sessions::pages(&index, Rule::MonotonicReads, &mut found),
+            Rule::Incomplete => pages::incomplete(&index, &mut found),
+            Rule::Unmarked => timelines::unmarked(&index, &mut found),
+            Rule::WritesFollowReads => sessions::writes_follow_reads(&index, &mut found),
+            Rule::MinorityReplicated => messages::minority_replicated(&index, &mut found),
+            Rule::Diverged => timelines::diverged(&index, &mut found),
+            Rule::KickedHeard => kicks::received_after_kick(&index, &mut found),
+            Rule::Overheard => messages::overheard(&index, &mut found),
+            Rule::Shared => room_state::shared(&index, &mut found),
+            Rule::Missed => messages::missed(&index, &mut found),
+            Rule::Invented => messages::invented(&index, &mut found),
+            Rule::Unread => timelines::unread(&index, &mut found),
         }
     }
     found.0

@@ -16,36 +16,45 @@ use crate::history::{ClientOp, Op, OpKind, Rule};
 const RECENT: Duration = Duration::from_secs(3);
 
 /// [`Rule::Incomplete`].
-pub(super) fn incomplete(facts: &HistoryIndex<'_>, found: &mut Findings) {
-    for Op { at, what } in &facts.history.ops {
+pub(super) fn incomplete(index: &HistoryIndex<'_>, found: &mut Findings) {
+    for Op { at, what } in &index.history.ops {
         let OpKind::Client(
             session,
-            ClientOp::Read { room, asked, before, lines, more, complete: true },
+            ClientOp::Read {
+                room,
+                asked: requested_at,
+                before,
+                lines: messages,
+                more,
+                complete: true,
+            },
         ) = what
         else {
             continue;
         };
-        let lowest = lines.first().filter(|_| *more).map(|line| line.key);
+        let lowest = messages.first().filter(|_| *more).map(|message| message.key);
         if *more && lowest.is_none() {
             continue; // an empty page proves nothing
         }
-        let there: BTreeSet<Identity> = lines.iter().map(|line| line.identity(*room)).collect();
+        let there: BTreeSet<Identity> =
+            messages.iter().map(|message| message.identity(*room)).collect();
         let mut missing: Vec<(&Answer, Mid)> = Vec::new();
         let mut judged = false;
-        for sent in facts.sent.values().filter(|sent| sent.room == *room) {
+        for sent in index.sent.values().filter(|sent| sent.room == *room) {
             let Some(identity) = sent.identity() else { continue };
-            let Some(place) = facts.positions.get(&identity) else { continue };
-            let is_old =
-                |answer: &&Answer| answer.at + RECENT <= *asked && must_survive(facts, answer);
+            let Some(position) = index.positions.get(&identity) else { continue };
+            let is_old = |answer: &&Answer| {
+                answer.at + RECENT <= *requested_at && must_survive(index, answer)
+            };
             let Some(answer) = sent.answers.iter().find(is_old) else { continue };
             // Its final position may be the smaller key of an alias that no server had at the time.
-            let mut keys = sent.keys().chain([place.key]);
+            let mut keys = sent.keys().chain([position.key]);
             let belongs = keys.all(|key| {
                 lowest.is_none_or(|low| low < key) && before.is_none_or(|before| key < before)
             });
             if there.contains(&identity) {
                 judged = true;
-            } else if belongs && !facts.is_deleted(&identity, *at) {
+            } else if belongs && !index.is_deleted(&identity, *at) {
                 missing.push((answer, identity.mid));
             }
         }
@@ -56,13 +65,13 @@ pub(super) fn incomplete(facts: &HistoryIndex<'_>, found: &mut Findings) {
             let what = format!(
                 "{} asked at {} for a page of {}, got {} lines that were called complete, and they \
                  lack {} messages, the last of them {mid}, which {} had acknowledged {} ms before",
-                facts.session(*session),
-                seconds(*asked),
-                facts.room(*room),
-                lines.len(),
+                index.session(*session),
+                seconds(*requested_at),
+                index.room(*room),
+                messages.len(),
                 missing.len(),
-                facts.server(answer.server),
-                asked.since(answer.at).as_millis(),
+                index.server(answer.server),
+                requested_at.since(answer.at).as_millis(),
             );
             found.add(Rule::Incomplete, *at, what);
         }
@@ -70,6 +79,6 @@ pub(super) fn incomplete(facts: &HistoryIndex<'_>, found: &mut Findings) {
 }
 
 /// Whether an acknowledged message must still exist, because its server kept its disk.
-fn must_survive(facts: &HistoryIndex<'_>, answer: &Answer) -> bool {
-    !facts.is_disk_lost_after(answer.server, answer.since)
+fn must_survive(index: &HistoryIndex<'_>, answer: &Answer) -> bool {
+    !index.is_disk_lost_after(answer.server, answer.since)
 }

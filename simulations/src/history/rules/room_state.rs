@@ -25,16 +25,16 @@ impl Known {
     /// Whether this is a possible final value.
     fn may_be(&self, value: &str) -> bool {
         let newest = self.reported.range(self.last.unwrap_or(Key::MIN)..);
-        let told: BTreeSet<_> = self.reported.values().collect();
-        let untold = self.requested.iter().filter(|asked| !told.contains(asked));
-        newest.map(|(_, value)| value).chain(untold).any(|may| may == value)
+        let reported: BTreeSet<_> = self.reported.values().collect();
+        let unreported = self.requested.iter().filter(|requested| !reported.contains(requested));
+        newest.map(|(_, value)| value).chain(unreported).any(|candidate| candidate == value)
     }
 }
 
-pub(super) fn shared(facts: &HistoryIndex<'_>, found: &mut Findings) {
+pub(super) fn shared(history_index: &HistoryIndex<'_>, found: &mut Findings) {
     let mut known: BTreeMap<Subject, Known> = BTreeMap::new();
     let mut states: BTreeMap<RoomId, BTreeMap<Server, &RoomState>> = BTreeMap::new();
-    for (index, Op { what, .. }) in facts.history.ops.iter().enumerate() {
+    for (index, Op { what, .. }) in history_index.history.ops.iter().enumerate() {
         match what {
             OpKind::Client(_, ClientOp::Sets { subject, value }) => {
                 known.entry(*subject).or_default().requested.insert(value.clone());
@@ -42,7 +42,7 @@ pub(super) fn shared(facts: &HistoryIndex<'_>, found: &mut Findings) {
             OpKind::Client(session, ClientOp::Changed { subject, value, key }) => {
                 let known = known.entry(*subject).or_default();
                 known.reported.insert(*key, value.clone());
-                if !facts.may_be_gone(*session, index) {
+                if !history_index.may_be_gone(*session, index) {
                     known.last = known.last.max(Some(*key));
                 }
             }
@@ -58,15 +58,15 @@ pub(super) fn shared(facts: &HistoryIndex<'_>, found: &mut Findings) {
         for (other, state) in all.filter(|(_, state)| state != &first) {
             let what = format!(
                 "{}: {} has the topic {:?} and the members {:?}, {} the topic {:?} and {:?}",
-                facts.room(room),
-                facts.server(*one),
+                history_index.room(room),
+                history_index.server(*one),
                 first.topic,
                 first.members.values(),
-                facts.server(*other),
+                history_index.server(*other),
                 state.topic,
                 state.members.values(),
             );
-            found.add(Rule::Shared, end(facts), what);
+            found.add(Rule::Shared, end(history_index), what);
         }
         let nicks = first.members.iter().map(|(account, nick)| (Subject::Nick(*account), nick));
         for (subject, value) in [(Subject::Topic(room), &first.topic)].into_iter().chain(nicks) {
@@ -78,9 +78,9 @@ pub(super) fn shared(facts: &HistoryIndex<'_>, found: &mut Findings) {
                 let last = known.last.and_then(|last| known.reported.get_key_value(&last));
                 let what = format!(
                     "{} ends as {value:?}, but a user was told {last:?}",
-                    facts.history.subject(subject),
+                    history_index.history.subject(subject),
                 );
-                found.add(Rule::Shared, end(facts), what);
+                found.add(Rule::Shared, end(history_index), what);
             }
         }
     }

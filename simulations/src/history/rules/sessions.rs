@@ -23,8 +23,8 @@ struct Known {
 }
 
 impl Known {
-    fn raise(&mut self, facts: &HistoryIndex<'_>, key: Key, identity: Identity, at: Time) {
-        if facts.is_ahead(key, at) {
+    fn raise(&mut self, index: &HistoryIndex<'_>, key: Key, identity: Identity, at: Time) {
+        if index.is_ahead(key, at) {
             return;
         }
         let highest = self.highest.entry(key.origin).or_insert((key, identity));
@@ -33,10 +33,10 @@ impl Known {
         }
     }
 
-    fn saw(&mut self, facts: &HistoryIndex<'_>, line: &SeenMessage, room: RoomId, at: Time) {
-        let identity = line.identity(room);
-        self.saw.entry(identity).or_insert((BTreeSet::new(), at)).0.insert(line.key);
-        self.raise(facts, line.key, identity, at);
+    fn saw(&mut self, index: &HistoryIndex<'_>, message: &SeenMessage, room: RoomId, at: Time) {
+        let identity = message.identity(room);
+        self.saw.entry(identity).or_insert((BTreeSet::new(), at)).0.insert(message.key);
+        self.raise(index, message.key, identity, at);
     }
 }
 
@@ -45,7 +45,7 @@ struct Page<'a> {
     session: Session,
     room: RoomId,
     at: Time,
-    asked: Time,
+    requested_at: Time,
     before: Option<Key>,
     lines: &'a [SeenMessage],
     more: bool,
@@ -53,49 +53,57 @@ struct Page<'a> {
 
 /// [`Rule::ReadYourWrites`] or [`Rule::MonotonicReads`]: a page must include what its session knew
 /// before the request.
-pub(super) fn pages(facts: &HistoryIndex<'_>, rule: Rule, found: &mut Findings) {
+pub(super) fn pages(index: &HistoryIndex<'_>, rule: Rule, found: &mut Findings) {
     let mut known: BTreeMap<(Session, RoomId), Known> = BTreeMap::new();
     let mut stale: BTreeMap<Session, BTreeSet<Origin>> = BTreeMap::new();
-    for Op { at, what } in &facts.history.ops {
+    for Op { at, what } in &index.history.ops {
         let OpKind::Client(session, did) = what else { continue };
         match did {
             ClientOp::Attached { stale: lacks, .. } => {
                 stale.insert(*session, lacks.clone());
             }
-            ClientOp::Read { room, asked, before, lines, more, .. } => {
+            ClientOp::Read { room, asked: requested_at, before, lines: messages, more, .. } => {
                 let known = known.entry((*session, *room)).or_default();
-                let (session, room, at, asked) = (*session, *room, *at, *asked);
-                let page = Page { session, room, at, asked, before: *before, lines, more: *more };
+                let (session, room, at, requested_at) = (*session, *room, *at, *requested_at);
+                let page = Page {
+                    session,
+                    room,
+                    at,
+                    requested_at,
+                    before: *before,
+                    lines: messages,
+                    more: *more,
+                };
                 let stale = stale.entry(session).or_default();
-                missing_on(facts, rule, &page, known, stale, found);
-                for line in lines {
-                    known.saw(facts, line, room, at);
+                missing_on(index, rule, &page, known, stale, found);
+                for message in messages {
+                    known.saw(index, message, room, at);
                 }
             }
-            did => learn(facts, &mut known, *session, *at, did),
+            did => learn(index, &mut known, *session, *at, did),
         }
     }
 }
 
 fn learn(
-    facts: &HistoryIndex<'_>,
+    index: &HistoryIndex<'_>,
     known: &mut BTreeMap<(Session, RoomId), Known>,
     session: Session,
     at: Time,
-    did: &ClientOp,
+    op: &ClientOp,
 ) {
-    match did {
-        ClientOp::Saw { room, line, .. } => {
-            known.entry((session, *room)).or_default().saw(facts, line, *room, at);
+    match op {
+        ClientOp::Saw { room, line: message, .. } => {
+            known.entry((session, *room)).or_default().saw(index, message, *room, at);
         }
         ClientOp::Answered { ticket, key, .. } => {
-            let Some(sent) = facts.sent.get(&(session, *ticket)) else { return };
+            let Some(sent) = index.sent.get(&(session, *ticket)) else { return };
             let Some(identity) = sent.identity() else { return };
             let known = known.entry((session, sent.room)).or_default();
             let wrote = known.wrote.entry(identity).or_insert((BTreeSet::new(), at));
             wrote.0.extend(*key);
             if let Some(key) = key {
-                known.raise(facts, *key, identity, at);
+                known.raise(index, *key, identity, at);
             }
         }
         _ => {}
@@ -103,7 +111,7 @@ fn learn(
 }
 
 fn missing_on(
-    facts: &HistoryIndex<'_>,
+    index: &HistoryIndex<'_>,
     rule: Rule,
     page: &Page<'_>,
     known: &Known,
@@ -111,8 +119,8 @@ fn missing_on(
     found: &mut Findings,
 ) {
     let there: BTreeSet<Identity> =
-        page.lines.iter().map(|line| line.identity(page.room)).collect();
-    let lowest = page.lines.first().filter(|_| page.more).map(|line| line.key);
+        page.lines.iter().map(|message| message.identity(page.room)).collect();
+    let lowest = page.lines.first().filter(|_| page.more).map(|message| message.key);
     if page.more && lowest.is_none() {
         return; // an empty page proves nothing
     }
@@ -122,19 +130,22 @@ fn missing_on(
     };
     // The rule is exercised if the page includes a message that it was required to include.
     let is_due = |(identity, (_, since)): (&Identity, &(_, Time))| {
-        *since <= page.asked && there.contains(identity)
+        *since <= page.requested_at && there.contains(identity)
     };
     if messages.iter().any(is_due) {
         found.exercise(rule);
     }
     let mut missing = Vec::new();
     for (identity, (keys, since)) in messages {
-        if there.contains(identity) || *since > page.asked || facts.is_deleted(identity, page.at) {
+        if there.contains(identity)
+            || *since > page.requested_at
+            || index.is_deleted(identity, page.at)
+        {
             continue;
         }
         // Its final position may be the smaller key of an alias that this server already knew.
-        let place = facts.positions.get(identity).map(|place| place.key);
-        let mut all = keys.iter().copied().chain(place);
+        let position = index.positions.get(identity).map(|position| position.key);
+        let mut all = keys.iter().copied().chain(position);
         let belongs = |key: Key| {
             lowest.is_none_or(|low| low < key) && page.before.is_none_or(|before| key < before)
         };
@@ -148,54 +159,57 @@ fn missing_on(
         let what = format!(
             "{} asked at {} for a page of {}, got {} lines{}, and lacks {} messages that it {verb}, \
              the last of them {mid} {} ms before it asked",
-            facts.session(page.session),
-            seconds(page.asked),
-            facts.room(page.room),
+            index.session(page.session),
+            seconds(page.requested_at),
+            index.room(page.room),
             page.lines.len(),
             if page.more { "" } else { " and that there are no older ones" },
             missing.len(),
-            page.asked.since(*since).as_millis(),
+            page.requested_at.since(*since).as_millis(),
         );
         found.add(rule, page.at, what);
     }
 }
 
-pub(super) fn writes_follow_reads(facts: &HistoryIndex<'_>, found: &mut Findings) {
+pub(super) fn writes_follow_reads(history_index: &HistoryIndex<'_>, found: &mut Findings) {
     let mut known: BTreeMap<(Session, RoomId), Known> = BTreeMap::new();
-    for (index, Op { at, what }) in facts.history.ops.iter().enumerate() {
+    for (index, Op { at, what }) in history_index.history.ops.iter().enumerate() {
         let OpKind::Client(session, did) = what else { continue };
         match did {
-            ClientOp::Read { room, lines, .. } => {
+            ClientOp::Read { room, lines: messages, .. } => {
                 let known = known.entry((*session, *room)).or_default();
-                for line in lines {
-                    known.saw(facts, line, *room, *at);
+                for message in messages {
+                    known.saw(history_index, message, *room, *at);
                 }
             }
             ClientOp::Sent { ticket, room } => {
-                let Some(sent) = facts.sent.get(&(*session, *ticket)) else { continue };
+                let Some(sent) = history_index.sent.get(&(*session, *ticket)) else { continue };
                 let Some(known) = known.get(&(*session, *room)) else { continue };
-                let stale = stale_meanwhile(facts, *session, index, sent);
+                let stale = stale_meanwhile(history_index, *session, index, sent);
                 let counts = |(origin, _): &(&Origin, &(Key, Identity))| !stale.contains(origin);
                 let highest = known.highest.iter().filter(counts).map(|(_, highest)| *highest);
                 let Some((highest, before)) = highest.max_by_key(|(key, _)| *key) else {
                     continue;
                 };
-                let place = sent.identity().and_then(|identity| facts.positions.get(&identity));
+                let position =
+                    sent.identity().and_then(|identity| history_index.positions.get(&identity));
                 let keys = sent.answers.iter().filter_map(|answer| answer.key);
-                let Some(key) = keys.chain(place.map(|place| place.key)).min() else { continue };
+                let Some(key) = keys.chain(position.map(|position| position.key)).min() else {
+                    continue;
+                };
                 found.exercise(Rule::WritesFollowReads);
                 if key <= highest {
                     let what = format!(
                         "{} said message {ticket} in {} when it knew {} at {highest}, and it \
                          stands at {key}",
-                        facts.session(*session),
-                        facts.room(*room),
+                        history_index.session(*session),
+                        history_index.room(*room),
                         before.mid,
                     );
                     found.add(Rule::WritesFollowReads, *at, what);
                 }
             }
-            did => learn(facts, &mut known, *session, *at, did),
+            did => learn(history_index, &mut known, *session, *at, did),
         }
     }
 }
@@ -203,18 +217,19 @@ pub(super) fn writes_follow_reads(facts: &HistoryIndex<'_>, found: &mut Findings
 /// The logs that were stale on any server that may have accepted a message: those reported by the
 /// attach before it and by every attach until its last answer.
 fn stale_meanwhile(
-    facts: &HistoryIndex<'_>,
+    history_index: &HistoryIndex<'_>,
     session: Session,
-    said: usize,
+    sent_at: usize,
     sent: &Sent,
 ) -> BTreeSet<Origin> {
     let until = sent.answers.last().map_or(usize::MAX, |answer| answer.index);
     let mut stale = BTreeSet::new();
-    for (index, op) in facts.history.ops.iter().enumerate().take_while(|(n, _)| *n < until) {
+    for (index, op) in history_index.history.ops.iter().enumerate().take_while(|(n, _)| *n < until)
+    {
         if let OpKind::Client(who, ClientOp::Attached { stale: lacks, .. }) = &op.what
             && *who == session
         {
-            if index < said {
+            if index < sent_at {
                 stale.clear();
             }
             stale.extend(lacks.iter().copied());

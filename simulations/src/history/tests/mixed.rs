@@ -16,19 +16,19 @@ use crate::history::{
 const ANN_AND_BOB: RoomId = RoomId::new(70);
 
 /// The good history with a direct conversation between Ann and Bob, and these operations appended.
-fn with(mut put_in: Vec<OpKind>) -> History {
+fn with(mut inserted: Vec<OpKind>) -> History {
     let mut history = history(super::good());
     history.directs = [(ANN_AND_BOB, [AccountId::new(100), AccountId::new(101)])].into();
-    history.ops.extend(put_in.drain(..).map(|what| Op { at: Time::from_micros(99_000), what }));
+    history.ops.extend(inserted.drain(..).map(|what| Op { at: Time::from_micros(99_000), what }));
     history
 }
 
 #[track_caller]
-fn only(found: &History, rule: Rule, words: &str) {
+fn only(found: &History, rule: Rule, text: &str) {
     let found = check(found);
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0].rule, rule, "{}", found[0]);
-    assert!(found[0].to_string().contains(words), "{}", found[0]);
+    assert!(found[0].to_string().contains(text), "{}", found[0]);
 }
 
 fn judged(history: &History, rule: Rule) -> u64 {
@@ -38,19 +38,19 @@ fn judged(history: &History, rule: Rule) -> u64 {
 #[test]
 fn direct_message_delivered_to_third_user_is_overheard() {
     let direct = SeenMessage { account: AccountId::new(100), ..line(9) };
-    let told = |who: usize| {
+    let notified = |who: usize| {
         let room = ANN_AND_BOB;
-        let said = did(ANN, ClientOp::Sent { ticket: 9, room });
+        let sent = did(ANN, ClientOp::Sent { ticket: 9, room });
         let (mid, key, level) = (direct.mid, Some(direct.key), Level::Stored);
         let answer = did(ANN, ClientOp::Answered { ticket: 9, mid, key, level, server: 0 });
         let shown = did(who, ClientOp::Saw { room, line: direct, late: false });
         let finals = (0..3).map(|server| OpKind::Final(server, room, vec![direct]));
-        [said, answer, shown].into_iter().chain(finals).collect()
+        [sent, answer, shown].into_iter().chain(finals).collect()
     };
-    let good = with(told(BOB));
+    let good = with(notified(BOB));
     assert_eq!(check(&good), []);
     assert_eq!(judged(&good, Rule::Overheard), 1);
-    only(&with(told(EVE)), Rule::Overheard, "eve was shown");
+    only(&with(notified(EVE)), Rule::Overheard, "eve was shown");
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn undelivered_direct_message_is_missed() {
 #[test]
 fn complete_page_may_lack_message_from_lost_disk() {
     // Ann resends what was lost with the disk, after Eve's read.
-    let said = |lost: usize| {
+    let scenario = |lost: usize| {
         let again = SeenMessage { key: key_of(90, 2), account: AccountId::new(100), ..line(9) };
         let answer = |level, key, server| {
             let (mid, key) = (line(9).mid, Some(key));
@@ -100,8 +100,8 @@ fn complete_page_may_lack_message_from_lost_disk() {
         history.ops[from..].iter_mut().for_each(|op| op.at = Time::from_micros(6_000_000));
         check(&history)
     };
-    assert_eq!(said(0), []);
-    assert!(said(2).iter().any(|found| found.rule == Rule::Incomplete), "that disk has it");
+    assert_eq!(scenario(0), []);
+    assert!(scenario(2).iter().any(|found| found.rule == Rule::Incomplete), "that disk has it");
 }
 
 fn topic(value: &str, at: u64) -> OpKind {
@@ -121,19 +121,19 @@ fn set(topics: [&str; 3], mut before: Vec<OpKind>) -> History {
 
 #[test]
 fn last_change_wins_on_all_servers() {
-    let told = || vec![topic("new", 60), topic("old", 50)];
-    let good = set(["new"; 3], told());
+    let reports = || vec![topic("new", 60), topic("old", 50)];
+    let good = set(["new"; 3], reports());
     assert_eq!(check(&good), []);
     assert_eq!(judged(&good, Rule::Shared), 1);
-    only(&set(["old"; 3], told()), Rule::Shared, "the topic of lobby ends as \"old\"");
-    only(&set([""; 3], told()), Rule::Shared, "ends as \"\"");
-    only(&set(["new", "new", "old"], told()), Rule::Shared, "s3");
+    only(&set(["old"; 3], reports()), Rule::Shared, "the topic of lobby ends as \"old\"");
+    only(&set([""; 3], reports()), Rule::Shared, "ends as \"\"");
+    only(&set(["new", "new", "old"], reports()), Rule::Shared, "s3");
     // A change was requested, but nobody was told of it.
     let asks = || did(ANN, ClientOp::Sets { subject: Subject::Topic(ROOM), value: "newer".into() });
-    let asked = || [told(), vec![asks()]].concat();
-    assert_eq!(check(&set(["newer"; 3], asked())), []);
-    assert_eq!(check(&set(["new"; 3], asked())), []);
-    let passed = || [asked(), vec![topic("newer", 55)]].concat();
+    let with_request = || [reports(), vec![asks()]].concat();
+    assert_eq!(check(&set(["newer"; 3], with_request())), []);
+    assert_eq!(check(&set(["new"; 3], with_request())), []);
+    let passed = || [with_request(), vec![topic("newer", 55)]].concat();
     only(&set(["newer"; 3], passed()), Rule::Shared, "ends as \"newer\"");
 }
 
@@ -178,16 +178,16 @@ fn user_who_received_own_kick_gets_nothing_from_any_log() {
         Rule::KickedHeard,
         "after that session was shown",
         21,
-        vec![eves_kick(), hears()],
+        vec![eves_kick(), receives()],
     );
-    super::assert_valid(21, vec![eves_kick(), opened(EVE, 26), hears()]);
-    let before = vec![eves_kick(), opened(EVE, 24), hears()];
+    super::assert_valid(21, vec![eves_kick(), opened(EVE, 26), receives()]);
+    let before = vec![eves_kick(), opened(EVE, 24), receives()];
     assert_violates(Rule::KickedHeard, "after that session was shown", 21, before);
     // The user rejoined with a key above the kick before it arrived.
-    super::assert_valid(21, vec![join(102, 26), eves_kick(), hears()]);
-    super::assert_valid(21, vec![opened(EVE, 26), eves_kick(), hears()]);
+    super::assert_valid(21, vec![join(102, 26), eves_kick(), receives()]);
+    super::assert_valid(21, vec![opened(EVE, 26), eves_kick(), receives()]);
     // At 100 ms, by its timestamp.
-    let joins_later = vec![eves_kick(), hears(), join(102, 100 << 16), opened(EVE, 26)];
+    let joins_later = vec![eves_kick(), receives(), join(102, 100 << 16), opened(EVE, 26)];
     assert_violates(Rule::KickedHeard, "after that session was shown", 21, joins_later);
 }
 
@@ -197,18 +197,18 @@ fn rejoined_user_may_receive_messages_despite_late_kick() {
     let knows = || vec![kick(102, 25, 1), opened(EVE, 26)];
     let (account, key) = (AccountId::new(102), key_of(25, 1));
     let hears_of_it = did(EVE, ClientOp::Kicked { room: ROOM, account, key });
-    super::assert_valid(21, [knows(), vec![hears_of_it, hears()]].concat());
-    let before = vec![opened(EVE, 24), kick(102, 25, 1), hears()];
+    super::assert_valid(21, [knows(), vec![hears_of_it, receives()]].concat());
+    let before = vec![opened(EVE, 24), kick(102, 25, 1), receives()];
     assert_violates(Rule::KickedHeard, "which follows in the same log", 21, before);
 }
 
-fn hears() -> OpKind {
+fn receives() -> OpKind {
     saw(EVE, line(3))
 }
 
 #[test]
 fn kick_rule_is_exercised_by_deliveries_to_others() {
-    let here = |put_in| judged(&super::with(20, put_in), Rule::KickedHeard);
+    let here = |inserted| judged(&super::with(20, inserted), Rule::KickedHeard);
     assert_eq!(here(vec![]), 0);
     assert_eq!(here(vec![kick(102, 25, 1)]), 2, "Ann and Bob are shown a line after it");
     assert_eq!(here(vec![kick(102, 25, 2)]), 0, "it is in another log, and Eve was not shown it");
@@ -221,13 +221,13 @@ fn kick_rule_is_exercised_by_deliveries_to_others() {
 fn reopening_room_resets_late_marking() {
     // Bob receives a message from a later millisecond, leaves, and rejoins before an older one
     // arrives.
-    let found = |comes_in_again: Option<OpKind>| {
+    let found = |rejoins: Option<OpKind>| {
         let newer = super::line_at(5, key_of(1001 << 16, 2));
         let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
         let answer = did(ANN, ClientOp::Answered { ticket: 5, mid, key, level, server: ANN });
-        let mut put_in = vec![sent(ANN, 5), answer, saw(ANN, newer), saw(BOB, newer)];
-        put_in.extend(comes_in_again);
-        let mut history = super::with(21, put_in);
+        let mut inserted = vec![sent(ANN, 5), answer, saw(ANN, newer), saw(BOB, newer)];
+        inserted.extend(rejoins);
+        let mut history = super::with(21, inserted);
         let (at, all) = (Time::from_micros(99_000), [line(1), line(2), line(3), newer]);
         history.ops.extend(super::all_read(&all).into_iter().map(|what| Op { at, what }));
         check(&history)
@@ -245,8 +245,8 @@ fn far_future_timestamp_affects_neither_lateness_nor_ordering() {
         let newer = super::line_at(5, key_of(ahead_ms << 16, 2));
         let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
         let answer = did(ANN, ClientOp::Answered { ticket: 5, mid, key, level, server: ANN });
-        let put_in = vec![sent(ANN, 5), answer, saw(ANN, newer), saw(BOB, newer)];
-        let mut history = super::with(17, put_in);
+        let inserted = vec![sent(ANN, 5), answer, saw(ANN, newer), saw(BOB, newer)];
+        let mut history = super::with(17, inserted);
         let (at, all) = (Time::from_micros(99_000), [line(1), line(2), line(3), newer]);
         history.ops.extend(super::all_read(&all).into_iter().map(|what| Op { at, what }));
         check(&history).into_iter().map(|violation| violation.rule).collect::<Vec<_>>()

@@ -95,7 +95,7 @@ impl ScenarioContext<'_> {
         text: &str,
         reply: Option<Reply>,
     ) -> ScenarioResult<Identity> {
-        let answer = self.ask(actor.guest.id, |request| {
+        let answer = self.call(actor.guest.id, |request| {
             let (to, text) = (Target::Room(PRIVATE_ROOM.into()), text.into());
             let send = Send { request, to, mid, text, level: Level::Stored };
             match reply {
@@ -168,10 +168,10 @@ impl ScenarioContext<'_> {
                 .all(|server| server.disk.within() == it.world.servers[A].disk.within())
         })?;
         let shows_it = self.world.servers.iter().all(|server| {
-            let Rows::Page(lines, _) = server.disk.read(&Query::Lines(vec![message])) else {
+            let Rows::Page(messages, _) = server.disk.read(&Query::Lines(vec![message])) else {
                 return false;
             };
-            lines.first().and_then(|line| line.event.text()) == text
+            messages.first().and_then(|entry| entry.event.text()) == text
         });
         self.require(&format!("all servers show {text:?}"), shows_it)
     }

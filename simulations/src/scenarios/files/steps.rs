@@ -35,7 +35,7 @@ impl ScenarioContext<'_> {
         pieces: u32,
     ) -> ScenarioResult<Identity> {
         let mid = self.mid();
-        match self.ask(by.id, |request| file_request(request, mid, room, pieces))? {
+        match self.call(by.id, |request| file_request(request, mid, room, pieces))? {
             Item::Sent(sent) => Ok(Identity { room: sent.room, account: by.account, mid }),
             _ => Err(ScenarioStop::Inconclusive),
         }
@@ -92,16 +92,20 @@ impl ScenarioContext<'_> {
     /// The event of a file's message, or of its deletion, on a server's disk.
     pub(super) fn event_of(&self, n: usize, file: Identity) -> ScenarioResult<EventId> {
         match self.world.servers[n].disk.look_up(&file) {
-            FileLookup::Live(line, _) => Ok(line.key().event()),
+            FileLookup::Live(message, _) => Ok(message.key().event()),
             FileLookup::Deleted(event) => Ok(event),
             FileLookup::Unknown => Err(ScenarioStop::Inconclusive),
         }
     }
 
     /// Gets a ticket. It must be the visitor's first.
-    pub(super) fn ticket(&mut self, who: Visitor, file: Identity) -> ScenarioResult<FileTicket> {
-        self.perform(who, &GetFileTickets::new(file.room, vec![file.into()]))?;
-        let access = self.facts::<FileTickets>(who).flat_map(|tickets| tickets.files).next();
+    pub(super) fn ticket(
+        &mut self,
+        visitor: Visitor,
+        file: Identity,
+    ) -> ScenarioResult<FileTicket> {
+        self.perform(visitor, &GetFileTickets::new(file.room, vec![file.into()]))?;
+        let access = self.updates::<FileTickets>(visitor).flat_map(|tickets| tickets.files).next();
         let ticket = access.and_then(|it| FileTicket::open(&it.ticket, &TokenKey::new([1; 32])));
         ticket.ok_or(ScenarioStop::Inconclusive)
     }

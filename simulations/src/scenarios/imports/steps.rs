@@ -57,7 +57,7 @@ impl Import {
 }
 
 impl ScenarioContext<'_> {
-    fn call<T>(
+    fn call_replica<T>(
         &mut self,
         n: usize,
         step: impl FnOnce(&mut Replica, Now) -> Result<T, ImportBlocked>,
@@ -76,7 +76,7 @@ impl ScenarioContext<'_> {
         for _ in 0..TRIES {
             match step(self) {
                 Ok(done) => return Ok(done),
-                Err(ImportBlocked::Refused(why)) => return Err(self.violation(why)),
+                Err(ImportBlocked::Refused(reason)) => return Err(self.violation(reason)),
                 Err(_) => self.advance(RETRY_INTERVAL)?,
             }
         }
@@ -84,15 +84,18 @@ impl ScenarioContext<'_> {
     }
 
     pub(super) fn begin_import(&mut self, server: usize) -> ScenarioResult<Import> {
-        let log = self.retry(|stage| stage.call(server, Replica::begin_import))?;
+        let log = self.retry(|context| context.call_replica(server, Replica::begin_import))?;
         let import = Import { server, log };
         self.sync_import(&import).map(|()| import)
     }
 
     /// Waits until all linked servers have what the import has written.
     pub(super) fn sync_import(&mut self, Import { server, log }: &Import) -> ScenarioResult {
-        let events = self.retry(|it| it.call(*server, |it, _| Ok(it.held_events(Some(log)))))?;
-        self.retry(|stage| stage.call(*server, |replica, _| replica.check_stored(&events)))
+        let events =
+            self.retry(|it| it.call_replica(*server, |it, _| Ok(it.held_events(Some(log)))))?;
+        self.retry(|context| {
+            context.call_replica(*server, |replica, _| replica.check_stored(&events))
+        })
     }
 
     /// Passes one message to the server, unless its disk knows it.
@@ -105,7 +108,8 @@ impl ScenarioContext<'_> {
             return Ok(known);
         }
         let batch = std::slice::from_ref(message);
-        let outcomes = self.call(*server, |it, now| it.import_messages(now, Some(log), batch));
+        let outcomes =
+            self.call_replica(*server, |it, now| it.import_messages(now, Some(log), batch));
         outcomes.map(|mut outcomes| outcomes.remove(0))
     }
 
@@ -117,7 +121,7 @@ impl ScenarioContext<'_> {
     ) -> ScenarioResult<usize> {
         let mut added = 0;
         for message in messages {
-            let outcome = self.retry(|stage| stage.try_import(import, message))?;
+            let outcome = self.retry(|context| context.try_import(import, message))?;
             added += usize::from(outcome == ImportOutcome::Added);
         }
         Ok(added)
@@ -141,25 +145,25 @@ impl ScenarioContext<'_> {
         servers: &[usize],
         messages: &[ImportedMessage],
     ) -> ScenarioResult {
-        let is_whole = |(nth, (line, message)): (usize, (&Line, &ImportedMessage))| {
-            let state = line.event.details().annotations.unwrap_or_default();
+        let is_whole = |(nth, (entry, message)): (usize, (&Line, &ImportedMessage))| {
+            let state = entry.event.details().annotations.unwrap_or_default();
             let replies = if nth == 0 { messages.len() - 1 } else { 0 };
-            line.identity() == Some(message.identity)
-                && line.origin.is_import()
-                && line.key().hlc.ms() == message.identity.mid.unix_ms()
+            entry.identity() == Some(message.identity)
+                && entry.origin.is_import()
+                && entry.key().hlc.ms() == message.identity.mid.unix_ms()
                 && (state.edit.is_some(), state.reactions.len()) == (true, 1)
                 && state.replies as usize == replies
         };
         let (room, limit) = (messages[0].identity.room, messages.len() + 1);
-        let has_all = |stage: &Self, n: usize| {
-            let disk = &stage.world.servers[n].disk;
+        let has_all = |context: &Self, n: usize| {
+            let disk = &context.world.servers[n].disk;
             let query = || Query::Page { room, before: Key::MAX, limit, within: disk.within() };
             disk.timeline(room).len() == messages.len()
-                && matches!(disk.read(&query()), Rows::Page(lines, _)
-                    if lines.iter().zip(messages).enumerate().all(is_whole))
+                && matches!(disk.read(&query()), Rows::Page(entries, _)
+                    if entries.iter().zip(messages).enumerate().all(is_whole))
         };
-        self.eventually("the servers have each imported message once, and whole", |stage| {
-            servers.iter().all(|n| has_all(stage, *n))
+        self.eventually("the servers have each imported message once, and whole", |context| {
+            servers.iter().all(|n| has_all(context, *n))
         })
     }
 }

@@ -79,8 +79,8 @@ impl ScenarioContext<'_> {
         self.world.servers[n].disk.roster.as_ref().is_some_and(|it| it.vote.accepted.is_some())
     }
 
-    pub(in crate::scenarios) fn has_stage(&self, n: usize, stage: Stage) -> bool {
-        self.world.servers[n].status() == Some(MemberStatus::Member(stage))
+    pub(in crate::scenarios) fn has_stage(&self, n: usize, context: Stage) -> bool {
+        self.world.servers[n].status() == Some(MemberStatus::Member(context))
     }
 
     pub(super) fn has_left(&self, n: usize) -> bool {
@@ -138,7 +138,7 @@ impl ScenarioContext<'_> {
 
     pub(super) fn author(&mut self, n: usize) -> ScenarioResult<Author> {
         let is_ready =
-            |stage: &Self| stage.replica(n).is_some_and(|it| it.state() == ServerState::Ready);
+            |context: &Self| context.replica(n).is_some_and(|it| it.state() == ServerState::Ready);
         self.eventually("the author's server is ready", is_ready)?;
         let guest = self.guest(n)?;
         let (_, room) = self.create_room(&guest)?;
@@ -159,7 +159,7 @@ impl ScenarioContext<'_> {
     pub(in crate::scenarios) fn replicate(&mut self, n: usize) -> ScenarioResult<EventId> {
         let author = self.author(n)?;
         let event = self.post(&author)?;
-        self.eventually("a message is replicated", |stage| stage.calls_replicated(n, event))?;
+        self.eventually("a message is replicated", |context| context.calls_replicated(n, event))?;
         Ok(event)
     }
 
@@ -179,15 +179,15 @@ impl ScenarioContext<'_> {
 
     /// Waits until a command is done, or refused for the returned reason.
     pub(super) fn outcome(&mut self, command: usize) -> ScenarioResult<Result<(), String>> {
-        let outcome = |stage: &Self| stage.world.operator.commands[command].outcome.clone();
-        self.eventually("a command is done or refused", |stage| outcome(stage).is_some())?;
+        let outcome = |context: &Self| context.world.operator.commands[command].outcome.clone();
+        self.eventually("a command is done or refused", |context| outcome(context).is_some())?;
         outcome(self).ok_or(ScenarioStop::Inconclusive)
     }
 
     /// Waits for a command that must succeed.
     pub(in crate::scenarios) fn finish(&mut self, command: usize) -> ScenarioResult {
         self.outcome(command)?
-            .map_err(|why| self.violation(format!("a command was refused: {why}")))
+            .map_err(|error| self.violation(format!("a command was refused: {error}")))
     }
 
     /// Runs a command that must succeed.
@@ -197,10 +197,10 @@ impl ScenarioContext<'_> {
     }
 
     /// Waits for a command that must be refused with these words.
-    pub(in crate::scenarios) fn refused(&mut self, command: usize, words: &str) -> ScenarioResult {
+    pub(in crate::scenarios) fn refused(&mut self, command: usize, text: &str) -> ScenarioResult {
         let outcome = self.outcome(command)?;
-        let what = format!("a command is refused with {words:?}, not {outcome:?}");
-        self.require(&what, outcome.is_err_and(|why| why.contains(words)))
+        let what = format!("a command is refused with {text:?}, not {outcome:?}");
+        self.require(&what, outcome.is_err_and(|error| error.contains(text)))
     }
 
     /// Admits a machine, which then starts.
@@ -212,8 +212,8 @@ impl ScenarioContext<'_> {
     /// Admits a machine, and waits until it is a full member.
     pub(super) fn join(&mut self, n: usize, at: usize) -> ScenarioResult {
         self.admit(n, at)?;
-        self.eventually("the newcomer becomes a full member", |stage| {
-            stage.has_stage(n, Stage::Full) && stage.roster(n) == stage.roster(at)
+        self.eventually("the newcomer becomes a full member", |context| {
+            context.has_stage(n, Stage::Full) && context.roster(n) == context.roster(at)
         })
     }
 }

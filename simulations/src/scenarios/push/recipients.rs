@@ -19,8 +19,8 @@ use crate::scenarios::imports::Import;
 use crate::scenarios::names::{PASSWORD, register};
 use crate::scenarios::privacy::attach;
 
-fn set(it: &mut PushScenario<'_>, what: Setting) -> ScenarioResult {
-    it.change(it.bob.id, &ChangeSetting { what, to: Switch::On })
+fn set(it: &mut PushScenario<'_>, setting: Setting) -> ScenarioResult {
+    it.change(it.bob.id, &ChangeSetting { what: setting, to: Switch::On })
 }
 
 fn notify_all(it: &mut PushScenario<'_>, to: Switch) -> ScenarioResult {
@@ -79,7 +79,7 @@ pub(super) fn a_read_message_is_not_pushed(it: &mut PushScenario<'_>) -> Scenari
     it.mention("unread")?;
     it.run(1)?;
     let shown = read.map(|(message, key)| (message.room, key)).to_vec();
-    it.stage.ask(it.bob.id, |request| Mark { request, shown: shown.clone() }.into())?;
+    it.stage.call(it.bob.id, |request| Mark { request, shown: shown.clone() }.into())?;
     it.expect(&["unread"]).map(drop)
 }
 

@@ -46,14 +46,15 @@ pub(super) struct PushScenario<'a> {
 }
 
 impl<'a> PushScenario<'a> {
-    pub(super) fn new(mut stage: ScenarioContext<'a>) -> ScenarioResult<Self> {
+    pub(super) fn new(mut context: ScenarioContext<'a>) -> ScenarioResult<Self> {
         let mut ranked = [0, 1, 2];
-        let (room, room_name, [mut ann, mut bob, _]) = stage.private_room(ranked)?;
-        ranked.sort_by_key(|n| std::cmp::Reverse(rank_score(bob.account, stage.server_name(*n))));
-        ann.id = attach(&mut stage, ranked[2], &ann.token)?;
-        bob.id = attach(&mut stage, ranked[1], &bob.token)?;
+        let (room, room_name, [mut ann, mut bob, _]) = context.private_room(ranked)?;
+        ranked.sort_by_key(|n| std::cmp::Reverse(rank_score(bob.account, context.server_name(*n))));
+        ann.id = attach(&mut context, ranked[2], &ann.token)?;
+        bob.id = attach(&mut context, ranked[1], &bob.token)?;
         let (responses, attempts) = ([PushOutcome::Accepted; 3], Vec::new());
-        let mut scenario = Self { stage, ranked, ann, bob, room, room_name, responses, attempts };
+        let mut scenario =
+            Self { stage: context, ranked, ann, bob, room, room_name, responses, attempts };
         ranked.into_iter().for_each(|n| scenario.enable_push(n));
         scenario.subscribe(scenario.bob.id, "phone")?;
         Ok(scenario)
@@ -72,16 +73,19 @@ impl<'a> PushScenario<'a> {
     }
 
     /// Makes a change and waits until all running servers have it.
-    pub(super) fn change(&mut self, who: Visitor, feature: &impl Feature) -> ScenarioResult {
-        self.stage.perform(who, feature)?;
+    pub(super) fn change(&mut self, visitor: Visitor, feature: &impl Feature) -> ScenarioResult {
+        self.stage.perform(visitor, feature)?;
         let mut running = self.ranked.to_vec();
         running.retain(|n| self.stage.world.servers[*n].is_alive());
         self.stage.wait_for_sync(&running)
     }
 
-    pub(super) fn subscribe(&mut self, who: Visitor, device: &str) -> ScenarioResult {
+    pub(super) fn subscribe(&mut self, visitor: Visitor, device: &str) -> ScenarioResult {
         let endpoint = format!("https://{SERVICE}/{device}");
-        self.change(who, &SubscribePush::new(Subscription::new(endpoint, vec![4; 65], vec![0; 16])))
+        self.change(
+            visitor,
+            &SubscribePush::new(Subscription::new(endpoint, vec![4; 65], vec![0; 16])),
+        )
     }
 
     fn send(&mut self, from: &Guest, to: &Target, text: &str) -> ScenarioResult<(Identity, Key)> {

@@ -48,12 +48,12 @@ pub(super) fn of(bytes: &[u8]) -> BTreeSet<String> {
     let body = bytes.split_first().and_then(|(kind, body)| Body::decode((*kind).into(), body));
     let body = body.filter(|body| write_body(body) == bytes);
     let event = postcard::from_bytes::<Event>(bytes).ok().filter(|event| write(event) == bytes);
-    let sound = |event: &Event| {
+    let is_valid = |event: &Event| {
         let is_body = Body::KINDS.iter().any(|(kind, _)| *kind == event.kind);
         (!is_body || event.body().is_some())
             && (event.kind != Change::KIND || event.change().is_some())
     };
-    let event = event.filter(sound);
+    let event = event.filter(is_valid);
     let body = body.map(|body| format!("body-{}", name_of(body.kind())));
     body.into_iter().chain(event.map(|event| name_of(event.kind))).collect()
 }

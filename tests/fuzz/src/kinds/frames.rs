@@ -30,7 +30,7 @@ const FIRST: &str = "first-hello";
 
 /// One of each kind, plus a connection's first frame, which is decoded separately.
 pub(super) fn values() -> Vec<Kind> {
-    let hellos: Vec<Hello> = STANDINGS.iter().map(|standing| hello(*standing)).collect();
+    let hellos: Vec<Hello> = STANDINGS.iter().map(|disk_health| hello(*disk_health)).collect();
     let first = hellos.iter().map(|hello| (text(FIRST), hello_body(hello)));
     let mut all = count(first.collect());
     let frames = hellos.into_iter().map(Frame::Hello).chain(others()).chain(wants());
@@ -60,7 +60,7 @@ fn hello_body(hello: &Hello) -> Vec<u8> {
     body
 }
 
-fn hello(standing: chatty_core::io::Standing) -> Hello {
+fn hello(disk_health: chatty_core::io::Standing) -> Hello {
     let voters = ["s1", "s2"].map(|name| Slot::new(name).expect("a name")).into();
     let common = Some(SharedConfig { voters, retention: Retention { age_ms: 7, messages: 8 } });
     let (origin, addr) = (LOG.origin, "s1:7".into());
@@ -69,7 +69,7 @@ fn hello(standing: chatty_core::io::Standing) -> Hello {
         origin,
         wall_ms: 9,
         addr,
-        standing,
+        standing: disk_health,
         common,
         roster: Some(signed_roster()),
     }

@@ -16,7 +16,7 @@ every! {
     STATES: ServerState = Ready CatchingUp Fenced Stopping ReadOnly;
     LINKS: LinkState = Up Suspect Down;
 }
-named!(ClosedWhy, why, ALL_WHYS = Kicked Left);
+named!(ClosedWhy, reason, ALL_REASONS = Kicked Left);
 
 const REQUEST: RequestId = RequestId(7);
 
@@ -29,7 +29,7 @@ pub(super) fn values() -> Vec<Item> {
         STATES
             .iter()
             .zip(STANDINGS.iter().cycle())
-            .map(|(state, standing)| Item::Status(status(*state, *standing))),
+            .map(|(state, disk_health)| Item::Status(status(*state, *disk_health))),
     );
     all.extend(rooms());
     all.extend(others());
@@ -57,9 +57,9 @@ fn opened() -> s::OpenedRoom {
 }
 
 fn closed() -> Vec<s::RoomClosed> {
-    let whys = [ClosedWhy::Kicked { by: text("bob"), reason: text("spam") }, ClosedWhy::Left];
-    assert_eq!(whys.each_ref().map(why), ALL_WHYS);
-    whys.map(|why| s::RoomClosed { room: room(), name: text("lobby"), why }).into()
+    let reasons = [ClosedWhy::Kicked { by: text("bob"), reason: text("spam") }, ClosedWhy::Left];
+    assert_eq!(reasons.each_ref().map(reason), ALL_REASONS);
+    reasons.map(|reason| s::RoomClosed { room: room(), name: text("lobby"), why: reason }).into()
 }
 
 fn welcome() -> s::Welcome {
@@ -97,7 +97,7 @@ fn sent(level: Level) -> s::Sent {
     }
 }
 
-fn status(state: ServerState, standing: chatty_core::io::Standing) -> s::Status {
+fn status(state: ServerState, disk_health: chatty_core::io::Standing) -> s::Status {
     let link = |state: &LinkState| s::LinkStatus {
         server: slot("s2"),
         state: *state,
@@ -110,7 +110,7 @@ fn status(state: ServerState, standing: chatty_core::io::Standing) -> s::Status 
         disk: ServerId::new(1),
         origin: LOG.origin,
         state,
-        standing,
+        standing: disk_health,
         links: LINKS.iter().map(link).collect(),
         vector: vector(),
         rooms: vec![s::RoomDigest { room: text("lobby"), messages: 3, digest: 4 }],
@@ -124,14 +124,14 @@ fn status(state: ServerState, standing: chatty_core::io::Standing) -> s::Status 
 
 fn rooms() -> Vec<Item> {
     let request = REQUEST;
-    let keep = Retention { age_ms: 5, messages: 6 };
+    let retention = Retention { age_ms: 5, messages: 6 };
     let info = s::RoomInfo {
         id: room(),
         name: text("lobby"),
         topic: text("tea"),
         participants: 2,
         messages: 3,
-        keep,
+        keep: retention,
     };
     let people = RANKS.iter().map(|rank| s::Participant {
         account: account(),

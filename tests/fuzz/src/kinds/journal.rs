@@ -12,10 +12,10 @@ named!(Note, name_of, KNOWN = Account Said Named Meant Done);
 
 /// Each record alone, and all of them together.
 pub(super) fn values() -> Vec<Kind> {
-    let said = targets().into_iter().zip([Level::Stored, Level::Replicated].into_iter().cycle());
-    let said = said.map(|(to, level)| Note::Said { nth: 1, to, text: text("hello"), level });
+    let sent = targets().into_iter().zip([Level::Stored, Level::Replicated].into_iter().cycle());
+    let sent = sent.map(|(to, level)| Note::Said { nth: 1, to, text: text("hello"), level });
     let mut notes = vec![Note::Account(AccountId::new(1))];
-    notes.extend(said);
+    notes.extend(sent);
     notes.extend([
         Note::Named { nth: 1, mid: Mid::at(5, 6) },
         Note::Meant { nth: 1, account: account() },

@@ -72,7 +72,7 @@ fn others() -> Vec<Request> {
     let request = REQUEST;
     let plain = s::Plain { request };
     let room = || text("lobby");
-    let keep = Retention { age_ms: 5, messages: 6 };
+    let retention = Retention { age_ms: 5, messages: 6 };
     vec![
         Request::from(Nick { request, nick: text("ann") }),
         Request::from(Kick { request, room: room(), nick: text("bob"), reason: text("spam") }),
@@ -83,7 +83,7 @@ fn others() -> Vec<Request> {
         Request::from(Mark { request, shown: vec![(room_id(), key())] }),
         Request::Detach(plain),
         Request::Verify(plain),
-        Request::from(Keep { request, room: room(), keep }),
+        Request::from(Keep { request, room: room(), keep: retention }),
         Request::Unattended(plain),
         Request::Feature(s::Asked { request, mid: Mid::at(5, 6), number: 1, what: vec![1, 2, 3] }),
     ]

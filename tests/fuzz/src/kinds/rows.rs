@@ -96,10 +96,10 @@ fn write(db: &Path) {
 fn entries() -> Vec<Entry> {
     let topic = Topic { nick: text("ann"), text: text("coffee") };
     let bodies = events::bodies().into_iter().chain([topic.into()]);
-    let mut said: Vec<Event> = (1..).zip(bodies).map(|(seq, body)| event_of(seq, body)).collect();
-    said.push(events::change(said.len() as u64 + 1, Merge::Last));
-    said.push(events::annotation(said.len() as u64 + 1, events::reaction()));
-    said.push(events::with_file(said.len() as u64 + 1));
+    let mut events: Vec<Event> = (1..).zip(bodies).map(|(seq, body)| event_of(seq, body)).collect();
+    events.push(events::change(events.len() as u64 + 1, Merge::Last));
+    events.push(events::annotation(events.len() as u64 + 1, events::reaction()));
+    events.push(events::with_file(events.len() as u64 + 1));
     let placed = |event: Event| {
         let event = match event.body() {
             Some(Body::Direct(_) | Body::Mark(_)) => {
@@ -109,7 +109,7 @@ fn entries() -> Vec<Entry> {
         };
         (LOG, event)
     };
-    Disk::default().batch(&said.into_iter().map(placed).collect::<Vec<_>>()).entries
+    Disk::default().batch(&events.into_iter().map(placed).collect::<Vec<_>>()).entries
 }
 
 fn rows_of(db: &Path, table: Table) -> Vec<(Vec<u8>, Vec<u8>)> {

@@ -43,9 +43,9 @@ impl World {
                 Frame::RolledBack(RolledBack { log: self.log(input), announced, held })
             }
             18 => {
-                let place = (account(input), Some(room(input)));
+                let scope = (account(input), Some(room(input)));
                 let full = input.byte().is_multiple_of(2);
-                let (here, gone) = if full { (vec![place], vec![]) } else { (vec![], vec![place]) };
+                let (here, gone) = if full { (vec![scope], vec![]) } else { (vec![], vec![scope]) };
                 Frame::Presence(PresenceUpdate { full, here, gone })
             }
             _ => match input.byte() {
@@ -77,11 +77,11 @@ impl World {
     fn haves(&self, input: &mut Input<'_>) -> Haves {
         let have = |input: &mut Input<'_>| {
             let log = self.log(input);
-            let said = self.announced.get(&log).copied().unwrap_or_default();
+            let announced = self.announced.get(&log).copied().unwrap_or_default();
             let (upto, chain) = match input.byte() % 3 {
-                0 => said,
-                1 => (input.number(said.0), said.1),
-                _ => (input.number(said.0), u64::from(input.byte())),
+                0 => announced,
+                1 => (input.number(announced.0), announced.1),
+                _ => (input.number(announced.0), u64::from(input.byte())),
             };
             Have { log, upto, chain }
         };
@@ -192,8 +192,8 @@ fn body(input: &mut Input<'_>) -> Body {
             Mark { seen }.into()
         }
         13 => {
-            let keep = Retention { age_ms: input.number(1), messages: input.number(2) };
-            Keep { nick, keep }.into()
+            let retention = Retention { age_ms: input.number(1), messages: input.number(2) };
+            Keep { nick, keep: retention }.into()
         }
         14 => Floor { ms: input.number(WALL_MS) }.into(),
         _ => Boot {

@@ -72,8 +72,8 @@ impl World {
             }
             21 => Request::Verify(plain),
             22 => {
-                let keep = Retention { age_ms: input.number(1000), messages: input.number(2) };
-                Request::from(Keep { request, room: name(input), keep })
+                let retention = Retention { age_ms: input.number(1000), messages: input.number(2) };
+                Request::from(Keep { request, room: name(input), keep: retention })
             }
             _ => match input.byte() % 4 {
                 0 | 2 => Request::Detach(plain),

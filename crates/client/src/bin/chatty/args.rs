@@ -446,8 +446,8 @@ pub enum Office {
 }
 
 impl From<Office> for Rank {
-    fn from(office: Office) -> Self {
-        match office {
+    fn from(role: Office) -> Self {
+        match role {
             Office::Owner => Self::Founder,
             Office::Inviter => Self::Op,
             Office::Member => Self::Member,
@@ -511,7 +511,7 @@ impl Args {
         Ok(cluster)
     }
 
-    pub fn options(&self, answers: Answers, patience: Duration) -> Result<Options, Trouble> {
+    pub fn options(&self, answers: Answers, timeout: Duration) -> Result<Options, Trouble> {
         if let Some(nick) = &self.nick {
             chatty_core::session::check_nick(nick).map_err(Trouble::Usage)?;
         }
@@ -531,7 +531,7 @@ impl Args {
         }
         let outbox = self.outbox()?;
         let nick = self.nick.clone();
-        Ok(Options { nick, identity, start, outbox, direct: Direct::Ignore, patience })
+        Ok(Options { nick, identity, start, outbox, direct: Direct::Ignore, patience: timeout })
     }
 
     /// Where messages are stored until they are replicated.
@@ -544,8 +544,8 @@ impl Args {
                 Ok(OutboxAt::File(file.clone()))
             }
             (Some(_), Some(_)) => {
-                let why = "--outbox (--state) works only with send, dm and interactive chat";
-                Err(Trouble::Usage(why.into()))
+                let reason = "--outbox (--state) works only with send, dm and interactive chat";
+                Err(Trouble::Usage(reason.into()))
             }
             (None, None) => Ok(OutboxAt::BesideIdentity),
             (None, Some(_)) => Ok(OutboxAt::Nowhere),

@@ -79,117 +79,127 @@ async fn run(args: Args) -> Result<(), Trouble> {
         Some((cluster, secret)) => (cluster, secret),
         None => (args.cluster()?, Secret::default()),
     };
-    let run = CommandContext::new(args, cluster);
-    match &run.args.command {
+    let context = CommandContext::new(args, cluster);
+    match &context.args.command {
         Some(Command::Accept { from, .. }) if commands::password_reset::target(&secret).is_ok() => {
-            return commands::password_reset::accept(&run, secret, from.file()).await;
+            return commands::password_reset::accept(&context, secret, from.file()).await;
         }
         Some(Command::Accept { .. } | Command::Own { .. }) if has_person() => {
-            commands::login_prompt::offer_login(&run, Some(&secret)).await?;
+            commands::login_prompt::offer_login(&context, Some(&secret)).await?;
         }
-        None if has_person() => commands::login_prompt::offer_login(&run, None).await?,
+        None if has_person() => commands::login_prompt::offer_login(&context, None).await?,
         _ => {}
     }
-    carry_out(&run, secret).await?;
-    run.end().await;
+    execute(&context, secret).await?;
+    context.end().await;
     Ok(())
 }
 
-async fn carry_out(run: &CommandContext, secret: Secret) -> Result<(), Trouble> {
-    let (args, cluster, out) = (&run.args, &run.cluster, run.out);
+async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble> {
+    let (args, cluster, out) = (&context.args, &context.cluster, context.out);
     match &args.command {
         None if !has_person() => piped::run(args, cluster).await,
         None if args.plain => plain::run(args, cluster).await,
         None => terminal::run(args, cluster).await,
         Some(Command::Join { room, last, key }) => {
-            commands::run::join(run, room, key.as_deref(), *last).await
+            commands::run::join(context, room, key.as_deref(), *last).await
         }
-        Some(Command::Leave { room }) => commands::run::leave(run, room).await,
-        Some(Command::New { room }) => commands::rooms::create(run, room).await,
-        Some(Command::Rename { room, new }) => commands::rooms::rename(run, room, new).await,
-        Some(Command::Delete { room }) => commands::rooms::delete(run, room).await,
-        Some(Command::Nick { new }) => commands::run::nick(run, new).await,
+        Some(Command::Leave { room }) => commands::run::leave(context, room).await,
+        Some(Command::New { room }) => commands::rooms::create(context, room).await,
+        Some(Command::Rename { room, new }) => commands::rooms::rename(context, room, new).await,
+        Some(Command::Delete { room }) => commands::rooms::delete(context, room).await,
+        Some(Command::Nick { new }) => commands::run::nick(context, new).await,
         Some(Command::Register { name, from }) => {
-            commands::accounts::register(run, name.as_deref(), from.file()).await
+            commands::accounts::register(context, name.as_deref(), from.file()).await
         }
         Some(Command::Login { name, from }) => {
-            commands::accounts::login(run, name, from.file()).await
+            commands::accounts::login(context, name, from.file()).await
         }
-        Some(Command::Password { from }) => commands::accounts::password(run, from.file()).await,
-        Some(Command::Devices { take_back }) => commands::accounts::devices(run, *take_back).await,
-        Some(Command::Identity(command)) => commands::identities::run(run, command).await,
-        Some(Command::Token(command)) => commands::tokens::run(run, command).await,
+        Some(Command::Password { from }) => {
+            commands::accounts::password(context, from.file()).await
+        }
+        Some(Command::Devices { take_back: revoke }) => {
+            commands::accounts::devices(context, *revoke).await
+        }
+        Some(Command::Identity(command)) => commands::identities::run(context, command).await,
+        Some(Command::Token(command)) => commands::tokens::run(context, command).await,
         Some(Command::DeleteAccount(arguments)) => {
-            commands::delete_account::run(run, arguments).await
+            commands::delete_account::run(context, arguments).await
         }
         Some(Command::Send { room, text, stdin: true, level, reply }) => {
             debug_assert!(text.is_none());
-            commands::send::stdin(run, room, (*level).into(), reply).await
+            commands::send::stdin(context, room, (*level).into(), reply).await
         }
         Some(Command::Send { room, text, stdin: false, level, reply }) => {
             let text = text.as_deref().unwrap_or_default();
-            commands::send::one(run, room, text, (*level).into(), reply).await
+            commands::send::one(context, room, text, (*level).into(), reply).await
         }
-        Some(Command::Dm { whom, text, reply }) => commands::send::dm(run, whom, text, reply).await,
-        Some(Command::Message(command)) => commands::messages::run(run, command).await,
-        Some(Command::Upload(arguments)) => commands::upload::run(run, arguments).await,
-        Some(Command::Download(arguments)) => commands::download::run(run, arguments).await,
-        Some(Command::Export(arguments)) => commands::export::run(run, arguments).await,
-        Some(Command::Search(options)) => commands::search::run(run, options).await,
+        Some(Command::Dm { whom: nick, text, reply }) => {
+            commands::send::dm(context, nick, text, reply).await
+        }
+        Some(Command::Message(command)) => commands::messages::run(context, command).await,
+        Some(Command::Upload(arguments)) => commands::upload::run(context, arguments).await,
+        Some(Command::Download(arguments)) => commands::download::run(context, arguments).await,
+        Some(Command::Export(arguments)) => commands::export::run(context, arguments).await,
+        Some(Command::Search(options)) => commands::search::run(context, options).await,
         Some(Command::Tail { rooms, last, until_idle }) => {
-            commands::tail::run(run, rooms, *last, *until_idle).await
+            commands::tail::run(context, rooms, *last, *until_idle).await
         }
         Some(Command::History { room, last, thread: None, .. }) => {
-            commands::run::history(run, room, *last).await
+            commands::run::history(context, room, *last).await
         }
         Some(Command::History { room, last, thread: Some(mid), author }) => {
-            commands::run::thread(run, room, *last, *mid, author).await
+            commands::run::thread(context, room, *last, *mid, author).await
         }
-        Some(Command::Rooms) => commands::run::rooms(run).await,
-        Some(Command::Who { room }) => commands::run::who(run, room).await,
-        Some(Command::Kick { room, whom, reason }) => {
-            commands::run::kick(run, room, whom, reason.as_deref()).await
+        Some(Command::Rooms) => commands::run::rooms(context).await,
+        Some(Command::Who { room }) => commands::run::who(context, room).await,
+        Some(Command::Kick { room, whom: nick, reason }) => {
+            commands::run::kick(context, room, nick, reason.as_deref()).await
         }
-        Some(Command::Op(InRoom { room, whom })) => {
-            commands::run::role(run, room, whom, Rank::Op).await
+        Some(Command::Op(InRoom { room, whom: nick })) => {
+            commands::run::role(context, room, nick, Rank::Op).await
         }
-        Some(Command::Deop(InRoom { room, whom })) => {
-            commands::run::role(run, room, whom, Rank::Member).await
+        Some(Command::Deop(InRoom { room, whom: nick })) => {
+            commands::run::role(context, room, nick, Rank::Member).await
         }
-        Some(Command::Order(order)) => commands::moderation::run(run, order).await,
+        Some(Command::Order(moderation)) => commands::moderation::run(context, moderation).await,
         Some(Command::Topic { room, text }) => {
-            commands::run::topic(run, room, text.as_deref()).await
+            commands::run::topic(context, room, text.as_deref()).await
         }
         Some(Command::Pin { room, message, author }) => {
-            commands::pins::pin(run, room, *message, author).await
+            commands::pins::pin(context, room, *message, author).await
         }
-        Some(Command::Unpin { room, message }) => commands::pins::unpin(run, room, *message).await,
-        Some(Command::Pins { room }) => commands::pins::list(run, room).await,
+        Some(Command::Unpin { room, message }) => {
+            commands::pins::unpin(context, room, *message).await
+        }
+        Some(Command::Pins { room }) => commands::pins::list(context, room).await,
         Some(Command::Keep { room, days, messages, .. }) => {
-            commands::run::keep(run, room, *days, *messages).await
+            commands::run::keep(context, room, *days, *messages).await
         }
-        Some(Command::Own { .. }) => commands::links::own(run, secret).await,
-        Some(Command::Accept { .. }) => commands::links::accept(run, secret).await,
+        Some(Command::Own { .. }) => commands::links::own(context, secret).await,
+        Some(Command::Accept { .. }) => commands::links::accept(context, secret).await,
         Some(Command::Invite { room, days, people }) => {
-            commands::invitations::invite(run, room.as_deref(), *days, *people).await
+            commands::invitations::invite(context, room.as_deref(), *days, *people).await
         }
-        Some(Command::Webhook(action)) => commands::webhooks::run(run, action).await,
-        Some(Command::Invitations(options)) => commands::invitations::run(run, options).await,
+        Some(Command::Webhook(action)) => commands::webhooks::run(context, action).await,
+        Some(Command::Invitations(options)) => commands::invitations::run(context, options).await,
         Some(Command::ChatName { name }) => {
-            commands::invitations::chat_name(run, name.as_deref()).await
+            commands::invitations::chat_name(context, name.as_deref()).await
         }
-        Some(Command::People { rooms: true }) => commands::admin::rooms(run).await,
-        Some(Command::People { rooms: false }) => commands::admin::people(run).await,
-        Some(Command::Suspend { whom, end: true, .. }) => commands::admin::readmit(run, whom).await,
-        Some(Command::Suspend { whom, reason, days, end: false }) => {
-            commands::admin::suspend(run, whom, *days, reason.as_deref()).await
+        Some(Command::People { rooms: true }) => commands::admin::rooms(context).await,
+        Some(Command::People { rooms: false }) => commands::admin::people(context).await,
+        Some(Command::Suspend { whom: nick, end: true, .. }) => {
+            commands::admin::readmit(context, nick).await
         }
-        Some(Command::ResetPassword { whom }) => {
-            commands::password_reset::make_link(run, whom).await
+        Some(Command::Suspend { whom: nick, reason, days, end: false }) => {
+            commands::admin::suspend(context, nick, *days, reason.as_deref()).await
         }
-        Some(Command::Free { whom }) => commands::admin::free(run, whom).await,
-        Some(Command::Appoint { first, whom, office }) => {
-            commands::admin::appoint(run, first, whom.as_deref(), *office).await
+        Some(Command::ResetPassword { whom: nick }) => {
+            commands::password_reset::make_link(context, nick).await
+        }
+        Some(Command::Free { whom: nick }) => commands::admin::free(context, nick).await,
+        Some(Command::Appoint { first, whom: nick, office: role }) => {
+            commands::admin::appoint(context, first, nick.as_deref(), *role).await
         }
         Some(Command::Status { strict }) => {
             let needed = if *strict {

@@ -25,7 +25,7 @@ async fn client_connects_to_its_pinned_cluster() {
     let client = Endpoint::client().unwrap();
     let pinned = trust(authority.fingerprint());
     for _ in 0..2 {
-        attached(&client, &pinned, (&endpoint, address)).await;
+        attached(&client, &pinned, &endpoint, address).await;
     }
 }
 
@@ -73,7 +73,7 @@ async fn a_peer_without_a_certificate_never_reaches_accept() {
     assert!(reason.contains("certificate"), "{reason}");
     // What reaches accept next is the client that came later.
     let pinned = trust(authority.fingerprint());
-    attached(&client, &pinned, (&endpoint, address)).await;
+    attached(&client, &pinned, &endpoint, address).await;
 }
 
 #[tokio::test]

@@ -124,7 +124,7 @@ async fn probe_to_a_dead_server_causes_a_hint_and_the_endpoint_survives() {
     for _ in 0..100 {
         client.probe(address).unwrap();
     }
-    attached(&client, &pinned, (&living, living_address)).await;
+    attached(&client, &pinned, &living, living_address).await;
     drop(connection);
 }
 

@@ -128,7 +128,7 @@ async fn client_uses_one_bidirectional_stream() {
     let (endpoint, address) = server(&authority, 1);
     let client = Endpoint::client().unwrap();
     let pinned = trust(authority.fingerprint());
-    let (dialled, connection) = attached(&client, &pinned, (&endpoint, address)).await;
+    let (dialled, connection) = attached(&client, &pinned, &endpoint, address).await;
     let (to_server, _from_server) = dialled.open_bi().await.unwrap();
     let mut to_server = crate::frame::FrameWriter::new(to_server);
     let mut long = bytes::BytesMut::new();
@@ -151,17 +151,17 @@ async fn both_sides_are_asked_to_acknowledge_less_often() {
     let ((a, _), (b, address)) = (server(&authority, 1), server(&authority, 2));
     let client = Endpoint::client().unwrap();
     let pinned = trust(authority.fingerprint());
-    let asked = async |connection: &Connection| {
+    let wait_for_request = async |connection: &Connection| {
         while connection.stats().frame_rx.ack_frequency == 0 {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
     };
 
-    let links = [attached(&client, &pinned, (&b, address)).await, peers(&a, &b).await];
+    let links = [attached(&client, &pinned, &b, address).await, peers(&a, &b).await];
 
     for (one, other) in &links {
-        soon(asked(one)).await;
-        soon(asked(other)).await;
+        soon(wait_for_request(one)).await;
+        soon(wait_for_request(other)).await;
     }
 }
 
@@ -172,29 +172,29 @@ type SharedAddress = Arc<OnceLock<SocketAddr>>;
 async fn relay_packets(
     from: Arc<UdpSocket>,
     to: Arc<UdpSocket>,
-    whom: SharedAddress,
+    destination: SharedAddress,
     sender: SharedAddress,
 ) {
     let mut bytes = vec![0; 2048];
     for nth in 0_u64.. {
         let Ok((len, address)) = from.recv_from(&mut bytes).await else { return };
         sender.get_or_init(|| address);
-        let (to, whom, packet) = (to.clone(), whom.clone(), bytes[..len].to_vec());
+        let (to, destination, packet) = (to.clone(), destination.clone(), bytes[..len].to_vec());
         tokio::spawn(async move {
             tokio::time::sleep(Duration::from_millis(100 + nth % 2 * 80)).await;
-            to.send_to(&packet, *whom.get().unwrap()).await
+            to.send_to(&packet, *destination.get().unwrap()).await
         });
     }
 }
 
 /// Returns the address of a relay that adds latency and reordering.
 async fn reordering_relay(server: SocketAddr) -> SocketAddr {
-    let front = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
+    let near = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
     let back = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
-    let here = front.local_addr().unwrap();
+    let here = near.local_addr().unwrap();
     let (server, dialler) = (SharedAddress::new(server.into()), SharedAddress::default());
-    tokio::spawn(relay_packets(front.clone(), back.clone(), server.clone(), dialler.clone()));
-    tokio::spawn(relay_packets(back, front, dialler, server));
+    tokio::spawn(relay_packets(near.clone(), back.clone(), server.clone(), dialler.clone()));
+    tokio::spawn(relay_packets(back, near, dialler, server));
     here
 }
 
@@ -205,7 +205,7 @@ async fn reordering_on_a_long_path_does_not_shrink_the_window() {
     let client = Endpoint::client().unwrap();
     let pinned = trust(authority.fingerprint());
     let relay = reordering_relay(address).await;
-    let (dialled, connection) = attached(&client, &pinned, (&endpoint, relay)).await;
+    let (dialled, connection) = attached(&client, &pinned, &endpoint, relay).await;
     let (mut to_server, _from_server) = dialled.open_bi().await.unwrap();
 
     let (written, read) = tokio::join!(soon(to_server.write_all(&[7; 100_000])), async {

@@ -221,8 +221,8 @@ impl Host for &mut IrcHost<'_> {
             let mut session = LocalSession::open(self.sessions, self.peer.address).await?;
             session.send_feature(&login).await?;
             loop {
-                if let Item::Fact(fact) = session.next().await?
-                    && let Some(logged_in) = LoggedIn::read(&fact)
+                if let Item::Fact(update) = session.next().await?
+                    && let Some(logged_in) = LoggedIn::read(&update)
                 {
                     return Ok(logged_in);
                 }
@@ -240,7 +240,7 @@ impl Host for &mut IrcHost<'_> {
         let certificate = self.certificate()?;
         self.sessions
             .inbox
-            .ask(move |replica, _| replica.certificate_login(&name, certificate))
+            .request(move |replica, _| replica.certificate_login(&name, certificate))
             .await?
     }
 
@@ -256,7 +256,7 @@ impl Host for &mut IrcHost<'_> {
 }
 
 impl From<local::Rejection> for Rejection {
-    fn from(local::Rejection { why, reason, retry_ms }: local::Rejection) -> Self {
-        Self { why, reason, retry_ms }
+    fn from(local::Rejection { cause, reason, retry_ms }: local::Rejection) -> Self {
+        Self { why: cause, reason, retry_ms }
     }
 }

@@ -77,7 +77,7 @@ async fn admit(gateway: IrcGateway, certificates: Certificates, stream: TcpStrea
             transport.refuse("This server requires TLS. Turn it on in your client.").await;
         }
         Ok(permit) => gateway.spawn(transport, peer, permit),
-        Err(full) => transport.refuse(&full.why).await,
+        Err(full) => transport.refuse(&full.reason).await,
     }
 }
 

@@ -95,7 +95,7 @@ impl IrcGateway {
     pub(super) async fn serve_websocket(&self, transport: Transport, peer: Peer) {
         match self.0.sessions.acquire(peer.address) {
             Ok(permit) => self.spawn(transport, peer, permit),
-            Err(full) => transport.refuse(&full.why).await,
+            Err(full) => transport.refuse(&full.reason).await,
         }
     }
 

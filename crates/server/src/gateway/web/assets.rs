@@ -66,19 +66,20 @@ impl Assets {
     }
 
     /// Serves a file. `/` and `/live` are the two HTML documents.
-    pub(super) fn file(&self, path: &str, asked: &HeaderMap) -> Option<HttpResponse> {
+    pub(super) fn file(&self, path: &str, request_headers: &HeaderMap) -> Option<HttpResponse> {
         let name = match path {
             "/" => "index.html",
             "/live" => "live.html",
             _ => path.strip_prefix('/')?,
         };
-        let smaller = ENCODINGS.iter().filter(|(_, encoding)| accepts_encoding(asked, encoding));
+        let smaller =
+            ENCODINGS.iter().filter(|(_, encoding)| accepts_encoding(request_headers, encoding));
         let mut smaller = smaller.filter_map(|(end, encoding)| {
             Some((self.files.get(format!("{name}{end}").as_str())?, Some(*encoding)))
         });
         let (contents, encoding) =
             smaller.next().or_else(|| Some((self.files.get(name)?, None)))?;
-        let is_known = asked.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
+        let is_known = request_headers.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
         let is_known = is_known.is_some_and(|tags| tags.contains(&contents.tag));
         let mut answer = if is_known {
             empty(StatusCode::NOT_MODIFIED)
@@ -127,8 +128,8 @@ fn unreadable(name: OsString) -> io::Error {
 }
 
 /// A plain text response.
-pub(super) fn plain_text(status: StatusCode, words: impl Into<String>) -> HttpResponse {
-    response(status, "text/plain; charset=utf-8", words.into())
+pub(super) fn plain_text(status: StatusCode, text: impl Into<String>) -> HttpResponse {
+    response(status, "text/plain; charset=utf-8", text.into())
 }
 
 /// A JSON response.
@@ -181,9 +182,11 @@ pub(super) fn policy(pages: &[String]) -> HeaderValue {
 }
 
 /// Whether the browser understands that encoding.
-fn accepts_encoding(asked: &HeaderMap, encoding: &str) -> bool {
-    let known =
-        asked.get(ACCEPT_ENCODING).and_then(|known| known.to_str().ok()).unwrap_or_default();
+fn accepts_encoding(request_headers: &HeaderMap, encoding: &str) -> bool {
+    let known = request_headers
+        .get(ACCEPT_ENCODING)
+        .and_then(|known| known.to_str().ok())
+        .unwrap_or_default();
     known
         .split(',')
         .any(|known| known.split(';').next().is_some_and(|name| name.trim() == encoding))
@@ -209,7 +212,7 @@ fn content_type(name: &str) -> &'static str {
 mod tests {
     use super::*;
 
-    fn asked(given: &[(HeaderName, &str)]) -> HeaderMap {
+    fn headers_of(given: &[(HeaderName, &str)]) -> HeaderMap {
         let header = |(name, value): &(HeaderName, &str)| {
             (name.clone(), HeaderValue::from_str(value).unwrap())
         };
@@ -228,10 +231,10 @@ mod tests {
     #[test]
     fn only_embedded_files_are_served() {
         let pages = Assets::new();
-        let page = pages.file("/", &asked(&[])).unwrap();
+        let page = pages.file("/", &headers_of(&[])).unwrap();
         assert_eq!(page.headers()[CONTENT_TYPE], "text/html; charset=utf-8");
         for path in ["", "/../Cargo.toml", "//etc/passwd", "/index.html/", "/nothing"] {
-            assert!(pages.file(path, &asked(&[])).is_none(), "{path}");
+            assert!(pages.file(path, &headers_of(&[])).is_none(), "{path}");
         }
     }
 
@@ -248,8 +251,9 @@ mod tests {
     fn smallest_accepted_encoding_is_served_and_cached() {
         let pages = pages(&[("a.js", b"long"), ("a.js.br", b"b"), ("a.js.gz", b"gz")]);
         let get = |encodings, known| {
-            let asked = asked(&[(ACCEPT_ENCODING, encodings), (IF_NONE_MATCH, known)]);
-            let answer = pages.file("/a.js", &asked).unwrap();
+            let request_headers =
+                headers_of(&[(ACCEPT_ENCODING, encodings), (IF_NONE_MATCH, known)]);
+            let answer = pages.file("/a.js", &request_headers).unwrap();
             let encoding = answer.headers().get(CONTENT_ENCODING).cloned();
             (answer.status().as_u16(), encoding.map(|name| name.to_str().unwrap().to_owned()))
         };

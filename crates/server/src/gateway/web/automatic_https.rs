@@ -167,9 +167,9 @@ impl AutomaticHttps {
         } else if self.is_own_turn(&peers) && has_waited {
             self.obtain();
         }
-        if let Err(why) = self.install() {
-            let why = Some(format!("cannot use the web app's certificate: {why}"));
-            self.certificates.set_https_error(why);
+        if let Err(error) = self.install() {
+            let error = Some(format!("cannot use the web app's certificate: {error}"));
+            self.certificates.set_https_error(error);
         } else {
             let elsewhere = || peers.iter().find_map(|(_, status)| status.error.clone());
             self.certificates.set_https_error(self.error.clone().or_else(elsewhere));
@@ -276,7 +276,7 @@ impl AutomaticHttps {
             Https::Private => {
                 match private_root::create(&self.subject, &self.host, SystemTime::now()) {
                     Ok(root) => self.credential = Some(root),
-                    Err(why) => self.fail(format!("cannot create a root certificate: {why}")),
+                    Err(error) => self.fail(format!("cannot create a root certificate: {error}")),
                 }
             }
         }
@@ -284,8 +284,8 @@ impl AutomaticHttps {
 
     fn finish_order(&mut self, result: Result<(String, String), String>) {
         self.challenge = None;
-        if let Err(why) = result.and_then(|(chain, key)| self.accept_ordered(chain, key)) {
-            self.fail(format!("cannot get a certificate for {}: {why}", self.host));
+        if let Err(error) = result.and_then(|(chain, key)| self.accept_ordered(chain, key)) {
+            self.fail(format!("cannot get a certificate for {}: {error}", self.host));
         }
     }
 
@@ -303,9 +303,9 @@ impl AutomaticHttps {
         Ok(())
     }
 
-    fn fail(&mut self, why: String) {
-        tracing::warn!("{why}");
-        self.error = Some(why);
+    fn fail(&mut self, reason: String) {
+        tracing::warn!("{reason}");
+        self.error = Some(reason);
         self.backoff.fail(Instant::now());
     }
 
@@ -352,8 +352,8 @@ impl AutomaticHttps {
         if wanted != self.answering {
             let answer = wanted.map(|challenge| challenge_certificate(&self.host, challenge));
             let answer = answer.transpose().map_err(|error| error.to_string());
-            if let Err(why) = answer.and_then(|answer| self.certificates.set_challenge(answer)) {
-                tracing::warn!("cannot answer the ACME challenge: {why}");
+            if let Err(cause) = answer.and_then(|answer| self.certificates.set_challenge(answer)) {
+                tracing::warn!("cannot answer the ACME challenge: {cause}");
             }
             self.answering = wanted;
         }

@@ -56,10 +56,10 @@ impl Dashboard {
     pub(super) async fn report(&self) -> Result<Bytes, String> {
         // Concurrent requests wait here and share the result.
         let mut state = self.state.lock().await;
-        if let Some((at, told)) = &state.cached
+        if let Some((at, report)) = &state.cached
             && at.elapsed() < CACHE_FOR
         {
-            return Ok(told.clone());
+            return Ok(report.clone());
         }
         let endpoint = match state.endpoint.clone() {
             Some(endpoint) => endpoint,
@@ -68,18 +68,18 @@ impl Dashboard {
                 state.endpoint.insert(endpoint).clone()
             }
         };
-        let mut asked = JoinSet::new();
+        let mut requests = JoinSet::new();
         let members = self.cluster.borrow().members.all.clone();
         for (at, server) in members.into_iter().enumerate() {
             let (endpoint, trust) = (endpoint.clone(), self.trust.clone());
-            asked.spawn(async move { (at, query(&endpoint, &trust, server).await) });
+            requests.spawn(async move { (at, query(&endpoint, &trust, server).await) });
         }
-        let mut servers: Vec<(usize, ServerReport)> = asked.join_all().await;
+        let mut servers: Vec<(usize, ServerReport)> = requests.join_all().await;
         servers.sort_by_key(|(at, _)| *at);
         let servers: Vec<ServerReport> = servers.into_iter().map(|(_, server)| server).collect();
-        let told = Bytes::from(serde_json::to_vec(&servers).map_err(|error| error.to_string())?);
-        state.cached = Some((Instant::now(), told.clone()));
-        Ok(told)
+        let report = Bytes::from(serde_json::to_vec(&servers).map_err(|error| error.to_string())?);
+        state.cached = Some((Instant::now(), report.clone()));
+        Ok(report)
     }
 }
 

@@ -113,7 +113,7 @@ impl WebGateway {
         let origin = host.and_then(|host| allowed.origin(&request.headers, host));
         let routed = match &origin {
             Ok(_) => self.route_file(&request, &mut body, caller, deadline).await,
-            Err(why) => Err(TransferRefusal::new(RefusalCode::Forbidden, why)),
+            Err(error) => Err(TransferRefusal::new(RefusalCode::Forbidden, error)),
         };
         let mut response = match routed {
             Ok(response) => response,

@@ -90,15 +90,15 @@ impl SendWindow {
         self.pinged = self.sent;
         self.pinged_at = Some(now);
         if self.pending.len() < PENDING_MAX {
-            let under_way = self.sent - self.answered;
-            self.pending.push_back(PendingPing { mark: self.sent, in_flight: under_way, at: now });
+            let in_flight = self.sent - self.answered;
+            self.pending.push_back(PendingPing { mark: self.sent, in_flight, at: now });
         }
         Bytes::copy_from_slice(&self.sent.to_be_bytes())
     }
 
     /// Handles a pong. One that matches no ping is only a sign of life.
-    pub(super) fn on_pong(&mut self, now: Instant, said: &[u8]) {
-        let Ok(mark) = said.try_into().map(u64::from_be_bytes) else { return };
+    pub(super) fn on_pong(&mut self, now: Instant, payload: &[u8]) {
+        let Ok(mark) = payload.try_into().map(u64::from_be_bytes) else { return };
         if mark > self.pinged {
             return;
         }
@@ -155,10 +155,10 @@ mod tests {
                 seen.carried += CHUNK;
                 seen.in_flight_max = seen.in_flight_max.max(window.sent - window.answered);
             }
-            let (at, said) = pongs.pop_front().expect("a full window waits for an answer");
+            let (at, payload) = pongs.pop_front().expect("a full window waits for an answer");
             seen.silence_max = seen.silence_max.max(at - now);
             now = at;
-            window.on_pong(now, &said);
+            window.on_pong(now, &payload);
         }
         seen
     }
@@ -194,8 +194,8 @@ mod tests {
             window.on_sent(CHUNK_BYTES);
         }
         window.ping(now);
-        for said in [&b""[..], b"hello", &u64::MAX.to_be_bytes()] {
-            window.on_pong(now, said);
+        for payload in [&b""[..], b"hello", &u64::MAX.to_be_bytes()] {
+            window.on_pong(now, payload);
             assert!(!window.has_room());
         }
     }

@@ -80,8 +80,8 @@ impl HookError {
 /// Most senders retry after a 5xx status and give up after a 4xx, so only the reasons that another
 /// attempt can't change get one of those.
 impl From<Rejection> for HookError {
-    fn from(Rejection { why, reason, retry_ms }: Rejection) -> Self {
-        let (status, code) = match why {
+    fn from(Rejection { cause, reason, retry_ms }: Rejection) -> Self {
+        let (status, code) = match cause {
             Why::Unknown | Why::BadLink => (StatusCode::NOT_FOUND, "no_service"),
             Why::NoSuchRoom => (StatusCode::GONE, "channel_is_archived"),
             Why::Forbidden => (StatusCode::FORBIDDEN, "action_prohibited"),
@@ -126,12 +126,16 @@ impl WebGateway {
     ) -> Result<(), HookError> {
         if caller.exposure == Exposure::Plaintext {
             // A redirect would work, and so hide that every request exposes the secret.
-            let why = "this URL was sent unencrypted; replace the webhook, and use https://";
-            return Err(HookError::new(StatusCode::FORBIDDEN, "https_required", why));
+            let reason = "this URL was sent unencrypted; replace the webhook, and use https://";
+            return Err(HookError::new(StatusCode::FORBIDDEN, "https_required", reason));
         }
         if request.method != Method::POST {
-            let why = r#"send a POST request with a body such as {"text":"Hello"}"#;
-            return Err(HookError::new(StatusCode::METHOD_NOT_ALLOWED, "method_not_allowed", why));
+            let reason = r#"send a POST request with a body such as {"text":"Hello"}"#;
+            return Err(HookError::new(
+                StatusCode::METHOD_NOT_ALLOWED,
+                "method_not_allowed",
+                reason,
+            ));
         }
         let secret = secret_in(request.uri.path());
         let from =
@@ -174,8 +178,9 @@ fn secret_in(path: &str) -> Secret {
 
 async fn read_body(body: &mut Incoming) -> Result<Bytes, HookError> {
     let too_large = || {
-        let why = format!("the body is larger than {BODY_BYTES_MAX} bytes; send a shorter message");
-        HookError::new(StatusCode::PAYLOAD_TOO_LARGE, "payload_too_large", why)
+        let reason =
+            format!("the body is larger than {BODY_BYTES_MAX} bytes; send a shorter message");
+        HookError::new(StatusCode::PAYLOAD_TOO_LARGE, "payload_too_large", reason)
     };
     if body.size_hint().lower() > BODY_BYTES_MAX as u64 {
         return Err(too_large());
@@ -185,8 +190,8 @@ async fn read_body(body: &mut Incoming) -> Result<Bytes, HookError> {
         Ok(Err(error)) if error.is::<LengthLimitError>() => Err(too_large()),
         Ok(Err(_)) => Err(payload::invalid("the body is incomplete")),
         Err(_) => {
-            let why = format!("the body did not arrive within {} seconds", BODY_LIMIT.as_secs());
-            Err(HookError::new(StatusCode::REQUEST_TIMEOUT, "request_timeout", why))
+            let reason = format!("the body did not arrive within {} seconds", BODY_LIMIT.as_secs());
+            Err(HookError::new(StatusCode::REQUEST_TIMEOUT, "request_timeout", reason))
         }
     }
 }
@@ -197,10 +202,10 @@ mod tests {
 
     #[test]
     fn a_server_that_cannot_post_asks_for_a_retry_on_a_new_connection() {
-        for why in [Why::NotReady, Why::ClockSkew, Why::Storage, Why::BadMid, Why::Protocol] {
-            let rejection = Rejection { why, reason: String::new(), retry_ms: 0 };
+        for code in [Why::NotReady, Why::ClockSkew, Why::Storage, Why::BadMid, Why::Protocol] {
+            let rejection = Rejection { cause: code, reason: String::new(), retry_ms: 0 };
             let response = HookError::from(rejection).into_response();
-            assert_eq!(response.status(), 503, "{why:?}");
+            assert_eq!(response.status(), 503, "{code:?}");
             assert_eq!(response.headers()[RETRY_AFTER], "1");
             assert_eq!(response.headers()[CONNECTION], "close");
         }

@@ -82,14 +82,14 @@ mod tests {
     #[test]
     fn vanished_client_times_out_despite_ongoing_output() {
         let given_up_after = |talk_every: u32| {
-            let (silence, start) = (IdleTimer::new(), Instant::now());
-            silence.on_waiting(start);
+            let (idle, start) = (IdleTimer::new(), Instant::now());
+            idle.on_waiting(start);
             let is_gone = |second: &u32| {
                 let now = start + SECOND * *second;
                 if second.is_multiple_of(talk_every) {
-                    silence.on_sent(now);
+                    idle.on_sent(now);
                 }
-                silence.until(now) <= now
+                idle.until(now) <= now
             };
             (1..100).find(is_gone)
         };
@@ -98,13 +98,13 @@ mod tests {
 
     #[test]
     fn slow_client_may_be_silent_until_output_is_delivered() {
-        let (silence, now) = (IdleTimer::new(), Instant::now());
-        (0..64).for_each(|_| silence.on_sent(now));
-        silence.on_waiting(now);
-        silence.on_received();
-        silence.on_waiting(now + SECOND);
-        assert_eq!(silence.until(now), now + SECOND * 64 + IDLE_MAX);
-        (0..1000).for_each(|_| silence.on_sent(now));
-        assert_eq!(silence.until(now), now + BUFFERED_TIME_MAX + IDLE_MAX);
+        let (idle, now) = (IdleTimer::new(), Instant::now());
+        (0..64).for_each(|_| idle.on_sent(now));
+        idle.on_waiting(now);
+        idle.on_received();
+        idle.on_waiting(now + SECOND);
+        assert_eq!(idle.until(now), now + SECOND * 64 + IDLE_MAX);
+        (0..1000).for_each(|_| idle.on_sent(now));
+        assert_eq!(idle.until(now), now + BUFFERED_TIME_MAX + IDLE_MAX);
     }
 }

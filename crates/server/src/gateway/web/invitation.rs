@@ -11,17 +11,17 @@ use super::assets::{HttpResponse, json, plain_text, set_header};
 use crate::runtime::inbox::InboxSender;
 
 /// Answers with a [`LinkPreview`](chatty_core::chat::features::invite::LinkPreview).
-pub(super) async fn preview(doors: &InboxSender, headers: &HeaderMap) -> HttpResponse {
+pub(super) async fn preview(inbox: &InboxSender, headers: &HeaderMap) -> HttpResponse {
     let header = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
     let secret = header.and_then(|header| header.strip_prefix("Bearer "));
     let Some(secret) = secret.filter(|secret| secret.len() <= SECRET_BYTES_MAX) else {
-        let why = "Send the last part of the link in the header `Authorization: Bearer SECRET`.";
-        let mut answer = plain_text(StatusCode::UNAUTHORIZED, why);
+        let reason = "Send the last part of the link in the header `Authorization: Bearer SECRET`.";
+        let mut answer = plain_text(StatusCode::UNAUTHORIZED, reason);
         set_header(&mut answer, WWW_AUTHENTICATE, "Bearer");
         return answer;
     };
     let secret = Secret::new(secret);
-    match doors.ask(move |replica, now| replica.preview_link(now, &secret)).await {
+    match inbox.request(move |replica, now| replica.preview_link(now, &secret)).await {
         Some(preview) => json(serde_json::to_vec(&preview).unwrap_or_default()),
         None => plain_text(StatusCode::SERVICE_UNAVAILABLE, "This server is stopping."),
     }

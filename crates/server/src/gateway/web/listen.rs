@@ -30,14 +30,14 @@ const USER_TIMEOUT: Duration = Duration::from_secs(90);
 /// The system error.
 pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdListener> {
     let is_all = address.is_ipv6() && address.ip().is_unspecified();
-    let made = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP));
-    let (socket, address) = match made {
+    let created = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP));
+    let (socket, address) = match created {
         // On a machine without IPv6, the wildcard address means all IPv4 addresses.
         Err(_) if is_all => {
             let socket = Socket::new(Domain::IPV4, Type::STREAM, Some(Protocol::TCP))?;
             (socket, SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())))
         }
-        made => (made?, address),
+        created => (created?, address),
     };
     if address.is_ipv6() && is_all {
         let is_of_ipv4 = |other: &SocketAddr| other.is_ipv4() && other.port() == address.port();
@@ -57,19 +57,19 @@ pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdLis
 /// A browser only tries a name's next address if the connection fails. So a server that shares its
 /// name stops listening while it accepts no clients. Native clients know each server individually
 /// and fail over by themselves.
-pub(super) async fn run(door: WebGateway, address: SocketAddr, bound: io::Result<StdListener>) {
-    let mut listener = listen(&door, address, bound).await;
+pub(super) async fn run(gateway: WebGateway, address: SocketAddr, bound: io::Result<StdListener>) {
+    let mut listener = listen(&gateway, address, bound).await;
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
-            () = door.0.suspend.notified() => {
+            () = gateway.0.suspend.notified() => {
                 drop(listener);
                 tracing::info!("stopped listening on {address} (TCP), so that browsers use the other servers");
-                while door.accepts_clients().await.is_err() {
+                while gateway.accepts_clients().await.is_err() {
                     tokio::time::sleep(RETRY_DELAY).await;
                 }
-                let bound = bind(address, &door.0.web.listen);
-                listener = listen(&door, address, bound).await;
+                let bound = bind(address, &gateway.0.web.listen);
+                listener = listen(&gateway, address, bound).await;
                 continue;
             }
         };
@@ -79,7 +79,7 @@ pub(super) async fn run(door: WebGateway, address: SocketAddr, bound: io::Result
                     tracing::debug!(%from, "a connection closed before it was accepted: {error}");
                     continue;
                 }
-                tokio::spawn(door.clone().serve(stream, from));
+                tokio::spawn(gateway.clone().serve(stream, from));
             }
             Err(error) => {
                 // For example, too many open files, which may pass.
@@ -92,11 +92,11 @@ pub(super) async fn run(door: WebGateway, address: SocketAddr, bound: io::Result
 
 /// Retries until the address can be bound. The server keeps running without its web app meanwhile.
 async fn listen(
-    door: &WebGateway,
+    gateway: &WebGateway,
     address: SocketAddr,
     mut bound: io::Result<StdListener>,
 ) -> TcpListener {
-    let mut told = false;
+    let mut is_logged = false;
     loop {
         match bound.and_then(TcpListener::from_std) {
             Ok(listener) => {
@@ -104,16 +104,16 @@ async fn listen(
                 return listener;
             }
             Err(error) => {
-                if !told {
+                if !is_logged {
                     tracing::warn!(
                         "cannot serve the web app on {address} (TCP): {error}; retrying"
                     );
-                    told = true;
+                    is_logged = true;
                 }
             }
         }
         tokio::time::sleep(RETRY_DELAY).await;
-        bound = bind(address, &door.0.web.listen);
+        bound = bind(address, &gateway.0.web.listen);
     }
 }
 

@@ -135,26 +135,37 @@ enum Exposure {
     Plaintext,
 }
 
+/// The parts of a server that its web gateway uses.
+pub(crate) struct WebServices {
+    pub(crate) sessions: Sessions,
+    pub(crate) transfers: Transfers,
+    pub(crate) irc: Option<IrcGateway>,
+    pub(crate) inbox: InboxSender,
+    pub(crate) monitor: Monitor,
+    pub(crate) cluster: ClusterWatch,
+    pub(crate) announcements: Announcements,
+}
+
 impl WebGateway {
     /// Creates the gateway, and starts the tasks that keep its addresses and certificate current.
     pub(crate) fn new(
         config: &Config,
-        proof: &ServerCredentials,
-        (sessions, transfers, irc): (Sessions, Transfers, Option<IrcGateway>),
-        doors: InboxSender,
-        monitor: Monitor,
-        (cluster, announcements): (ClusterWatch, Announcements),
+        credentials: &ServerCredentials,
+        services: WebServices,
         tasks: &mut JoinSet<()>,
     ) -> Self {
-        let authority = CertificateDer::from_pem_slice(proof.authority_pem.as_bytes()).ok();
+        let WebServices { sessions, transfers, irc, inbox, monitor, cluster, announcements } =
+            services;
+        let authority = CertificateDer::from_pem_slice(credentials.authority_pem.as_bytes()).ok();
         let authority = authority.map(|authority| Fingerprint::of(&authority));
-        let live = authority.and_then(|authority| Dashboard::new(cluster.clone(), authority).ok());
-        let disk = proof.identity.server;
+        let dashboard =
+            authority.and_then(|authority| Dashboard::new(cluster.clone(), authority).ok());
+        let disk = credentials.identity.server;
         let updater =
-            SiteUpdater::new(config.clone(), disk, authority, cluster.clone(), doors.clone());
+            SiteUpdater::new(config.clone(), disk, authority, cluster.clone(), inbox.clone());
         let site = updater.watch();
         tasks.spawn(updater.run(announcements.clone()));
-        let certificates = Certificates::new(config.web.certificate.clone(), proof);
+        let certificates = Certificates::new(config.web.certificate.clone(), credentials);
         let https = authority.and_then(|authority| {
             let (site, certificates) = (site.clone(), certificates.clone());
             AutomaticHttps::new(config, authority, cluster, site, announcements, certificates)
@@ -168,12 +179,12 @@ impl WebGateway {
             sessions,
             transfers,
             irc,
-            inbox: doors,
+            inbox,
             site,
             assets: Assets::new(),
             certificates,
-            dashboard: live,
-            tokens: DashboardTokens::new(proof.live_secret),
+            dashboard,
+            tokens: DashboardTokens::new(credentials.live_secret),
             monitor,
             suspend: Notify::new(),
             http_connections: Arc::new(Semaphore::new(HTTP_CONNECTIONS_MAX)),
@@ -240,11 +251,9 @@ impl WebGateway {
         let Ok(Ok(1..)) = timeout_at(by, stream.peek(&mut first)).await else { return };
         let Ok(socket) = SockRef::from(&stream).try_clone() else { return };
         if first != [TLS_HANDSHAKE] {
-            let way =
+            let exposure =
                 if from.is_loopback() || is_proxy { Exposure::Local } else { Exposure::Plaintext };
-            return self
-                .serve_http(stream, socket, Caller { from, local, exposure: way }, by)
-                .await;
+            return self.serve_http(stream, socket, Caller { from, local, exposure }, by).await;
         }
         match timeout_at(by, self.0.certificates.accept(stream)).await {
             Ok(Ok(TlsClient::Browser(stream))) => {
@@ -264,7 +273,7 @@ impl WebGateway {
                 tracing::info!(%from, "answered an ACME challenge");
                 hang_up(&mut stream).await;
             }
-            Ok(Err(why)) => tracing::debug!(%from, "TLS handshake failed: {why}"),
+            Ok(Err(error)) => tracing::debug!(%from, "TLS handshake failed: {error}"),
             Err(_) => tracing::debug!(%from, "TLS handshake timed out"),
         }
     }
@@ -275,10 +284,10 @@ impl WebGateway {
     {
         match self.0.sessions.acquire(from) {
             // Native clients get the same guest policy as over QUIC.
-            Ok(_place) => {
-                let came = self.0.sessions.native_source(self.client_address(from));
-                let terms = SessionOptions { source: came, ..self.session_options(from) };
-                tcp_fallback::serve(stream, &self.0.sessions, terms).await;
+            Ok(_permit) => {
+                let source = self.0.sessions.native_source(self.client_address(from));
+                let options = SessionOptions { source, ..self.session_options(from) };
+                tcp_fallback::serve(stream, &self.0.sessions, options).await;
             }
             Err(full) => tcp_fallback::refuse(stream, &full).await,
         }
@@ -286,8 +295,8 @@ impl WebGateway {
 
     /// Returns the options for a session from this address that starts now.
     fn session_options(&self, from: IpAddr) -> SessionOptions {
-        let came = ClientSource { guests: self.0.web.guests, from: self.client_address(from) };
-        SessionOptions { deadline: Some(Instant::now() + ATTACH_LIMIT), source: came }
+        let source = ClientSource { guests: self.0.web.guests, from: self.client_address(from) };
+        SessionOptions { deadline: Some(Instant::now() + ATTACH_LIMIT), source }
     }
 
     /// Returns the address, unless it is that of a proxy that did not identify its client.
@@ -303,11 +312,11 @@ pub(super) async fn hang_up<S>(stream: &mut S)
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
-    let heard = async {
+    let received = async {
         if stream.shutdown().await.is_ok() {
             let mut rest = [0; 1024];
             while matches!(stream.read(&mut rest).await, Ok(1..)) {}
         }
     };
-    let _ = tokio::time::timeout(CLOSE_LIMIT, heard).await;
+    let _ = tokio::time::timeout(CLOSE_LIMIT, received).await;
 }

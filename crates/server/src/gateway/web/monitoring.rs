@@ -60,8 +60,8 @@ pub(super) async fn health(monitor: &Monitor, audience: Audience) -> HttpRespons
 /// Responds to `GET /metrics`.
 pub(super) async fn metrics(monitor: &Monitor, audience: Audience) -> HttpResponse {
     if audience == Audience::Public {
-        let why = "metrics are not public; see the [monitoring] section of server.toml";
-        return plain_text(StatusCode::FORBIDDEN, why);
+        let reason = "metrics are not public; see the [monitoring] section of server.toml";
+        return plain_text(StatusCode::FORBIDDEN, reason);
     }
     let Some(text) = monitor.metrics().await else { return stopping() };
     let mut response = plain_text(StatusCode::OK, text);

@@ -95,13 +95,13 @@ pub(super) fn client_address(peer: IpAddr, headers: &HeaderMap, trusted: &Proxie
     let list: Vec<&str> = values.flat_map(|value| value.split(',')).collect();
     // Each proxy appends its peer, so read from the end. Anything that the client supplied comes
     // first.
-    for said in list.into_iter().rev() {
+    for hop in list.into_iter().rev() {
         if !trusted.contains(&client) {
             break;
         }
-        let said = said.trim();
-        let alone = said.trim_matches(['[', ']']).parse::<IpAddr>();
-        let with_port = said.parse::<SocketAddr>().map(|address| address.ip());
+        let hop = hop.trim();
+        let alone = hop.trim_matches(['[', ']']).parse::<IpAddr>();
+        let with_port = hop.parse::<SocketAddr>().map(|address| address.ip());
         let Ok(next) = alone.or(with_port) else { break };
         client = next.to_canonical();
     }
@@ -194,19 +194,19 @@ mod tests {
     fn only_cluster_origins_are_accepted() {
         let here = origins("127.0.0.1:7400", "");
         let there = origins("10.0.0.1:7400", "address = \"https://chat.example.org\"");
-        let may = |origins: &Origins, host: &str, page: &str| {
+        let is_allowed = |origins: &Origins, host: &str, page: &str| {
             origins.origin(&headers(&[("origin", page)]), host).is_ok()
         };
         let others = ["http://127.0.0.1:7401", "http://localhost:7401", "http://[::1]:7400"];
         for page in ["http://127.0.0.1:7400"].into_iter().chain(others) {
-            assert!(may(&here, "127.0.0.1:7400", page), "{page}");
+            assert!(is_allowed(&here, "127.0.0.1:7400", page), "{page}");
         }
-        assert!(may(&there, "chat.example.org", "https://chat.example.org"));
+        assert!(is_allowed(&there, "chat.example.org", "https://chat.example.org"));
         let evil =
             ["http://evil.example", "null", "", "http://127.0.0.1:9", "http://127.0.0.1:7400.evil"];
         for page in evil.into_iter().chain(["http://chat.example.org", "https://evil.example"]) {
-            assert!(!may(&here, "127.0.0.1:7400", page), "{page}");
-            assert!(!may(&there, "chat.example.org", page), "{page}");
+            assert!(!is_allowed(&here, "127.0.0.1:7400", page), "{page}");
+            assert!(!is_allowed(&there, "chat.example.org", page), "{page}");
         }
         assert_eq!(here.origin(&headers(&[]), "127.0.0.1:7400"), Ok(None), "programs have no page");
     }
@@ -218,9 +218,10 @@ mod tests {
         let mut trusted = Proxies::default();
         trusted.add("10.0.0.9").unwrap();
         trusted.add("127.0.0.0/8").unwrap();
-        let client = |peer: IpAddr, said: &[&str]| {
-            let said: Vec<_> = said.iter().map(|said| (FORWARDED_FOR, *said)).collect();
-            client_address(peer, &headers(&said), &trusted).to_string()
+        let client = |peer: IpAddr, forwarded: &[&str]| {
+            let forwarded: Vec<_> =
+                forwarded.iter().map(|forwarded| (FORWARDED_FOR, *forwarded)).collect();
+            client_address(peer, &headers(&forwarded), &trusted).to_string()
         };
         assert_eq!(client(stranger, &["192.0.2.1"]), "10.0.0.8");
         assert_eq!(client(proxy, &["192.0.2.1"]), "192.0.2.1");

@@ -80,8 +80,8 @@ fn redirect_to_https(origin: Option<&str>, uri: &Uri) -> HttpResponse {
     let address = origin.filter(|page| page.starts_with("https://"));
     let there = address.map(|page| HeaderValue::try_from(format!("{page}{}", uri.path())));
     let Some(Ok(there)) = there else {
-        let why = "this server only serves the web app over TLS; open it with https://";
-        return plain_text(StatusCode::FORBIDDEN, why);
+        let reason = "this server only serves the web app over TLS; open it with https://";
+        return plain_text(StatusCode::FORBIDDEN, reason);
     };
     let mut answer = empty(StatusCode::TEMPORARY_REDIRECT);
     answer.headers_mut().insert(LOCATION, there);
@@ -151,7 +151,7 @@ impl WebGateway {
         if caller.exposure == Exposure::Plaintext {
             return Err(redirect_to_https(site.origin.as_deref(), request.uri()));
         }
-        let forbidden = |why: String| plain_text(StatusCode::FORBIDDEN, why);
+        let forbidden = |reason: String| plain_text(StatusCode::FORBIDDEN, reason);
         let (origins, headers) = (&site.allowed, request.headers());
         let host = origins.host(headers, caller.local).map_err(forbidden)?;
         if !matches!(*request.method(), Method::GET | Method::HEAD) {
@@ -219,10 +219,10 @@ impl WebGateway {
     /// # Errors
     /// A response with the reason why it does not.
     pub(super) async fn ready(&self) -> Result<HttpResponse, HttpResponse> {
-        let Err(why) = self.accepts_clients().await else {
+        let Err(error) = self.accepts_clients().await else {
             return Ok(plain_text(StatusCode::OK, self.0.name.as_str()));
         };
-        let mut refused = plain_text(StatusCode::SERVICE_UNAVAILABLE, why);
+        let mut refused = plain_text(StatusCode::SERVICE_UNAVAILABLE, error);
         if self.site().shares_name {
             self.0.suspend.notify_waiters();
             // A retry on the same connection would only ever reach this server.
@@ -236,7 +236,7 @@ impl WebGateway {
     /// # Errors
     /// Why not.
     pub(super) async fn accepts_clients(&self) -> Result<(), String> {
-        let state = self.0.inbox.ask(|replica, _| replica.state()).await;
+        let state = self.0.inbox.request(|replica, _| replica.state()).await;
         let state = state.unwrap_or(ServerState::Stopping);
         match state {
             ServerState::CatchingUp | ServerState::Stopping => Err(state.to_string()),
@@ -258,13 +258,13 @@ impl WebGateway {
         let pass = uri.query().and_then(|query| query.strip_prefix("key="));
         let has_pass = || pass.is_some_and(|pass| self.0.tokens.verify(pass, SystemTime::now()));
         if !is_here && !has_pass() {
-            let why = "links to this page expire after an hour; run `chatty-server live` on the server to get \
+            let reason = "links to this page expire after an hour; run `chatty-server live` on the server to get \
              a new one";
-            return Err(plain_text(StatusCode::FORBIDDEN, why));
+            return Err(plain_text(StatusCode::FORBIDDEN, reason));
         }
         let Some(live) = &self.0.dashboard else { return Err(empty(StatusCode::NOT_FOUND)) };
-        let told: Result<Bytes, String> = live.report().await;
-        told.map(json).map_err(|why| plain_text(StatusCode::SERVICE_UNAVAILABLE, why))
+        let report: Result<Bytes, String> = live.report().await;
+        report.map(json).map_err(|reason| plain_text(StatusCode::SERVICE_UNAVAILABLE, reason))
     }
 }
 
@@ -274,20 +274,20 @@ mod tests {
 
     #[test]
     fn cluster_json_says_when_invitations_are_required() {
-        let told =
+        let json_for =
             |guests| serde_json::to_string(&Cluster::of("s1", &[], guests, "localhost")).unwrap();
-        let (open, shut) =
+        let (open, closed) =
             (r#"{"name":"s1","pages":[]}"#, r#"{"name":"s1","pages":[],"guests":"no"}"#);
-        assert_eq!([GuestPolicy::Allowed, GuestPolicy::Refused].map(told), [open, shut]);
+        assert_eq!([GuestPolicy::Allowed, GuestPolicy::Refused].map(json_for), [open, closed]);
     }
 
     #[test]
     fn loopback_origins_are_listed_only_for_local_requests() {
         let (out, here) = ("https://chat.example.org", "http://127.0.0.1:7401");
         let pages = [out.to_owned(), here.to_owned()];
-        let told = |host| Cluster::of("s1", &pages, GuestPolicy::Allowed, host).pages;
-        assert_eq!(told("chat.example.org"), [out]);
-        assert_eq!(told("LOCALHOST:7400"), [out, here]);
+        let cluster_for = |host| Cluster::of("s1", &pages, GuestPolicy::Allowed, host).pages;
+        assert_eq!(cluster_for("chat.example.org"), [out]);
+        assert_eq!(cluster_for("LOCALHOST:7400"), [out, here]);
     }
 
     #[test]

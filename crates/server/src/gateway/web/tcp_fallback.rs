@@ -14,23 +14,23 @@ use crate::gateway::chunks::{Chunk, Chunker};
 use crate::gateway::sessions::{CLOSE_LIMIT, Session, SessionEnd, SessionOptions, Sessions};
 
 /// Serves a native client until its connection ends.
-pub(super) async fn serve<S>(stream: S, sessions: &Sessions, terms: SessionOptions)
+pub(super) async fn serve<S>(stream: S, sessions: &Sessions, options: SessionOptions)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send,
 {
-    let Some(session): Option<Session> = sessions.open(terms).await else { return };
+    let Some(session): Option<Session> = sessions.open(options).await else { return };
     let (mut from, mut to) = tokio::io::split(stream);
-    let silence = IdleTimer::new();
+    let idle = IdleTimer::new();
     {
-        let mut writing = pin!(write(&session, &mut to, &silence));
-        let heard = ActivityReader { from: &mut from, idle: &silence };
+        let mut writing = pin!(write(&session, &mut to, &idle));
+        let reader = ActivityReader { from: &mut from, idle: &idle };
         let ended = tokio::select! { biased;
-            ended = session.read(heard, terms) => Some(ended),
+            ended = session.read(reader, options) => Some(ended),
             _ = &mut writing => None,
             () = session.wait_closed() => None,
             // Send no reason. A client that was only suspended would treat it as a refusal and stay
             // away.
-            () = silence.expired() => None,
+            () = idle.expired() => None,
         };
         // The reason goes after the queued items, since this transport has no close message.
         if let Some(ended) = ended {
@@ -81,13 +81,13 @@ impl<R: AsyncRead + Unpin> AsyncRead for ActivityReader<'_, R> {
 async fn write(
     session: &Session,
     to: &mut (impl AsyncWrite + Unpin),
-    silence: &IdleTimer,
+    idle: &IdleTimer,
 ) -> io::Result<()> {
     let mut pieces = Chunker::of(session);
     while let Some(Chunk { bytes, cost }) = pieces.next().await {
         to.write_all(&bytes).await?;
         to.flush().await?;
-        silence.on_sent(Instant::now());
+        idle.on_sent(Instant::now());
         session.on_sent(cost);
     }
     Ok(())

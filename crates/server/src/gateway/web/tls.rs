@@ -78,28 +78,29 @@ pub(super) enum TlsClient {
 impl Certificates {
     /// Loads the certificates at startup. If the web certificate is unusable, the error is logged
     /// and the server runs without it.
-    pub(crate) fn new(files: Option<Certificate>, proof: &ServerCredentials) -> Self {
+    pub(crate) fn new(files: Option<Certificate>, credentials: &ServerCredentials) -> Self {
         let this = Self(Arc::new(Inner { files, configs: RwLock::default() }));
-        this.set_cluster_certificate(proof);
-        if let Err(why) = this.reload() {
-            tracing::error!("{why}");
+        this.set_cluster_certificate(credentials);
+        if let Err(error) = this.reload() {
+            tracing::error!("{error}");
         }
         this
     }
 
     /// Presents this cluster certificate to native clients from now on.
-    pub(crate) fn set_cluster_certificate(&self, proof: &ServerCredentials) {
-        let authorities = CertificateDer::pem_slice_iter(proof.authority_pem.as_bytes());
-        let chain = CertificateDer::pem_slice_iter(proof.credentials.cert_pem.as_bytes()).take(1);
+    pub(crate) fn set_cluster_certificate(&self, credentials: &ServerCredentials) {
+        let authorities = CertificateDer::pem_slice_iter(credentials.authority_pem.as_bytes());
+        let chain =
+            CertificateDer::pem_slice_iter(credentials.credentials.cert_pem.as_bytes()).take(1);
         let chain = chain.chain(authorities).collect::<Result<Vec<_>, _>>();
         let shown = chain.map_err(|_| "no certificate".to_owned()).and_then(|chain| {
-            certified(chain, &proof.credentials.key_pem)
+            certified(chain, &credentials.credentials.key_pem)
                 .and_then(|key| config(key, &[ALPN_NATIVE, ALPN_TRANSFER]))
         });
         match shown {
             Ok(config) => self.change(|shown| shown.native = Some(config)),
             // Unlikely, since the QUIC endpoint just accepted it.
-            Err(why) => tracing::error!("cannot offer TLS over TCP to native clients: {why}"),
+            Err(error) => tracing::error!("cannot offer TLS over TCP to native clients: {error}"),
         }
     }
 
@@ -124,7 +125,7 @@ impl Certificates {
             return Ok(None);
         }
         let web = for_browsers(&read.0, &read.1)
-            .map_err(|why| wrong(format!("{}: {why}", paths.chain.display())))?;
+            .map_err(|cause| wrong(format!("{}: {cause}", paths.chain.display())))?;
         self.change(|shown| {
             shown.web = Some(web);
             shown.read = Some(read);

@@ -24,15 +24,15 @@ pub(crate) fn trust_problem(web: &Web) -> Option<String> {
     }
     let is_near = web.listen.iter().all(|address| address.ip().is_loopback());
     let Some(certificate) = &web.certificate else {
-        let why = "browsers on other machines cannot open it: set https, or certificate and key, in [web]";
-        return (!is_near).then(|| why.to_owned());
+        let reason = "browsers on other machines cannot open it: set https, or certificate and key, in [web]";
+        return (!is_near).then(|| reason.to_owned());
     };
     let file = certificate.chain.display();
     let Some(address) = &web.address else {
         return Some("browsers do not trust it: set address in [web]".to_owned());
     };
     let read = [&certificate.chain, &certificate.key].map(|path| files::read(path));
-    let why = match read {
+    let reason = match read {
         [Ok(chain), Ok(key)] => {
             check_certificate(&chain, &key, address, SystemTime::now()).err()?
         }
@@ -40,7 +40,7 @@ pub(crate) fn trust_problem(web: &Web) -> Option<String> {
             return Some(format!("browsers do not trust it: {error}"));
         }
     };
-    Some(format!("browsers do not trust it: {file}: {why}"))
+    Some(format!("browsers do not trust it: {file}: {reason}"))
 }
 
 /// Checks that a browser would accept a certificate for this address at this time, as far as
@@ -129,9 +129,9 @@ mod tests {
             (check_certificate(&leaf, &key, PAGE, now), "use fullchain.pem"),
             (check_certificate("rubbish", &key, PAGE, now), "no PEM certificate"),
         ];
-        for (judged, told) in bad {
-            let why = judged.unwrap_err();
-            assert!(why.contains(told), "{told}: {why}");
+        for (judged, expected) in bad {
+            let error = judged.unwrap_err();
+            assert!(error.contains(expected), "{expected}: {error}");
         }
     }
 
@@ -156,13 +156,13 @@ mod tests {
         let whole = Web { certificate: certificate(format!("{leaf}{authority}")), ..far.clone() };
         assert_eq!([trust_problem(&whole), trust_problem(&web(&["127.0.0.1:7400"]))], [None, None]);
         let alone = Web { certificate: certificate(leaf.clone()), ..far.clone() };
-        for (web, told) in [
+        for (web, expected) in [
             (web(&[]), "disabled"),
             (far, "set https, or certificate and key"),
             (alone, "use fullchain.pem"),
         ] {
-            let why = trust_problem(&web).unwrap();
-            assert!(why.contains(told), "{told}: {why}");
+            let reason = trust_problem(&web).unwrap();
+            assert!(reason.contains(expected), "{expected}: {reason}");
         }
     }
 }

@@ -25,21 +25,22 @@ const MAGIC: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 /// # Errors
 /// If the request is not a valid upgrade.
 pub(super) fn upgrade(
-    door: &WebGateway,
+    gateway: &WebGateway,
     request: &mut Request<Incoming>,
     caller: Caller,
 ) -> Result<HttpResponse, HttpResponse> {
     let accepted = accept(request.headers(), Some(PROTOCOL))
-        .map_err(|why| plain_text(StatusCode::BAD_REQUEST, why))?;
-    let from = origin::client_address(caller.from, request.headers(), &door.0.web.trusted_proxies);
-    let runtime = &door.0.runtime;
-    let (door, upgraded) = (door.clone(), hyper::upgrade::on(request));
+        .map_err(|error| plain_text(StatusCode::BAD_REQUEST, error))?;
+    let from =
+        origin::client_address(caller.from, request.headers(), &gateway.0.web.trusted_proxies);
+    let runtime = &gateway.0.runtime;
+    let (gateway, upgraded) = (gateway.clone(), hyper::upgrade::on(request));
     runtime.spawn(async move {
         // The client may have disconnected meanwhile.
         let Ok(upgraded) = upgraded.await else { return };
-        let (stream, sessions) = (TokioIo::new(upgraded), &door.0.sessions);
+        let (stream, sessions) = (TokioIo::new(upgraded), &gateway.0.sessions);
         match sessions.acquire(from) {
-            Ok(_place) => websocket::serve(stream, sessions, door.session_options(from)).await,
+            Ok(_permit) => websocket::serve(stream, sessions, gateway.session_options(from)).await,
             Err(full) => websocket::refuse(stream, &full).await,
         }
     });
@@ -57,7 +58,8 @@ pub(super) fn upgrade_to_irc(
     caller: Caller,
 ) -> Result<HttpResponse, HttpResponse> {
     let headers = request.headers();
-    let accepted = accept(headers, None).map_err(|why| plain_text(StatusCode::BAD_REQUEST, why))?;
+    let accepted =
+        accept(headers, None).map_err(|error| plain_text(StatusCode::BAD_REQUEST, error))?;
     let subprotocol = irc_subprotocol(headers);
     let address = origin::client_address(caller.from, headers, &gateway.0.web.trusted_proxies);
     let peer = Peer {

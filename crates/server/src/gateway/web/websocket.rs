@@ -33,21 +33,21 @@ const CLOSE_CODE_BASE: u32 = 4000;
 const REASON_BYTES_MAX: usize = 123;
 
 /// Serves a client until its socket ends.
-pub(super) async fn serve<S>(stream: S, sessions: &Sessions, terms: SessionOptions)
+pub(super) async fn serve<S>(stream: S, sessions: &Sessions, options: SessionOptions)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send,
 {
-    let Some(session): Option<Session> = sessions.open(terms).await else { return };
+    let Some(session): Option<Session> = sessions.open(options).await else { return };
     let (mut to, from) = open(stream).await.split();
-    let line = SocketState::new();
-    let mut from = Incoming { from, state: &line, unread: Bytes::new() };
+    let state = SocketState::new();
+    let mut from = Incoming { from, state: &state, unread: Bytes::new() };
     let closed = || SessionEnd::new(DONE, "the session is closed");
     let ended = tokio::select! { biased;
-        ended = session.read(&mut from, terms) => ended,
+        ended = session.read(&mut from, options) => ended,
         // After a write error, the client cannot be told the reason.
-        _ = write(&session, &mut to, &line) => closed(),
+        _ = write(&session, &mut to, &state) => closed(),
         () = session.wait_closed() => closed(),
-        () = line.idle.expired() => {
+        () = state.idle.expired() => {
             SessionEnd::new(PROTOCOL, "timed out after 10 seconds without a response")
         }
     };
@@ -86,15 +86,15 @@ async fn close<S>(mut socket: WebSocketStream<S>, ended: &SessionEnd)
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
-    let mut reason = ended.why.clone();
+    let mut reason = ended.reason.clone();
     reason.truncate(reason.floor_char_boundary(REASON_BYTES_MAX));
     let code = u16::try_from(CLOSE_CODE_BASE + ended.code).unwrap_or(u16::MAX).into();
-    let said = async {
+    let sending = async {
         // If the client closed first, it only needs the reply that the library has queued.
         let _ = socket.close(Some(CloseFrame { code, reason: reason.into() })).await;
         let _ = socket.flush().await;
     };
-    let _ = tokio::time::timeout(CLOSE_LIMIT, said).await;
+    let _ = tokio::time::timeout(CLOSE_LIMIT, sending).await;
     hang_up(socket.get_mut()).await;
 }
 
@@ -139,8 +139,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for Incoming<'_, S> {
             self.state.idle.on_received();
             match message {
                 Some(Ok(Message::Binary(bytes))) => self.unread = bytes,
-                Some(Ok(Message::Pong(said))) => {
-                    self.state.window().on_pong(Instant::now(), &said);
+                Some(Ok(Message::Pong(payload))) => {
+                    self.state.window().on_pong(Instant::now(), &payload);
                     self.state.answered.notify_one();
                 }
                 // The library answers pings.
@@ -172,27 +172,27 @@ fn into_io_error(error: Error) -> io::Error {
 async fn write<S>(
     session: &Session,
     to: &mut SplitSink<WebSocketStream<S>, Message>,
-    line: &SocketState,
+    state: &SocketState,
 ) -> Result<(), Error>
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
     let mut pieces = Chunker::of(session);
     loop {
-        let (now, next_ping) = (Instant::now(), line.window().next_ping());
+        let (now, next_ping) = (Instant::now(), state.window().next_ping());
         if next_ping.is_none_or(|at| at <= now) {
-            let says = line.window().ping(now);
-            to.send(Message::Ping(says)).await?;
+            let payload = state.window().ping(now);
+            to.send(Message::Ping(payload)).await?;
             continue;
         }
-        let has_room = line.window().has_room();
+        let has_room = state.window().has_room();
         let piece = tokio::select! { biased;
             piece = pieces.next(), if has_room => piece,
-            () = line.answered.notified() => continue,
+            () = state.answered.notified() => continue,
             () = tokio::time::sleep_until(next_ping.unwrap_or(now)) => continue,
         };
         let Some(Chunk { bytes, cost }) = piece else { return Ok(()) };
-        line.window().on_sent(bytes.len());
+        state.window().on_sent(bytes.len());
         to.send(Message::Binary(bytes)).await?;
         session.on_sent(cost);
     }

@@ -37,30 +37,30 @@ impl CapturedLog {
     fn gather() -> Self {
         static LINES: OnceLock<CapturedLog> = OnceLock::new();
         let begin = || {
-            let lines = Self::default();
-            let to = lines.clone();
+            let log = Self::default();
+            let to = log.clone();
             let logger = tracing_subscriber::fmt().with_ansi(false).with_target(false);
             logger.with_writer(move || to.clone()).try_init().expect("the only logger");
-            lines
+            log
         };
         LINES.get_or_init(begin).clone()
     }
 
     /// Whether a `FORK` error with this text was logged for the run.
-    fn fork(&self, origin: Origin, words: &str) -> bool {
+    fn fork(&self, origin: Origin, text: &str) -> bool {
         let (bytes, log) = (self.0.lock().unwrap(), Log::of(origin).to_string());
-        String::from_utf8_lossy(&bytes).lines().any(|line| {
-            line.contains("ERROR FORK: ") && line.contains(&log) && line.contains(words)
-        })
+        String::from_utf8_lossy(&bytes)
+            .lines()
+            .any(|line| line.contains("ERROR FORK: ") && line.contains(&log) && line.contains(text))
     }
 
-    async fn wait_for_fork(&self, origin: Origin, words: &str) {
-        let told = async {
-            while !self.fork(origin, words) {
+    async fn wait_for_fork(&self, origin: Origin, text: &str) {
+        let logged = async {
+            while !self.fork(origin, text) {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         };
-        tokio::time::timeout(LIMIT, told).await.unwrap_or_else(|_| panic!("no FORK: {words}"));
+        tokio::time::timeout(LIMIT, logged).await.unwrap_or_else(|_| panic!("no FORK: {text}"));
     }
 }
 
@@ -80,10 +80,10 @@ fn run(config: &Config, origin: Origin) -> RunningServer {
 }
 
 /// Attaches to the server with this configuration, retrying until it is ready.
-async fn attach(made: &TestCluster, config: &Config) -> Client {
+async fn attach(cluster: &TestCluster, config: &Config) -> Client {
     let attached = async {
         loop {
-            let mut client = made.connect_to(config.listen).await;
+            let mut client = cluster.connect_to(config.listen).await;
             client.attach("ann").await;
             match client.next().await {
                 Some(Item::Welcome(_)) => return client,
@@ -127,32 +127,34 @@ fn events(data: &Path, origin: Origin) -> Vec<Arc<LogEvent>> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffected() {
-    let (lines, made, origin) = (CapturedLog::gather(), make(3), origin());
-    let (s1, s2) = (made.start("s1").await, made.start("s2").await);
-    let (config, clone_config) = made.clones();
+    let (log, cluster, origin) = (CapturedLog::gather(), create_cluster(3), origin());
+    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
+    let (config, clone_config) = cluster.clones();
     let original = run(&config, origin);
-    let mut ann = attach(&made, &config).await;
+    let mut ann = attach(&cluster, &config).await;
     ann.post_as("lobby", "of the original", mid(), 1).await;
     ann.answer_to(1).await.unwrap();
 
     let clone = run(&clone_config, origin);
     // A guest's account would be an event already.
-    let turned_away = async {
+    let rejected = async {
         loop {
-            let mut carl = made.connect_to(clone_config.listen).await;
+            let mut carl = cluster.connect_to(clone_config.listen).await;
             carl.attach("carl").await;
             match carl.next().await {
-                Some(Item::Refused(why)) if why.reason.contains("this server is running twice") => {
-                    return why.code;
+                Some(Item::Refused(refused))
+                    if refused.reason.contains("this server is running twice") =>
+                {
+                    return refused.code;
                 }
                 Some(Item::Refused(_)) => tokio::time::sleep(Duration::from_millis(20)).await,
                 other => panic!("{other:?}"),
             }
         }
     };
-    let code = tokio::time::timeout(LIMIT, turned_away).await.expect("found out in time");
+    let code = tokio::time::timeout(LIMIT, rejected).await.expect("found out in time");
     assert_eq!(code, Code::NotReady, "another server is to be tried");
-    lines.wait_for_fork(origin, "as if the machine had been cloned").await;
+    log.wait_for_fork(origin, "as if the machine had been cloned").await;
 
     ann.post_as("lobby", "the original goes on", mid(), 2).await;
     ann.answer_to(2).await.unwrap();
@@ -164,18 +166,18 @@ async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffec
     let whole = events(&config.data, origin);
     assert!(whole.len() >= 3);
     for name in ["s1", "s2"] {
-        let held = events(&config::load(&made.config(name)).unwrap().data, origin);
+        let held = events(&config::load(&cluster.config(name)).unwrap().data, origin);
         assert!(whole.starts_with(&held), "{name} has something else");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn diverged_clones_stop_writing_and_no_event_changes() {
-    let (lines, made, origin) = (CapturedLog::gather(), make(3), origin());
-    let (config, clone_config) = made.clones();
+    let (captured, cluster, origin) = (CapturedLog::gather(), create_cluster(3), origin());
+    let (config, clone_config) = cluster.clones();
     let (original, clone) = (run(&config, origin), run(&clone_config, origin));
-    let mut ann = attach(&made, &config).await;
-    let mut carl = attach(&made, &clone_config).await;
+    let mut ann = attach(&cluster, &config).await;
+    let mut carl = attach(&cluster, &clone_config).await;
     let (a, c) = (mid(), mid());
     ann.post_as("lobby", "of the original", a, 1).await;
     carl.post_as("lobby", "of the clone", c, 1).await;
@@ -183,15 +185,15 @@ async fn diverged_clones_stop_writing_and_no_event_changes() {
         client.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
     }
 
-    let (s1, s2) = (made.start("s1").await, made.start("s2").await);
+    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
     for client in [&mut ann, &mut carl] {
-        let why = refused(client).await;
-        assert!(why.reason.contains("this server is running twice"), "{why:?}");
+        let refusal = refused(client).await;
+        assert!(refusal.reason.contains("this server is running twice"), "{refusal:?}");
         assert_eq!(status(client).await.state, ServerState::ReadOnly);
     }
-    lines.wait_for_fork(origin, "as if the machine had been cloned").await;
+    captured.wait_for_fork(origin, "as if the machine had been cloned").await;
     // Senders retry on another server, as every client does.
-    let mut bob = made.attach("s1").await;
+    let mut bob = cluster.attach("s1").await;
     bob.post_as("lobby", "of the original", a, 1).await;
     bob.post_as("lobby", "of the clone", c, 2).await;
     for request in [1, 2] {
@@ -204,19 +206,19 @@ async fn diverged_clones_stop_writing_and_no_event_changes() {
     let both = [events(&config.data, origin), events(&clone_config.data, origin)];
     assert_ne!(both[0], both[1], "they wrote apart");
     for name in ["s1", "s2"] {
-        let held = events(&config::load(&made.config(name)).unwrap().data, origin);
+        let held = events(&config::load(&cluster.config(name)).unwrap().data, origin);
         assert!(both.iter().any(|log| log.starts_with(&held)), "{name} mixed the two");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn forked_logs_of_equal_length_are_detected_when_servers_link() {
-    let (lines, made, origin) = (CapturedLog::gather(), make(3), origin());
-    let (config, clone_config) = made.clones();
+    let (log, cluster, origin) = (CapturedLog::gather(), create_cluster(3), origin());
+    let (config, clone_config) = cluster.clones();
     let mut held = Vec::new();
     for (name, config) in [("s1", &config), ("s2", &clone_config)] {
-        let (server, running) = (made.start(name).await, run(config, origin));
-        let mut client = attach(&made, config).await;
+        let (server, running) = (cluster.start(name).await, run(config, origin));
+        let mut client = attach(&cluster, config).await;
         client.post_as("lobby", name, mid(), 1).await;
         let on_both = |item: Item| match item {
             Item::Sent(sent) => (sent.level == Level::Replicated).then_some(()),
@@ -226,15 +228,15 @@ async fn forked_logs_of_equal_length_are_detected_when_servers_link() {
         client.find(on_both).await;
         stop(running).await;
         stop(server).await;
-        held.push(events(&config::load(&made.config(name)).unwrap().data, origin));
+        held.push(events(&config::load(&cluster.config(name)).unwrap().data, origin));
     }
     assert_eq!(held[0].len(), held[1].len());
     assert_ne!(held[0], held[1]);
-    assert!(!lines.fork(origin, ""), "nobody has seen both");
+    assert!(!log.fork(origin, ""), "nobody has seen both");
 
-    let (s1, s2) = (made.start("s1").await, made.start("s2").await);
+    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
     for other in ["s1", "s2"] {
-        lines.wait_for_fork(origin, &format!("differs from the copy of {other}")).await;
+        log.wait_for_fork(origin, &format!("differs from the copy of {other}")).await;
     }
     stop(s1).await;
     stop(s2).await;

@@ -12,16 +12,16 @@ use super::*;
 
 /// Starts a server with custom limits on a slow disk.
 fn start_with(
-    made: &TestCluster,
+    cluster: &TestCluster,
     name: &str,
-    pace: &Arc<DiskControl>,
+    disk: &Arc<DiskControl>,
     set: impl FnOnce(&mut Limits),
 ) -> RunningServer {
     let origin = Origin::at(Clock::start().now().wall_ms, random::bits128().unwrap());
-    let mut config = config::load(&made.config(name)).unwrap();
+    let mut config = config::load(&cluster.config(name)).unwrap();
     set(&mut config.limits);
-    let pace = pace.clone();
-    RunningServer::start_as(config, origin, |inner| SlowStore { inner, pace }).unwrap()
+    let disk = disk.clone();
+    RunningServer::start_as(config, origin, |inner| SlowStore { inner, disk }).unwrap()
 }
 
 /// The texts of a room as a server has it; none is there twice.
@@ -37,9 +37,9 @@ async fn history(client: &mut Client, room: &str) -> BTreeSet<String> {
                 _ => None,
             })
             .await;
-        before = page.lines.first().map(|line| line.key());
+        before = page.lines.first().map(|message| message.key());
         count += page.lines.len();
-        texts.extend(page.lines.iter().filter_map(|line| match line.event.body() {
+        texts.extend(page.lines.iter().filter_map(|message| match message.event.body() {
             Some(chatty_core::event::Body::Msg(msg)) => Some(msg.text),
             _ => None,
         }));
@@ -56,9 +56,9 @@ fn long(nth: u64) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn flood_is_refused_with_a_retry_delay() {
-    let made = make(1);
-    let server = start_with(&made, "s1", &Arc::default(), |limits| limits.session_rate = 50);
-    let mut ann = made.attach("s1").await;
+    let cluster = create_cluster(1);
+    let server = start_with(&cluster, "s1", &Arc::default(), |limits| limits.session_rate = 50);
+    let mut ann = cluster.attach("s1").await;
     let (since, began) = (Instant::now(), Clock::start().now().wall_ms);
     let mid = |n: u64| Mid::at(began, u128::from(n));
     for n in 1..=400 {
@@ -95,10 +95,11 @@ const IN_FLIGHT: usize = 1_250_000 + 64 * 1024;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stalled_client_gets_a_gap_and_finds_everything_in_the_history() {
-    let made = make(1);
-    let server =
-        start_with(&made, "s1", &Arc::default(), |limits| limits.session_queue_bytes = QUEUE_BYTES);
-    let (mut ann, mut bob) = (made.attach("s1").await, made.attach("s1").await);
+    let cluster = create_cluster(1);
+    let server = start_with(&cluster, "s1", &Arc::default(), |limits| {
+        limits.session_queue_bytes = QUEUE_BYTES
+    });
+    let (mut ann, mut bob) = (cluster.attach("s1").await, cluster.attach("s1").await);
     bob.open("lobby").await;
     bob.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
     let began = Clock::start().now().wall_ms;
@@ -122,20 +123,20 @@ async fn stalled_client_gets_a_gap_and_finds_everything_in_the_history() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn server_with_a_hung_disk_refuses_writes_and_catches_up_later() {
-    let made = make(3);
-    let pace = Arc::new(DiskControl::default());
+    let cluster = create_cluster(3);
+    let disk = Arc::new(DiskControl::default());
     let servers = vec![
-        made.start("s1").await,
-        made.start("s2").await,
-        start_with(&made, "s3", &pace, |limits| limits.unsaved_bytes = 256 * 1024),
+        cluster.start("s1").await,
+        cluster.start("s2").await,
+        start_with(&cluster, "s3", &disk, |limits| limits.unsaved_bytes = 256 * 1024),
     ];
-    let (mut ann, mut carl) = (made.attach("s1").await, made.attach("s3").await);
+    let (mut ann, mut carl) = (cluster.attach("s1").await, cluster.attach("s3").await);
     post_replicated(&mut ann, "before").await;
     post_replicated(&mut carl, "here").await;
 
-    pace.set(|state| state.held = true);
-    let mut said: BTreeSet<String> = (0..100).map(long).collect();
-    for text in &said {
+    disk.set(|state| state.held = true);
+    let mut sent: BTreeSet<String> = (0..100).map(long).collect();
+    for text in &sent {
         assert_eq!(post_replicated(&mut ann, text).await.replicas, 2, "six times what s3 takes");
     }
     let mid = Mid::at(Clock::start().now().wall_ms, 1);
@@ -145,32 +146,32 @@ async fn server_with_a_hung_disk_refuses_writes_and_catches_up_later() {
     assert_eq!((refused.code, refused.reason.as_str()), (Code::Busy, "the disk can't keep up"));
     assert!(refused.retry_ms > 0, "{refused:?}");
 
-    pace.set(|state| state.held = false);
-    said.extend(["before", "here"].map(String::from));
+    disk.set(|state| state.held = false);
+    sent.extend(["before", "here"].map(String::from));
     let all = async {
-        while history(&mut carl, "lobby").await.len() < said.len() {
+        while history(&mut carl, "lobby").await.len() < sent.len() {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     };
     tokio::time::timeout(LIMIT, all).await.expect("s3 fetches it");
-    assert_eq!(history(&mut carl, "lobby").await, said);
+    assert_eq!(history(&mut carl, "lobby").await, sent);
     for server in servers {
         stop(server).await;
     }
 }
 
 /// Connects to a server without sending anything.
-async fn dial(made: &TestCluster) -> (Endpoint, Connection) {
+async fn dial(cluster: &TestCluster) -> (Endpoint, Connection) {
     let endpoint = Endpoint::client().unwrap();
-    let trust = Trust::pinned(made.cluster.authority).unwrap();
-    let address = made.cluster.servers[0].addr.parse().unwrap();
+    let trust = Trust::pinned(cluster.cluster.authority).unwrap();
+    let address = cluster.cluster.servers[0].addr.parse().unwrap();
     let connection = endpoint.dial_server(address, &trust, LIMIT).await.unwrap();
     (endpoint, connection)
 }
 
 /// Tries once to attach to a server.
-async fn attach_once(made: &TestCluster) -> Option<Client> {
-    let (endpoint, connection) = dial(made).await;
+async fn attach_once(cluster: &TestCluster) -> Option<Client> {
+    let (endpoint, connection) = dial(cluster).await;
     let attached = async {
         let (to, from) = connection.open_bi().await.ok()?;
         let (to, from) = (FrameWriter::new(to), FrameReader::new(from));
@@ -197,20 +198,20 @@ impl Client {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn oversized_frames_are_refused_before_and_after_attach() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    let why = async |client: Client, bytes| {
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
+    let close_reason = async |client: Client, bytes| {
         let (_endpoint, connection, _to) = client.announce(bytes).await;
-        let why = tokio::time::timeout(LIMIT, connection.closed()).await;
-        close::reason(&why.expect("in time"))
+        let close_reason = tokio::time::timeout(LIMIT, connection.closed()).await;
+        close::reason(&close_reason.expect("in time"))
     };
-    let long = why(made.attach("s1").await, 65_537).await;
+    let long = close_reason(cluster.attach("s1").await, 65_537).await;
     assert!(long.contains("65537 bytes exceeds the limit of 65536"), "{long}");
-    let long = why(made.connect("s1").await, 524_289).await;
+    let long = close_reason(cluster.connect("s1").await, 524_289).await;
     assert!(long.contains("524289 bytes exceeds the limit of 65536"), "{long}");
 
     // A cursor with many years of runs is legitimate.
-    let mut ann = made.connect("s1").await;
+    let mut ann = cluster.connect("s1").await;
     let run = |n| chatty_core::id::Log::of(Origin::new(u128::MAX - n));
     let cursor: Vector = (0..15_000).map(|n| (run(n), 1 << 40)).collect();
     let (minor, token, nick) = (CLIENT_MINOR, Vec::new(), Some("ann".into()));
@@ -223,14 +224,14 @@ async fn oversized_frames_are_refused_before_and_after_attach() {
     ann.find(|item| matches!(item, Item::Welcome(_)).then_some(())).await;
     ann.post("lobby", "here").await;
     ann.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
-    let long = why(ann, 65_537).await;
+    let long = close_reason(ann, 65_537).await;
     assert!(long.contains("exceeds the limit of 65536"), "{long}");
 
     // Only a limited number of these are allowed at once, from any clients and in any order. An
     // ordinary attach does not count.
     let (mut held, mut closed) = (Vec::new(), JoinSet::new());
     for _ in 0..257 {
-        let announced = made.connect("s1").await.announce(524_288).await;
+        let announced = cluster.connect("s1").await.announce(524_288).await;
         let connection = announced.1.clone();
         closed.spawn(async move { connection.closed().await });
         held.push(announced);
@@ -238,36 +239,36 @@ async fn oversized_frames_are_refused_before_and_after_attach() {
     let full = tokio::time::timeout(LIMIT, closed.join_next()).await.expect("in time");
     let full = close::reason(&full.unwrap().unwrap());
     assert!(full.contains("too many large attach requests at once; try again"), "{full}");
-    made.attach("s1").await;
+    cluster.attach("s1").await;
     drop(held);
     stop(server).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clients_per_address_are_limited() {
-    let made = make(1);
-    let text = std::fs::read_to_string(made.config("s1")).unwrap();
+    let cluster = create_cluster(1);
+    let text = std::fs::read_to_string(cluster.config("s1")).unwrap();
     let few = text.replace("# address_sessions = 5000", "address_sessions = 2");
     assert_ne!(few, text);
-    std::fs::write(made.config("s1"), few).unwrap();
-    let server = made.start("s1").await;
-    let _ann = made.attach("s1").await;
+    std::fs::write(cluster.config("s1"), few).unwrap();
+    let server = cluster.start("s1").await;
+    let _ann = cluster.attach("s1").await;
     // Two silent connections compete for the last permit. The server may see either first.
-    let ((_here, one), (_there, other)) = (dial(&made).await, dial(&made).await);
-    let turned_away = async {
+    let ((_here, one), (_there, other)) = (dial(&cluster).await, dial(&cluster).await);
+    let rejected = async {
         tokio::select! {
-            why = one.closed() => (why, &other),
-            why = other.closed() => (why, &one),
+            error = one.closed() => (error, &other),
+            error = other.closed() => (error, &one),
         }
     };
-    let (why, silent) = tokio::time::timeout(LIMIT, turned_away).await.expect("in time");
-    let full = close::reason(&why);
+    let (error, silent) = tokio::time::timeout(LIMIT, rejected).await.expect("in time");
+    let full = close::reason(&error);
     assert!(full.contains("too many clients at your address; try another server"), "{full}");
     assert_eq!(silent.close_reason(), None, "two are there");
     // Closing a connection releases its permit.
     silent.close(0_u32.into(), b"");
     let again = async {
-        while attach_once(&made).await.is_none() {
+        while attach_once(&cluster).await.is_none() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };

@@ -37,10 +37,11 @@ impl TestCluster {
     }
 
     fn write_web_certificate(&self) -> SelfSigned {
-        let (made, config) = (self_signed(), self.config("s1"));
-        fs::write(config.with_file_name("web.pem"), made.cert.pem()).unwrap();
-        fs::write(config.with_file_name("web.key"), made.signing_key.serialize_pem()).unwrap();
-        made
+        let (certificate, config) = (self_signed(), self.config("s1"));
+        fs::write(config.with_file_name("web.pem"), certificate.cert.pem()).unwrap();
+        fs::write(config.with_file_name("web.key"), certificate.signing_key.serialize_pem())
+            .unwrap();
+        certificate
     }
 
     /// Whether a client that trusts only this certificate is welcomed. `own` is the certificate that
@@ -101,33 +102,33 @@ impl TestCluster {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn tls_presents_the_current_web_certificate_and_checks_only_a_clients_key() {
-    let made = make(1);
-    made.serve_irc("certificate = 'web.pem'\nkey = 'web.key'");
-    let first = made.write_web_certificate();
-    let server = made.start("s1").await;
-    made.attach("s1").await;
-    assert!(made.is_welcomed(&first, None).await);
+    let cluster = create_cluster(1);
+    cluster.serve_irc("certificate = 'web.pem'\nkey = 'web.key'");
+    let first = cluster.write_web_certificate();
+    let server = cluster.start("s1").await;
+    cluster.attach("s1").await;
+    assert!(cluster.is_welcomed(&first, None).await);
 
     let (own, other) = (self_signed(), self_signed());
-    assert!(made.is_welcomed(&first, Some([&own, &own])).await);
-    assert!(!made.is_welcomed(&first, Some([&other, &own])).await);
+    assert!(cluster.is_welcomed(&first, Some([&own, &own])).await);
+    assert!(!cluster.is_welcomed(&first, Some([&other, &own])).await);
 
-    let second = made.write_web_certificate();
+    let second = cluster.write_web_certificate();
     server.reloader.reload_now().await.unwrap();
-    assert!(made.is_welcomed(&second, None).await && !made.is_welcomed(&first, None).await);
+    assert!(cluster.is_welcomed(&second, None).await && !cluster.is_welcomed(&first, None).await);
     stop(server).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sasl_external_logs_in_with_a_certificate_that_the_account_added() {
-    let made = make(1);
-    made.serve_irc("certificate = 'web.pem'\nkey = 'web.key'");
-    let (web, own, other) = (made.write_web_certificate(), self_signed(), self_signed());
-    let server = made.start("s1").await;
-    made.attach("s1").await;
+    let cluster = create_cluster(1);
+    cluster.serve_irc("certificate = 'web.pem'\nkey = 'web.key'");
+    let (web, own, other) = (cluster.write_web_certificate(), self_signed(), self_signed());
+    let server = cluster.start("s1").await;
+    cluster.attach("s1").await;
     let add =
         [VISIT[0], VISIT[1], "NS REGISTER correct-horse", "NS CERT ADD", "NS CERT LIST", "QUIT"];
-    let listed = made.visit(&web, Some([&own, &own]), &add).await;
+    let listed = cluster.visit(&web, Some([&own, &own]), &add).await;
     assert!(listed.contains(&chatty_net::Fingerprint::of(own.cert.der()).to_string()), "{listed}");
 
     let log_in =
@@ -135,7 +136,7 @@ async fn sasl_external_logs_in_with_a_certificate_that_the_account_added() {
     for (shown, is_accepted) in
         [(None, false), (Some(&other), false), (Some(&own), true), (Some(&own), false)]
     {
-        let lines = made.visit(&web, shown.map(|it| [it, it]), &log_in).await;
+        let lines = cluster.visit(&web, shown.map(|it| [it, it]), &log_in).await;
         assert_eq!(
             [lines.contains(WELCOME), !lines.contains(" 904 ")],
             [is_accepted; 2],
@@ -144,7 +145,7 @@ async fn sasl_external_logs_in_with_a_certificate_that_the_account_added() {
         if is_accepted {
             // A connection can't revoke the certificate that it logged in with.
             let revoke = [&["PASS correct-horse"], &VISIT[..2], &log_in[4..]].concat();
-            assert!(made.visit(&web, Some([&own, &own]), &revoke).await.contains("was revoked"));
+            assert!(cluster.visit(&web, Some([&own, &own]), &revoke).await.contains("was revoked"));
         }
     }
     stop(server).await;
@@ -152,16 +153,16 @@ async fn sasl_external_logs_in_with_a_certificate_that_the_account_added() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn websocket_has_one_line_per_message_and_refuses_other_sites() {
-    let made = make(1);
-    made.serve_irc("");
-    let server = made.start("s1").await;
-    made.attach("s1").await;
+    let cluster = create_cluster(1);
+    cluster.serve_irc("");
+    let server = cluster.start("s1").await;
+    cluster.attach("s1").await;
     for (path, offered, is_binary) in [
         ("/", "Sec-WebSocket-Protocol: other, binary.ircv3.net, text.ircv3.net\r\n", true),
         ("/", "Sec-WebSocket-Protocol: text.ircv3.net\r\n", false),
         ("/irc", "", false),
     ] {
-        let (head, stream) = made.upgrade(path, offered).await;
+        let (head, stream) = cluster.upgrade(path, offered).await;
         assert!(head.starts_with("HTTP/1.1 101"), "{head}");
         let named = ["binary.ircv3.net", "ircv3.net"].map(|name| head.contains(name));
         assert_eq!(named, [is_binary, !offered.is_empty()], "{head}");
@@ -178,16 +179,16 @@ async fn websocket_has_one_line_per_message_and_refuses_other_sites() {
         assert!(lines[0].starts_with(WELCOME) && lines.last().unwrap().starts_with("ERROR"));
         assert!(!lines.concat().contains(['\r', '\n']), "{lines:?}");
     }
-    let (head, _) = made.upgrade("/irc", "Origin: https://other.example\r\n").await;
+    let (head, _) = cluster.upgrade("/irc", "Origin: https://other.example\r\n").await;
     assert!(head.starts_with("HTTP/1.1 403"), "{head}");
     stop(server).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn websocket_is_refused_while_irc_is_off() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    let (head, _) = made.upgrade("/irc", "Sec-WebSocket-Protocol: text.ircv3.net\r\n").await;
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
+    let (head, _) = cluster.upgrade("/irc", "Sec-WebSocket-Protocol: text.ircv3.net\r\n").await;
     assert!(head.starts_with("HTTP/1.1 404"), "{head}");
     stop(server).await;
 }

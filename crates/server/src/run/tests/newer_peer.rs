@@ -32,13 +32,13 @@ struct NewerPeer {
 }
 
 impl NewerPeer {
-    async fn link(made: &TestCluster) -> Self {
-        let config = config::load(&made.config("s3")).unwrap();
-        let proof = credentials::load(&config).unwrap();
+    async fn link(cluster: &TestCluster) -> Self {
+        let config = config::load(&cluster.config("s3")).unwrap();
+        let credentials = credentials::load(&config).unwrap();
         let endpoint = Endpoint::server(ServerEndpointConfig {
             listen: config.listen,
-            credentials: proof.credentials,
-            authority_pem: proof.authority_pem,
+            credentials: credentials.credentials,
+            authority_pem: credentials.authority_pem,
             reset_secret: [3; 32],
         })
         .unwrap();
@@ -82,7 +82,7 @@ impl NewerPeer {
             });
         }
         let chain = CHAIN_START;
-        let (identity, sent) = (proof.identity, Vec::new());
+        let (identity, sent) = (credentials.identity, Vec::new());
         Self { endpoint, connection, identity, origin, ours, frames, chain, sent }
     }
 
@@ -150,12 +150,12 @@ fn boot(identity: &Identity) -> Body {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_peer_of_a_newer_minor_version_is_linked_and_its_unknown_events_are_kept() {
-    let made = make(3);
-    let (s1, s2) = (made.start("s1").await, made.start("s2").await);
-    let mut bob = made.attach("s2").await;
+    let cluster = create_cluster(3);
+    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
+    let mut bob = cluster.attach("s2").await;
     bob.open("lobby").await;
     bob.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
-    let mut newer = NewerPeer::link(&made).await;
+    let mut newer = NewerPeer::link(&cluster).await;
 
     // Send unknown frames on every stream, both empty and not.
     for class in Class::ALL {
@@ -181,7 +181,7 @@ async fn a_peer_of_a_newer_minor_version_is_linked_and_its_unknown_events_are_ke
     // They are forwarded: s2 shows the later message, which requires all events before it.
     assert_eq!(bob.find(text_of).await, "from the future");
     // Known traffic goes on, both ways, over the same link.
-    let mut ann = made.attach("s1").await;
+    let mut ann = cluster.attach("s1").await;
     ann.post("lobby", "still here").await;
     ann.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
     let pushed = |frame| match frame {
@@ -201,7 +201,7 @@ async fn a_peer_of_a_newer_minor_version_is_linked_and_its_unknown_events_are_ke
     for (server, name) in [(s1, "s1"), (s2, "s2")] {
         stop(server).await;
         // They are stored unchanged, also on the server that got them from s1.
-        let config = config::load(&made.config(name)).unwrap();
+        let config = config::load(&cluster.config(name)).unwrap();
         let store = FjallStore::open(&config.data.join("db")).unwrap();
         let query = Query::Events { log, from: 1, to: 3, bytes_max: usize::MAX };
         let Rows::Events(entries) = store.reader().read(&query).unwrap() else { panic!() };

@@ -11,7 +11,7 @@ use crate::store::FjallStore;
 /// A disk whose writes take as long as the test says, or fail.
 pub(super) struct SlowStore {
     pub(super) inner: FjallStore,
-    pub(super) pace: Arc<DiskControl>,
+    pub(super) disk: Arc<DiskControl>,
 }
 
 #[derive(Default)]
@@ -52,10 +52,10 @@ impl Store for SlowStore {
     }
 
     fn commit(&mut self, batch: &Batch) -> Result<Committed, StoreError> {
-        let mut state = self.pace.state.lock().unwrap();
+        let mut state = self.disk.state.lock().unwrap();
         state.waiting = state.held;
         while state.held {
-            state = self.pace.changed.wait(state).unwrap();
+            state = self.disk.changed.wait(state).unwrap();
         }
         state.waiting = false;
         let (delay, dead) = (state.delay, state.dead);
@@ -66,7 +66,7 @@ impl Store for SlowStore {
         // This simulates the slow disk; it does not wait for anything.
         std::thread::sleep(delay);
         let done = self.inner.commit(batch);
-        self.pace.set(|state| state.done += 1);
+        self.disk.set(|state| state.done += 1);
         done
     }
 
@@ -76,11 +76,11 @@ impl Store for SlowStore {
 }
 
 /// Starts three servers, the third on a slow disk.
-async fn start(made: &TestCluster, pace: &Arc<DiskControl>) -> Vec<RunningServer> {
-    let mut servers = vec![made.start("s1").await, made.start("s2").await];
+async fn start(cluster: &TestCluster, disk: &Arc<DiskControl>) -> Vec<RunningServer> {
+    let mut servers = vec![cluster.start("s1").await, cluster.start("s2").await];
     let origin = Origin::at(Clock::start().now().wall_ms, random::bits128().unwrap());
-    let slow = |inner| SlowStore { inner, pace: pace.clone() };
-    let config = config::load(&made.config("s3")).unwrap();
+    let slow = |inner| SlowStore { inner, disk: disk.clone() };
+    let config = config::load(&cluster.config("s3")).unwrap();
     servers.push(RunningServer::start_as(config, origin, slow).unwrap());
     servers
 }
@@ -100,11 +100,11 @@ pub(super) async fn post_replicated(client: &mut Client, text: &str) -> Sent {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_served() {
-    let (made, pace) = (make(3), Arc::new(DiskControl::default()));
-    let servers = start(&made, &pace).await;
-    let mut ann = made.attach("s1").await;
-    let mut bob = made.attach("s2").await;
-    let (mut carl, mut dave) = (made.attach("s3").await, made.attach("s3").await);
+    let (cluster, disk) = (create_cluster(3), Arc::new(DiskControl::default()));
+    let servers = start(&cluster, &disk).await;
+    let mut ann = cluster.attach("s1").await;
+    let mut bob = cluster.attach("s2").await;
+    let (mut carl, mut dave) = (cluster.attach("s3").await, cluster.attach("s3").await);
     for client in [&mut ann, &mut bob, &mut carl, &mut dave] {
         client.open("lobby").await;
         client.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
@@ -114,8 +114,8 @@ async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_serve
         assert_eq!(client.find(text_of).await, "before");
     }
 
-    pace.set(|state| state.held = true);
-    let mut said = Vec::new();
+    disk.set(|state| state.held = true);
+    let mut message = Vec::new();
     for n in 0..100 {
         for (client, name) in [(&mut ann, "ann"), (&mut bob, "bob")] {
             let text = format!("{n} of {name}");
@@ -124,19 +124,19 @@ async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_serve
                 2,
                 "s3 has nothing of it on its disk"
             );
-            said.push(text);
+            message.push(text);
         }
     }
     let in_time = async {
-        while !pace.get(|state| state.waiting) {
+        while !disk.get(|state| state.waiting) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
     tokio::time::timeout(LIMIT, in_time).await.expect("a write of s3 hangs");
     // A message sent on the slow server reaches the others, whose disks store it much sooner.
     carl.post("lobby", "slowly").await;
-    let heard = |item| text_of(item).filter(|text| text == "slowly");
-    bob.find(heard).await;
+    let is_slow_message = |item| text_of(item).filter(|text| text == "slowly");
+    bob.find(is_slow_message).await;
     // The slow server's disk has none of these messages, so its clients see nothing. The response
     // to Dave's request would follow any message that they were shown.
     let request = RequestId(77);
@@ -147,9 +147,9 @@ async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_serve
         _ => None,
     })
     .await;
-    assert!(pace.get(|state| state.held && state.waiting), "the fsync of s3 hung all the time");
+    assert!(disk.get(|state| state.held && state.waiting), "the fsync of s3 hung all the time");
 
-    pace.set(|state| state.held = false);
+    disk.set(|state| state.held = false);
     let mut shown = Vec::new();
     let sent = carl
         .find(|item| match item {
@@ -163,7 +163,7 @@ async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_serve
     assert_eq!(sent.level, Level::Replicated);
     assert_eq!(
         shown.iter().filter(|text| *text != "slowly").collect::<Vec<_>>(),
-        said.iter().collect::<Vec<_>>()
+        message.iter().collect::<Vec<_>>()
     );
     for server in servers {
         stop(server).await;
@@ -172,25 +172,25 @@ async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_serve
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_fsync_of_500_ms_on_one_server_does_not_slow_the_clients_of_the_others() {
-    let (made, pace) = (make(3), Arc::new(DiskControl::default()));
-    let servers = start(&made, &pace).await;
-    let (mut ann, mut carl) = (made.attach("s1").await, made.attach("s3").await);
+    let (cluster, disk) = (create_cluster(3), Arc::new(DiskControl::default()));
+    let servers = start(&cluster, &disk).await;
+    let (mut ann, mut carl) = (cluster.attach("s1").await, cluster.attach("s3").await);
     post_replicated(&mut ann, "before").await;
 
-    pace.set(|state| (state.delay, state.done) = (Duration::from_millis(500), 0));
+    disk.set(|state| (state.delay, state.done) = (Duration::from_millis(500), 0));
     let sends = 50;
     for n in 0..sends {
         post_replicated(&mut ann, &format!("text {n}")).await;
     }
     // The sends were sequential, so if each had waited for that disk, it would have as many writes.
-    let writes = pace.get(|state| state.done);
+    let writes = disk.get(|state| state.done);
     assert!(writes < sends / 2, "{sends} sends in the time of {writes} writes of the slow disk");
 
     for n in 0..3 {
         assert!(post_replicated(&mut carl, &format!("slowly {n}")).await.replicas >= 2);
     }
-    assert!(pace.get(|state| state.done) >= 3, "each waited for it");
-    pace.set(|state| state.delay = Duration::ZERO);
+    assert!(disk.get(|state| state.done) >= 3, "each waited for it");
+    disk.set(|state| state.delay = Duration::ZERO);
     for server in servers {
         stop(server).await;
     }
@@ -198,12 +198,12 @@ async fn an_fsync_of_500_ms_on_one_server_does_not_slow_the_clients_of_the_other
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn server_with_a_failed_disk_exits_with_the_reason() {
-    let (made, pace) = (make(3), Arc::new(DiskControl::default()));
-    let mut servers = start(&made, &pace).await;
-    let (mut ann, mut carl) = (made.attach("s1").await, made.attach("s3").await);
+    let (cluster, disk) = (create_cluster(3), Arc::new(DiskControl::default()));
+    let mut servers = start(&cluster, &disk).await;
+    let (mut ann, mut carl) = (cluster.attach("s1").await, cluster.attach("s3").await);
     post_replicated(&mut carl, "before").await;
 
-    pace.set(|state| state.dead = true);
+    disk.set(|state| state.dead = true);
     post_replicated(&mut ann, "the others go on").await;
     let s3 = servers.pop().unwrap();
     let ended = tokio::time::timeout(LIMIT, s3.finish()).await.expect("it ends");

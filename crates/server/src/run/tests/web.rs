@@ -52,8 +52,8 @@ impl TestCluster {
         let (mut stream, host) = (self.tcp().await, self.address());
         let host =
             if headers.contains("Host:") { String::new() } else { format!("Host: {host}\r\n") };
-        let asked = format!("GET {path} HTTP/1.1\r\nConnection: close\r\n{host}{headers}\r\n");
-        stream.write_all(asked.as_bytes()).await.unwrap();
+        let request = format!("GET {path} HTTP/1.1\r\nConnection: close\r\n{host}{headers}\r\n");
+        stream.write_all(request.as_bytes()).await.unwrap();
         let mut answer = String::new();
         stream.read_to_string(&mut answer).await.unwrap();
         answer
@@ -61,9 +61,9 @@ impl TestCluster {
 
     /// Connects a native client over TCP.
     async fn native_client(&self) -> TlsStream<TcpStream> {
-        let proof = credentials::load(&config::load(&self.config("s1")).unwrap()).unwrap();
-        let name = format!("{:032x}.chatty", proof.identity.cluster.bits());
-        tls(self, &proof.authority_pem, &name, b"chatty-c/1").await.unwrap()
+        let credentials = credentials::load(&config::load(&self.config("s1")).unwrap()).unwrap();
+        let name = format!("{:032x}.chatty", credentials.identity.cluster.bits());
+        tls(self, &credentials.authority_pem, &name, b"chatty-c/1").await.unwrap()
     }
 
     /// Connects a browser client.
@@ -137,8 +137,9 @@ impl WebClient {
     async fn closed(mut self) -> String {
         let closed = async {
             loop {
-                if let Message::Close(why) = self.socket.next().await.expect("a reason").unwrap() {
-                    return why.expect("a reason").to_string();
+                if let Message::Close(frame) = self.socket.next().await.expect("a reason").unwrap()
+                {
+                    return frame.expect("a reason").to_string();
                 }
             }
         };
@@ -152,12 +153,12 @@ fn new_mid() -> Mid {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn messages_flow_between_websocket_and_quic() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    let mut ann = made.attach("s1").await;
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
+    let mut ann = cluster.attach("s1").await;
     ann.open("lobby").await;
     ann.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
-    let mut page = made.web_client().await;
+    let mut page = cluster.web_client().await;
     page.enter("lobby").await;
 
     page.request(send("lobby", "from a page", new_mid(), 2)).await;
@@ -172,36 +173,36 @@ async fn messages_flow_between_websocket_and_quic() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn foreign_origins_and_hosts_are_refused() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    let host = made.address();
-    let status = async |headers: &str| made.request_upgrade(headers).await.0[9..12].to_owned();
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
+    let host = cluster.address();
+    let status = async |headers: &str| cluster.request_upgrade(headers).await.0[9..12].to_owned();
     assert_eq!(status(&format!("Host: {host}\r\nOrigin: http://{host}\r\n")).await, "101");
     assert_eq!(status(&format!("Host: {host}\r\n")).await, "101", "a program");
     assert_eq!(status(&format!("Host: {host}\r\nOrigin: http://evil.example\r\n")).await, "403");
     assert_eq!(status("Host: evil.example\r\nOrigin: http://evil.example\r\n").await, "403");
     assert_eq!(status("").await, "403");
 
-    let page = made.get("/", "").await;
+    let page = cluster.get("/", "").await;
     assert!(page.starts_with("HTTP/1.1 200") && page.contains("default-src 'none'"), "{page}");
-    let refused = made.get("/", "Host: evil.example\r\n").await;
+    let refused = cluster.get("/", "Host: evil.example\r\n").await;
     assert!(refused.contains("s1 does not serve the host \"evil.example\""), "{refused}");
     stop(server).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn websocket_violation_or_silence_closes_with_a_reason() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    made.attach("s1").await;
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
+    cluster.attach("s1").await;
     let after = async |message: Message| {
-        let mut page = made.web_client().await;
+        let mut page = cluster.web_client().await;
         page.enter("lobby").await;
         page.socket.send(message).await.unwrap();
         page.closed().await
     };
     let silent = async {
-        let mut page = made.web_client().await;
+        let mut page = cluster.web_client().await;
         page.enter("lobby").await;
         // Read below the library, which would answer pings.
         let mut rest = Vec::new();
@@ -213,7 +214,7 @@ async fn websocket_violation_or_silence_closes_with_a_reason() {
         after(Message::text("hello")),
         after(Message::binary(vec![0; 65_537])),
         silent,
-        async { made.web_client().await.closed().await },
+        async { cluster.web_client().await.closed().await },
     );
     assert!(text.contains("only binary messages are accepted"), "{text}");
     assert!(long.contains("a message can have at most 65536 bytes"), "{long}");
@@ -223,15 +224,16 @@ async fn websocket_violation_or_silence_closes_with_a_reason() {
 }
 
 /// Pages through the lobby's history and returns all texts.
-async fn history(page: &mut WebClient) -> BTreeSet<String> {
+async fn history(client: &mut WebClient) -> BTreeSet<String> {
     let (mut texts, mut before) = (BTreeSet::new(), None);
     loop {
         let (request, of) = (RequestId(9), Target::Room("lobby".into()));
-        page.request(Request::from(History { request, of, before, limit: 100 })).await;
-        let found = page.find(|item| if let Item::Page(page) = item { Some(page) } else { None });
+        client.request(Request::from(History { request, of, before, limit: 100 })).await;
+        let found =
+            client.find(|item| if let Item::Page(client) = item { Some(client) } else { None });
         let found = found.await;
-        before = found.lines.first().map(|line| line.key());
-        texts.extend(found.lines.iter().filter_map(|line| match line.event.body() {
+        before = found.lines.first().map(|message| message.key());
+        texts.extend(found.lines.iter().filter_map(|message| match message.event.body() {
             Some(chatty_core::event::Body::Msg(msg)) => Some(msg.text),
             _ => None,
         }));
@@ -243,10 +245,10 @@ async fn history(page: &mut WebClient) -> BTreeSet<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_slow_reader_costs_the_server_less_than_2_mib_and_misses_nothing() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    let mut ann = made.attach("s1").await;
-    let mut page = made.web_client().await;
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
+    let mut ann = cluster.attach("s1").await;
+    let mut page = cluster.web_client().await;
     page.enter("lobby").await;
     let text = |n: u64| format!("text {n} {}", "x".repeat(16_000));
     let began = Clock::start().now().wall_ms;
@@ -273,34 +275,34 @@ async fn a_slow_reader_costs_the_server_less_than_2_mib_and_misses_nothing() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn readiness_is_public_and_the_dashboard_needs_a_token() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    made.attach("s1").await;
-    let page = format!("http://{}", made.address());
+    let fixture = create_cluster(1);
+    let server = fixture.start("s1").await;
+    fixture.attach("s1").await;
+    let page = format!("http://{}", fixture.address());
 
-    let ready = made.get("/ready", &format!("Origin: {page}\r\n")).await;
+    let ready = fixture.get("/ready", &format!("Origin: {page}\r\n")).await;
     assert!(ready.starts_with("HTTP/1.1 200") && ready.ends_with("\r\n\r\ns1"), "{ready}");
     assert!(ready.contains(&format!("access-control-allow-origin: {page}")), "{ready}");
-    let cluster = made.get("/cluster.json", "").await;
+    let cluster = fixture.get("/cluster.json", "").await;
     assert!(cluster.ends_with(&format!("{{\"name\":\"s1\",\"pages\":[\"{page}\"]}}")), "{cluster}");
 
-    let live = made.get("/live.json", "").await;
+    let live = fixture.get("/live.json", "").await;
     assert!(live.contains("[{\"server\":\"s1\"") && live.contains("\"state\":\"ready\""), "{live}");
     let far = "X-Forwarded-For: 192.0.2.1\r\n";
-    assert!(made.get("/live.json", far).await.starts_with("HTTP/1.1 403"));
-    let config = config::load(&made.config("s1")).unwrap();
+    assert!(fixture.get("/live.json", far).await.starts_with("HTTP/1.1 403"));
+    let config = config::load(&fixture.config("s1")).unwrap();
     let link = tokio::task::spawn_blocking(move || crate::control::live_link(&config));
     let link = link.await.unwrap().unwrap();
     let (live, pass) = link.split_once('#').unwrap();
     assert_eq!(live, format!("{page}/live"));
-    let invited = made.get(&format!("/live.json?key={pass}"), far).await;
+    let invited = fixture.get(&format!("/live.json?key={pass}"), far).await;
     assert!(invited.starts_with("HTTP/1.1 200"), "{invited}");
     stop(server).await;
 }
 
 /// Opens a TLS connection that expects a certificate for this name from this authority.
 async fn tls(
-    made: &TestCluster,
+    cluster: &TestCluster,
     authority: &str,
     name: &str,
     alpn: &[u8],
@@ -315,14 +317,14 @@ async fn tls(
         .with_no_client_auth();
     config.alpn_protocols = vec![alpn.to_vec()];
     let name = ServerName::try_from(name.to_owned()).unwrap();
-    let connected = TlsConnector::from(Arc::new(config)).connect(name, made.tcp().await).await;
+    let connected = TlsConnector::from(Arc::new(config)).connect(name, cluster.tcp().await).await;
     connected.map_err(|error| error.to_string())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn web_certificate_is_reloaded_when_it_changes() {
-    let made = make(1);
-    let config = made.config("s1");
+    let cluster = create_cluster(1);
+    let config = cluster.config("s1");
     let write = || {
         let key = rcgen::KeyPair::generate().unwrap();
         let cert = rcgen::CertificateParams::new(["localhost".to_owned()]).unwrap();
@@ -336,8 +338,8 @@ async fn web_certificate_is_reloaded_when_it_changes() {
     let (before, after) = text.rsplit_once("# guests = \"yes\"").unwrap();
     fs::write(&config, format!("{before}{files}{after}")).unwrap();
     let first = write();
-    let server = made.start("s1").await;
-    let shows = async |cert: &str| tls(&made, cert, "localhost", b"http/1.1").await.is_ok();
+    let server = cluster.start("s1").await;
+    let shows = async |cert: &str| tls(&cluster, cert, "localhost", b"http/1.1").await.is_ok();
     assert!(shows(&first).await);
 
     let second = write();
@@ -345,18 +347,21 @@ async fn web_certificate_is_reloaded_when_it_changes() {
     assert!(shows(&second).await && !shows(&first).await);
 
     fs::write(config.with_file_name("page.key"), "rubbish").unwrap();
-    let told = server.reloader.reload_now().await.unwrap_err();
-    assert!(told.contains("page.pem") && told.contains("keeps its current certificate"), "{told}");
+    let error = server.reloader.reload_now().await.unwrap_err();
+    assert!(
+        error.contains("page.pem") && error.contains("keeps its current certificate"),
+        "{error}"
+    );
     assert!(shows(&second).await);
     stop(server).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn native_client_connects_over_tcp_with_the_cluster_certificate() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    made.attach("s1").await;
-    let (from, mut to) = tokio::io::split(made.native_client().await);
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
+    cluster.attach("s1").await;
+    let (from, mut to) = tokio::io::split(cluster.native_client().await);
     for request in [attach("program"), send("lobby", "over TCP", new_mid(), 2)] {
         to.write_all(&encode(&request).unwrap()).await.unwrap();
     }

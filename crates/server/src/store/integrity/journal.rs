@@ -65,8 +65,8 @@ pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
             continue;
         }
         if Some(nth) < last || next_intact(&behind, whole.number).is_some() {
-            let why = format!("{} is corrupt after byte {}", path.display(), whole.bytes);
-            return Err(StoreError::Corrupt(why));
+            let reason = format!("{} is corrupt after byte {}", path.display(), whole.bytes);
+            return Err(StoreError::Corrupt(reason));
         }
         tracing::info!("{}: discarding an incomplete write at the end", path.display());
         // This also runs when the disk is full, and the server must open its database then.
@@ -118,8 +118,8 @@ pub(crate) fn drop_broken_batches(folder: &Path) -> Result<(), StoreError> {
             let (broken, next) = rest.split_at(start);
             tracing::error!("{}: skipping {} damaged bytes", path.display(), broken.len());
             whole = read_intact(&mut &*next);
-            let (sound, after) = next.split_at(usize::try_from(whole.bytes).unwrap_or(next.len()));
-            file.write_all(sound).map_err(io)?;
+            let (intact, after) = next.split_at(usize::try_from(whole.bytes).unwrap_or(next.len()));
+            file.write_all(intact).map_err(io)?;
             rest = after;
         }
         file.sync_all().map_err(io)?;

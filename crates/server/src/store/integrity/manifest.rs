@@ -46,8 +46,8 @@ pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
         let Some((number, checksum)) = current(&keyspace.path()) else { continue };
         let path = keyspace.path().join(format!("v{number}"));
         if fs::read(&path).is_ok_and(|version| xxh3_128(&version) != checksum) {
-            let why = format!("{} does not match its checksum", path.display());
-            return Err(StoreError::Corrupt(why));
+            let reason = format!("{} does not match its checksum", path.display());
+            return Err(StoreError::Corrupt(reason));
         }
     }
     Ok(())

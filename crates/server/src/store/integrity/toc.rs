@@ -36,11 +36,11 @@ pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
         } else if let Ok(Some((announced, held))) = announced(&path)
             && announced > held
         {
-            let why = format!(
+            let reason = format!(
                 "{} is too short for the {announced} sections that it declares",
                 path.display()
             );
-            return Err(StoreError::Corrupt(why));
+            return Err(StoreError::Corrupt(reason));
         }
     }
     Ok(())
@@ -54,14 +54,16 @@ fn announced(path: &Path) -> io::Result<Option<(u64, u64)>> {
     let mut trailer = [0; TRAILER_BYTES];
     file.seek(SeekFrom::Start(trailer_at))?;
     file.read_exact(&mut trailer)?;
-    let place = trailer.get(TOC_OFFSET).and_then(|bytes| bytes.first_chunk());
-    let Some(place) = place.filter(|_| trailer.starts_with(TRAILER_MAGIC)) else { return Ok(None) };
-    let place = u64::from_le_bytes(*place);
+    let offset = trailer.get(TOC_OFFSET).and_then(|bytes| bytes.first_chunk());
+    let Some(offset) = offset.filter(|_| trailer.starts_with(TRAILER_MAGIC)) else {
+        return Ok(None);
+    };
+    let offset = u64::from_le_bytes(*offset);
     let mut head = [0; 8];
-    file.seek(SeekFrom::Start(place.min(length)))?;
+    file.seek(SeekFrom::Start(offset.min(length)))?;
     file.read_exact(&mut head)?;
     let count = head.last_chunk().filter(|_| head.starts_with(MAGIC));
     let Some(count) = count.map(|bytes| u32::from_le_bytes(*bytes)) else { return Ok(None) };
-    let room = length.saturating_sub(place) / ENTRY_BYTES_MIN;
+    let room = length.saturating_sub(offset) / ENTRY_BYTES_MIN;
     Ok(Some((count.into(), room)))
 }

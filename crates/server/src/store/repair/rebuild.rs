@@ -53,9 +53,9 @@ pub struct RepairSummary {
 ///
 /// # Errors
 /// The note could not be written.
-pub fn note_damage(folder: &Path, why: &str) -> io::Result<()> {
+pub fn note_damage(folder: &Path, reason: &str) -> io::Result<()> {
     let mut file = File::create(note_path(folder))?;
-    writeln!(file, "{why}")?;
+    writeln!(file, "{reason}")?;
     file.sync_all()?;
     files::sync_parent(folder)
 }
@@ -67,21 +67,21 @@ pub fn needs_repair(folder: &Path) -> Option<String> {
     Some(String::from_utf8_lossy(&bytes).trim().to_owned())
 }
 
-/// Rebuilds the database in `folder` from what can be verified. For `turn`, see
+/// Rebuilds the database in `folder` from what can be verified. For `stagger`, see
 /// [`FjallStore::open_staggered`].
 ///
 /// # Errors
 /// The new database cannot be written. The note stays, and the next start tries again.
-pub fn repair(folder: &Path, turn: usize) -> Result<RepairSummary, StoreError> {
+pub fn repair(folder: &Path, stagger: usize) -> Result<RepairSummary, StoreError> {
     let fresh = folder.with_extension("new");
     let io = |error: io::Error| StoreError::Io(format!("{}: {error}", folder.display()));
     let aside = quarantine(folder).map_err(io)?;
-    rebuild(folder, &aside, &fresh, turn).map_err(|error| {
+    rebuild(folder, &aside, &fresh, stagger).map_err(|error| {
         // A partial copy is useless and takes up space.
         let _ = files::remove_folder(&fresh);
         match error {
-            StoreError::Io(why) => StoreError::Io(format!(
-                "{why} (a repair needs as much free space as {} uses)",
+            StoreError::Io(reason) => StoreError::Io(format!(
+                "{reason} (a repair needs as much free space as {} uses)",
                 aside.display()
             )),
             error => error,
@@ -93,23 +93,23 @@ fn rebuild(
     folder: &Path,
     aside: &Path,
     fresh: &Path,
-    turn: usize,
+    stagger: usize,
 ) -> Result<RepairSummary, StoreError> {
     let io = |error: io::Error| StoreError::Io(format!("{}: {error}", folder.display()));
     files::remove_folder(fresh).map_err(io)?;
-    let mut store = FjallStore::open_unchecked(fresh, turn)?.0;
+    let mut store = FjallStore::open_unchecked(fresh, stagger)?.0;
     // The database may panic on damaged files.
     let copied = catch_unwind(AssertUnwindSafe(|| copy(aside, &mut store)));
     let opened = copied.unwrap_or(Ok(false))?;
-    let standing = Some(Standing::Lossy.max(store.load()?.disk_health));
-    store.commit(&Batch { disk_health: standing, ..Batch::default() })?;
-    let kept = event_count(&store.heads);
-    store.high_water.lower(kept).map_err(io)?;
+    let disk_health = Some(Standing::Lossy.max(store.load()?.disk_health));
+    store.commit(&Batch { disk_health, ..Batch::default() })?;
+    let retained = event_count(&store.heads);
+    store.high_water.lower(retained).map_err(io)?;
     drop(store);
     fs::rename(fresh, folder).map_err(io)?;
     files::sync_parent(folder).map_err(io)?;
     files::remove(&note_path(folder)).map_err(io)?;
-    Ok(RepairSummary { kept, opened, quarantined: aside.to_owned() })
+    Ok(RepairSummary { kept: retained, opened, quarantined: aside.to_owned() })
 }
 
 /// Copies what can be verified, and returns whether the damaged database could be opened. A read
@@ -127,10 +127,10 @@ fn copy(from: &Path, to: &mut FjallStore) -> Result<bool, StoreError> {
         Err(StoreError::Corrupt(_)) => return Ok(false),
     };
     let slots = meta_rows(&tables, tag::SLOT, read_slot).map_while(Result::ok);
-    let standing = tables.meta.get(tag::HEALTH).ok().flatten();
-    let standing = standing.and_then(|row| read_health(&row).ok());
+    let disk_health = tables.meta.get(tag::HEALTH).ok().flatten();
+    let disk_health = disk_health.and_then(|row| read_health(&row).ok());
     let time = tables.meta.get(tag::TIME).ok().flatten().and_then(|row| read_time(&row).ok());
-    to.commit(&Batch { slots: slots.collect(), disk_health: standing, time, ..Batch::default() })?;
+    to.commit(&Batch { slots: slots.collect(), disk_health, time, ..Batch::default() })?;
     if let Ok(Some(run)) = tables.meta.get(tag::RUN)
         && read_run(&run).is_ok()
     {

@@ -57,11 +57,11 @@ impl Accounts {
         count: usize,
     ) -> Result<Self, Trouble> {
         let authority = cluster.authority.to_string();
-        if let Some(kept) = plan.prepare.as_deref().map(read).transpose()?.flatten()
-            && kept.authority == authority
-            && kept.count >= count
+        if let Some(stored) = plan.prepare.as_deref().map(read).transpose()?.flatten()
+            && stored.authority == authority
+            && stored.count >= count
         {
-            return Ok(kept);
+            return Ok(stored);
         }
         let name = format!("login-{:08x}", chatty_client::chat::seed()? >> 32);
         let password = format!("{:016x}", chatty_client::chat::seed()?);
@@ -94,10 +94,10 @@ impl Accounts {
         for done in 0..self.count {
             match timeout(REGISTER_TIMEOUT, arrivals.recv()).await {
                 Ok(Some(Ok(_))) => {}
-                Ok(Some(Err(why))) => return Err(Trouble::Say(why)),
+                Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
                 Ok(None) | Err(_) => {
-                    let why = format!("only {done} of {} accounts are registered", self.count);
-                    return Err(Trouble::Say(why));
+                    let error = format!("only {done} of {} accounts are registered", self.count);
+                    return Err(Trouble::Say(error));
                 }
             }
         }
@@ -121,16 +121,16 @@ fn read(file: &Path) -> Result<Option<Accounts>, Trouble> {
     if !file.exists() {
         return Ok(None);
     }
-    let kept = serde_json::from_slice(&std::fs::read(file)?);
-    let why = |error: serde_json::Error| {
+    let stored = serde_json::from_slice(&std::fs::read(file)?);
+    let describe = |error: serde_json::Error| {
         Trouble::Say(format!("{} holds no accounts: {error}", file.display()))
     };
-    kept.map(Some).map_err(why)
+    stored.map(Some).map_err(describe)
 }
 
 /// Registers a guest as the account with the client's number.
-async fn register(accounts: Accounts, begin: ClientSetup, arrived: ArrivalSender) {
-    let ClientSetup { client, config, seed, way, attach_permit: _turn } = begin;
+async fn register(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSender) {
+    let ClientSetup { client, config, seed, way, attach_permit: _permit } = setup;
     let mut driver = way.drive(Client::new(config, seed));
     let Login { name, password, device } = accounts.login(client);
     driver.ask(Ticket(1), &RegisterAccount { name, password, device });
@@ -142,7 +142,7 @@ async fn register(accounts: Accounts, begin: ClientSetup, arrived: ArrivalSender
                 break Ok(Arrival { client, server, at: Instant::now(), outage: None });
             }
             ClientEvent::Failed { failure, .. } => break Err(failure.to_string()),
-            ClientEvent::Ended(why) => break Err(describe_end(why)),
+            ClientEvent::Ended(reason) => break Err(describe_end(reason)),
             _ => {}
         }
     };
@@ -153,17 +153,17 @@ async fn register(accounts: Accounts, begin: ClientSetup, arrived: ArrivalSender
 
 /// Logs in with only a name and a password. Returns the driver and the server's name.
 pub async fn log_in(
-    way: &Connector,
+    connector: &Connector,
     config: Config,
     seed: u64,
     login: Login,
 ) -> Result<(Driver, String), String> {
-    let mut driver = way.drive(Client::new(config, seed));
+    let mut driver = connector.drive(Client::new(config, seed));
     driver.log_in(login).map_err(|failure| failure.to_string())?;
     loop {
         match driver.next().await {
             ClientEvent::Attached(attached) => return Ok((driver, attached.server.to_string())),
-            ClientEvent::Ended(why) => return Err(describe_end(why)),
+            ClientEvent::Ended(reason) => return Err(describe_end(reason)),
             // The next server is tried.
             _ => {}
         }
@@ -180,8 +180,8 @@ pub async fn leave(mut driver: Driver) {
 }
 
 /// Describes why a session ended unexpectedly.
-pub fn describe_end(why: Option<chatty_client::Failure>) -> String {
-    why.map_or_else(|| "the session ended".to_owned(), |why| why.to_string())
+pub fn describe_end(error: Option<chatty_client::Failure>) -> String {
+    error.map_or_else(|| "the session ended".to_owned(), |error| error.to_string())
 }
 
 #[cfg(test)]
@@ -198,8 +198,8 @@ mod tests {
         let accounts =
             Accounts { authority: text("a"), count: 2, name: text("n"), password: text("p") };
         accounts.write(&file).unwrap();
-        let (kept, mode) = (read(&file).unwrap(), file.metadata().unwrap().permissions().mode());
+        let (stored, mode) = (read(&file).unwrap(), file.metadata().unwrap().permissions().mode());
         std::fs::remove_file(&file).unwrap();
-        assert!(kept.unwrap().login(1) == accounts.login(1) && mode & 0o777 == 0o600);
+        assert!(stored.unwrap().login(1) == accounts.login(1) && mode & 0o777 == 0o600);
     }
 }

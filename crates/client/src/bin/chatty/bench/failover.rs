@@ -30,7 +30,8 @@ pub(super) async fn wait_for_exit(process: &ServerProcess) -> Result<Instant, Tr
 pub(super) async fn wait_for_recovery(
     clients: usize,
     arrivals: &mut ArrivalReceiver,
-    (server, ended): (&str, Instant),
+    server: &str,
+    ended: Instant,
     within: Duration,
 ) -> Result<BTreeMap<usize, (String, Duration)>, Trouble> {
     let until = (ended + within).into();
@@ -43,7 +44,7 @@ pub(super) async fn wait_for_recovery(
                     home.insert(client, (next, at.saturating_duration_since(ended)));
                 }
             }
-            Ok(Some(Err(why))) => return Err(Trouble::Say(why)),
+            Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
             Ok(None) | Err(_) => return Err(incomplete(home.len(), clients)),
         }
     }

@@ -122,8 +122,8 @@ mod tests {
         let mut histogram = Histogram::default();
         (1..=10_000).for_each(|micros| histogram.add(micros));
         for (permille, truth) in [(500, 5000), (900, 9000), (990, 9900)] {
-            let told = histogram.permille(permille);
-            assert!(told >= truth && told <= truth + truth / 30, "{permille}: {told}");
+            let measured = histogram.permille(permille);
+            assert!(measured >= truth && measured <= truth + truth / 30, "{permille}: {measured}");
         }
         assert_eq!((histogram.max(), histogram.total()), (10_000, 10_000));
     }

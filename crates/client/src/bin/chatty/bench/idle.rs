@@ -53,7 +53,7 @@ pub async fn run(
     // By then the server has freed the memory that it used to admit them.
     match timeout(plan.seconds, arrivals.recv()).await {
         Err(_) => {}
-        Ok(Some(Err(why))) => return Err(Trouble::Say(why)),
+        Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
         Ok(_) => return Err(Trouble::Say("the clients did not stay where they were".into())),
     }
     let with_mib = process.memory()?;
@@ -76,12 +76,12 @@ pub async fn run(
     })
 }
 
-async fn run_client(begin: ClientSetup, arrived: ArrivalSender) {
-    let ClientSetup { client, config, seed, way, attach_permit: turn } = begin;
+async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
+    let ClientSetup { client, config, seed, way, attach_permit } = setup;
     let mut driver = way.drive(Client::new(config, seed));
-    let (room, mut turn) = (format!("idle-{}", client / PER_ROOM), Some(turn));
-    let ask = Ask::Open { room, last: 0, mode: Mode::Watch };
-    driver.command(Command::Ask { ticket: Ticket(1), ask });
+    let (room, mut attach_permit) = (format!("idle-{}", client / PER_ROOM), Some(attach_permit));
+    let request = Ask::Open { room, last: 0, mode: Mode::Watch };
+    driver.command(Command::Ask { ticket: Ticket(1), ask: request });
     let mut server = String::new();
     loop {
         let arrival = match driver.next().await {
@@ -95,10 +95,10 @@ async fn run_client(begin: ClientSetup, arrived: ArrivalSender) {
                 continue;
             }
             ClientEvent::Answered { ticket: Ticket(3), .. } => {
-                turn.take();
+                attach_permit.take();
                 Ok(Arrival { client, server: server.clone(), at: Instant::now(), outage: None })
             }
-            ClientEvent::Lost { why, .. } => Err(format!("client {client}: {why}")),
+            ClientEvent::Lost { why: reason, .. } => Err(format!("client {client}: {reason}")),
             ClientEvent::Failed { failure, .. } => Err(format!("client {client}: {failure}")),
             _ => continue,
         };

@@ -85,12 +85,12 @@ impl LoadClient {
         file: IdentityFile,
         shared: Arc<Shared>,
         cluster: &Cluster,
-        way: &Connector,
+        connector: &Connector,
         addrs: &[String],
     ) -> Result<Self, Trouble> {
         let nick = Shared::nick(n);
         let (token, minting) = match file.find(TIMEOUT).await? {
-            Found::Account(kept) => (kept.token(), None),
+            Found::Account(stored) => (stored.token(), None),
             Found::None(minting) => (Vec::new(), Some(minting)),
         };
         let first = addrs.get(n % addrs.len().max(1)).cloned();
@@ -108,7 +108,7 @@ impl LoadClient {
         let rooms = shared.plan.rooms_of(n);
         Ok(Self {
             n,
-            driver: way.drive(Client::new(config, seed)),
+            driver: connector.drive(Client::new(config, seed)),
             file,
             minting,
             open: BTreeMap::new(),
@@ -128,9 +128,9 @@ impl LoadClient {
 
     pub async fn run(mut self) -> Result<ClientReport, String> {
         let shared = self.shared.clone();
-        let turn = shared.joining.acquire().await;
+        let permit = shared.joining.acquire().await;
         self.open_rooms().await?;
-        drop(turn);
+        drop(permit);
         let mut start = self.shared.start.subscribe();
         self.shared.ready.fetch_add(1, Ordering::AcqRel);
         let start = loop {
@@ -167,8 +167,8 @@ impl LoadClient {
             let name = Shared::room(room);
             self.open.insert(RoomId::public(&name), room);
             let ticket = self.ticket();
-            let ask = Ask::Open { room: name, last: 0, mode: Mode::Watch };
-            self.driver.command(Command::Ask { ticket, ask });
+            let request = Ask::Open { room: name, last: 0, mode: Mode::Watch };
+            self.driver.command(Command::Ask { ticket, ask: request });
         }
         let mut left = self.rooms.len();
         while left > 0 || self.server.is_empty() {
@@ -250,7 +250,7 @@ impl LoadClient {
         let number = self.report.sent.entry(room).or_insert(0);
         let n = *number;
         *number += 1;
-        self.shared.sent.get(room).map(|said| said.fetch_add(1, Ordering::Relaxed));
+        self.shared.sent.get(room).map(|count| count.fetch_add(1, Ordering::Relaxed));
         let at = self.shared.micros().saturating_sub(late);
         let mut text = format!("{:08x} {} {n} {at} {} ", self.shared.run, self.n, self.server);
         let padding = self.shared.plan.body.saturating_sub(text.len());
@@ -263,7 +263,7 @@ impl LoadClient {
 
     fn on_event(&mut self, event: ClientEvent) -> Result<(), String> {
         match event {
-            ClientEvent::Line { line, .. } => self.on_line(&line),
+            ClientEvent::Line { line: message, .. } => self.on_message(&message),
             ClientEvent::Message(state) => {
                 let elapsed = u64::try_from(state.elapsed.as_micros()).unwrap_or(u64::MAX);
                 self.on_state(state.ticket, state.level, elapsed);
@@ -278,17 +278,17 @@ impl LoadClient {
                 if let (Some(minting), Some(account)) =
                     (self.minting.take(), self.driver.client().account())
                 {
-                    let kept = Kept::new(account, self.driver.client().token());
-                    self.file.save(&kept).map_err(|error| error.to_string())?;
+                    let stored = Kept::new(account, self.driver.client().token());
+                    self.file.save(&stored).map_err(|error| error.to_string())?;
                     drop(minting);
                 }
             }
-            ClientEvent::Lost { why, .. } => {
-                *self.report.lost_servers.entry(why.to_string()).or_insert(0) += 1;
+            ClientEvent::Lost { why: reason, .. } => {
+                *self.report.lost_servers.entry(reason.to_string()).or_insert(0) += 1;
             }
-            ClientEvent::Ended(why) => {
-                let why = why.unwrap_or(Failure::Ended);
-                return Err(self.describe_failure(&why));
+            ClientEvent::Ended(reason) => {
+                let reason = reason.unwrap_or(Failure::Ended);
+                return Err(self.describe_failure(&reason));
             }
             ClientEvent::Unreachable { .. }
             | ClientEvent::Held { .. }
@@ -326,9 +326,9 @@ impl LoadClient {
         }
     }
 
-    fn on_line(&mut self, line: &Line) {
-        let Some(room) = self.open.get(&line.event.room).copied() else { return };
-        let Some(text) = line.event.text() else { return };
+    fn on_message(&mut self, message: &Line) {
+        let Some(room) = self.open.get(&message.event.room).copied() else { return };
+        let Some(text) = message.event.text() else { return };
         // Messages from an earlier run may still arrive.
         let Some((sender, number, at, server)) = parse(text, self.shared.run) else { return };
         let numbers =
@@ -360,12 +360,12 @@ impl LoadClient {
         // Polling in thousands of clients would take CPU time from the measurement.
         self.until(end).await?;
         while Instant::now() < end + DRAIN_TIMEOUT {
-            let all_said = self.shared.finished.load(Ordering::Acquire) >= senders;
+            let all_sent = self.shared.finished.load(Ordering::Acquire) >= senders;
             let has_all = self.received.iter().all(|(room, received)| {
-                let said = self.shared.sent.get(*room);
-                said.is_none_or(|said| said.load(Ordering::Relaxed) == *received)
+                let count = self.shared.sent.get(*room);
+                count.is_none_or(|count| count.load(Ordering::Relaxed) == *received)
             });
-            if all_said && has_all && self.pending.is_empty() {
+            if all_sent && has_all && self.pending.is_empty() {
                 break;
             }
             self.until(Instant::now() + DRAIN_POLL).await?;

@@ -28,18 +28,18 @@ pub async fn run(
     server: &str,
 ) -> Result<(), Trouble> {
     let addr = cluster.address_of(server)?;
-    let people = plan.logins.unwrap_or(0);
-    let process = match people {
+    let clients = plan.logins.unwrap_or(0);
+    let process = match clients {
         0 => None,
         _ => Some(ServerProcess::find(cluster, server)?),
     };
     // The last account is the target of the guesses.
-    let accounts = Accounts::prepare(cluster, out, plan, people + 1).await?;
+    let accounts = Accounts::prepare(cluster, out, plan, clients + 1).await?;
     let _guessing = match plan.guesses {
         Some(rate) => {
-            let whose = accounts.login(people);
+            let whose = accounts.login(clients);
             Some(
-                password_guessing::run(cluster, out, plan.seconds, (addr.as_str(), whose), rate)
+                password_guessing::run(cluster, out, plan.seconds, addr.as_str(), whose, rate)
                     .await?,
             )
         }
@@ -47,15 +47,16 @@ pub async fn run(
     };
     let Some(process) = process else { return Ok(()) };
 
-    let plan = Plan { clients: people, ..plan.clone() };
+    let plan = Plan { clients, ..plan.clone() };
     let live = move |begin, arrived| run_client(accounts.clone(), begin, arrived);
     let mut arrivals = storm::spawn_clients(&plan, cluster, Roam::Only(addr), live);
     let first = storm::gather(out, &plan, &mut arrivals, SETUP_TIMEOUT).await?;
     let ended = failover::wait_for_exit(&process).await?;
     let back = failover::wait_for_recovery(
-        people,
+        clients,
         &mut arrivals,
-        (first.as_str(), ended),
+        first.as_str(),
+        ended,
         RECOVERY_TIMEOUT,
     )
     .await?;
@@ -64,17 +65,17 @@ pub async fn run(
 }
 
 /// Logs in at the chosen server, then at any server whenever the connection is lost.
-async fn run_client(accounts: Accounts, begin: ClientSetup, arrived: ArrivalSender) {
-    let ClientSetup { client, mut config, mut seed, way, attach_permit: turn } = begin;
-    let mut turn = Some(turn);
+async fn run_client(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSender) {
+    let ClientSetup { client, mut config, mut seed, way, attach_permit } = setup;
+    let mut attach_permit = Some(attach_permit);
     loop {
         let came = log_in(&way, config.clone(), seed, accounts.login(client)).await;
-        turn.take();
+        attach_permit.take();
         let (driver, arrival) = match came {
             Ok((driver, server)) => {
                 (Some(driver), Ok(Arrival { client, server, at: Instant::now(), outage: None }))
             }
-            Err(why) => (None, Err(format!("client {client}: {why}"))),
+            Err(error) => (None, Err(format!("client {client}: {error}"))),
         };
         if arrived.send(arrival).is_err() {
             return;

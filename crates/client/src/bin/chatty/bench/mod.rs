@@ -217,7 +217,7 @@ pub async fn run(
     if plan.through == BenchTransport::Web || plan.guesses.is_some() {
         websocket::probe(&addrs).await?;
     }
-    let needed = |why: &str| server.ok_or_else(|| Trouble::Usage(why.into()));
+    let needed = |reason: &str| server.ok_or_else(|| Trouble::Usage(reason.into()));
     if plan.storm {
         let server = needed("--storm needs --server: whose end to wait for")?;
         return storm::run(cluster, out, plan, server).await;
@@ -231,9 +231,9 @@ pub async fn run(
         return idle::run(cluster, out, plan, server).await;
     }
     if plan.logins.is_some() || plan.guesses.is_some() {
-        let why =
+        let reason =
             "--logins and --guesses need --server: where they are, and whose end is waited for";
-        return logins::run(cluster, out, plan, needed(why)?).await;
+        return logins::run(cluster, out, plan, needed(reason)?).await;
     }
     let shared = Arc::new(Shared {
         plan: plan.clone(),
@@ -309,14 +309,18 @@ fn run_thread(
         for (n, file) in files.collect::<Result<Vec<_>, _>>()? {
             let sockets =
                 endpoints.next().map_or(Sockets::Own, |endpoint| Sockets::Shared(endpoint.clone()));
-            let way = Connector { sockets, trust: trust.clone(), door: through.door() };
-            let member = LoadClient::new(n, file, shared.clone(), cluster, &way, addrs);
+            let connector = Connector {
+                sockets,
+                trust: trust.clone(),
+                custom_transport: through.custom_transport(),
+            };
+            let member = LoadClient::new(n, file, shared.clone(), cluster, &connector, addrs);
             tasks.spawn(member.await?.run());
         }
         let mut reports = Vec::new();
         while let Some(report) = tasks.join_next().await {
-            reports.push(report?.map_err(|why| {
-                printer::print_error(&why);
+            reports.push(report?.map_err(|error| {
+                printer::print_error(&error);
                 Trouble::Silent
             })?);
         }

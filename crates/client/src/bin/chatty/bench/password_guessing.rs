@@ -75,7 +75,8 @@ pub async fn run(
     cluster: &Cluster,
     out: Printer,
     span: Duration,
-    (addr, login): (&str, Login),
+    addr: &str,
+    login: Login,
     rate: u32,
 ) -> Result<Guesser, Trouble> {
     let config = Config {
@@ -84,12 +85,15 @@ pub async fn run(
         roam: Roam::First(addr.to_owned()),
         ..Config::default()
     };
-    let way =
-        Connector { sockets: Sockets::Own, trust: Trust::pinned(cluster.authority)?, door: None };
-    let person = LoginClient { way, config, login };
-    person.measure(out, span, None).await?;
-    let guessing = Guesser::start(&person, rate);
-    person.measure(out, span, Some((&guessing, rate))).await?;
+    let connector = Connector {
+        sockets: Sockets::Own,
+        trust: Trust::pinned(cluster.authority)?,
+        custom_transport: None,
+    };
+    let client = LoginClient { way: connector, config, login };
+    client.measure(out, span, None).await?;
+    let guessing = Guesser::start(&client, rate);
+    client.measure(out, span, Some((&guessing, rate))).await?;
     Ok(guessing)
 }
 
@@ -104,8 +108,11 @@ struct LoginClient {
 impl LoginClient {
     /// Returns a copy that connects from this local address.
     fn at(&self, address: Ipv4Addr) -> Self {
-        let way = Connector { door: Some(websocket::door(Some(address))), ..self.way.clone() };
-        Self { way, ..self.clone() }
+        let connector = Connector {
+            custom_transport: Some(websocket::custom_transport(Some(address))),
+            ..self.way.clone()
+        };
+        Self { way: connector, ..self.clone() }
     }
 
     async fn measure(
@@ -154,7 +161,7 @@ impl LoginClient {
                         break;
                     }
                     ClientEvent::Failed { failure, .. } => return Err(failure.to_string()),
-                    ClientEvent::Ended(why) => return Err(describe_end(why)),
+                    ClientEvent::Ended(reason) => return Err(describe_end(reason)),
                     _ => {}
                 }
             }

@@ -69,8 +69,8 @@ impl ServerProcess {
         let folder = cluster.folder.as_ref().zip(known);
         let folder = folder.map(|(folder, known)| folder.join("servers").join(known.name.as_str()));
         let pid = folder.and_then(|folder| pid_of(&folder));
-        let why = || Trouble::Say(format!("{server} does not run on this machine"));
-        Ok(Self { pid: pid.ok_or_else(why)? })
+        let error = || Trouble::Say(format!("{server} does not run on this machine"));
+        Ok(Self { pid: pid.ok_or_else(error)? })
     }
 
     /// The process with this ID.

@@ -80,8 +80,8 @@ pub fn print(
         count / plan.seconds.as_secs_f64()
     };
     let mut reasons: BTreeMap<String, u64> = BTreeMap::new();
-    for (why, count) in reports.iter().flat_map(|report| &report.lost_servers) {
-        *reasons.entry(why.clone()).or_insert(0) += count;
+    for (reason, count) in reports.iter().flat_map(|report| &report.lost_servers) {
+        *reasons.entry(reason.clone()).or_insert(0) += count;
     }
     let found = BenchReport {
         clients: plan.clients,
@@ -110,28 +110,28 @@ pub fn print(
         (found.repeated, "deliveries were repeated"),
         (u64::try_from(found.unanswered).unwrap_or(u64::MAX), "messages were not acknowledged"),
     ];
-    let told: Vec<_> = wrong
+    let problems: Vec<_> = wrong
         .iter()
         .filter(|(count, _)| *count > 0)
         .map(|(count, what)| format!("{count} {what}"))
         .collect();
-    if told.is_empty() { Ok(()) } else { Err(Trouble::Say(told.join(", "))) }
+    if problems.is_empty() { Ok(()) } else { Err(Trouble::Say(problems.join(", "))) }
 }
 
 /// Counts the acknowledged messages that a member of their room did not receive.
 fn lost(plan: &Plan, reports: &[ClientReport]) -> u64 {
-    let mut said: BTreeMap<usize, Vec<(usize, u64)>> = BTreeMap::new();
+    let mut sent: BTreeMap<usize, Vec<(usize, u64)>> = BTreeMap::new();
     let mut open: BTreeSet<(usize, usize, u64)> = BTreeSet::new();
     for report in reports {
         for (room, count) in &report.sent {
-            said.entry(*room).or_default().push((report.client, *count));
+            sent.entry(*room).or_default().push((report.client, *count));
         }
         open.extend(report.unanswered.iter().map(|(room, n)| (*room, report.client, *n)));
     }
     let mut lost = 0;
     for report in reports {
         for room in plan.rooms_of(report.client) {
-            for (sender, count) in said.get(&room).into_iter().flatten() {
+            for (sender, count) in sent.get(&room).into_iter().flatten() {
                 let got = report.received_numbers.get(&room).and_then(|got| got.get(sender));
                 let missing = |n: &u64| got.is_none_or(|got| !got.contains(*n));
                 let missing = (0..*count).filter(missing);
@@ -181,8 +181,8 @@ fn format_report(paint: Paint, plan: &Plan, found: &BenchReport) -> String {
         "{} said, {} unanswered, {} lost, {} repeated, {} fail-overs",
         found.said, found.unanswered, found.lost, found.repeated, found.failovers
     );
-    for (why, count) in &found.failovers_by_reason {
-        text += &format!("\n{count:>12} because: {why}");
+    for (reason, count) in &found.failovers_by_reason {
+        text += &format!("\n{count:>12} because: {reason}");
     }
     text
 }

@@ -40,9 +40,9 @@ pub async fn run(
     server: &str,
 ) -> Result<(), Trouble> {
     if !plan.clients.is_multiple_of(ROOM_MEMBERS) {
-        let why =
+        let reason =
             format!("--crowd fills rooms of {ROOM_MEMBERS}: take a multiple of it for --clients");
-        return Err(Trouble::Usage(why));
+        return Err(Trouble::Usage(reason));
     }
     let (roam, process) =
         (Roam::First(cluster.address_of(server)?), ServerProcess::find(cluster, server)?);
@@ -50,7 +50,7 @@ pub async fn run(
     let run = chatty_client::chat::seed()?;
     let groups = plan.clients / ROOM_MEMBERS;
     let live =
-        move |begin: ClientSetup, arrived: ArrivalSender| run_client(run, groups, begin, arrived);
+        move |setup: ClientSetup, arrived: ArrivalSender| run_client(run, groups, setup, arrived);
     let mut arrivals = storm::spawn_clients(plan, cluster, roam, live);
     let first = storm::gather(out, plan, &mut arrivals, SETUP_TIMEOUT).await?;
 
@@ -58,7 +58,8 @@ pub async fn run(
     let home = failover::wait_for_recovery(
         plan.clients,
         &mut arrivals,
-        (first.as_str(), ended),
+        first.as_str(),
+        ended,
         RECOVERY_TIMEOUT,
     )
     .await?;
@@ -99,7 +100,7 @@ impl Machine for UpdateClient {
     fn poll(&mut self) -> Option<Step<Told>> {
         Some(match self.0.poll_output()? {
             Output::Emit(event) => Step::Tell(Told::Event(event)),
-            Output::Tell(fact) => Step::Tell(Told::Fact(fact)),
+            Output::Tell(update) => Step::Tell(Told::Fact(update)),
             output => Step::Do(output),
         })
     }
@@ -124,8 +125,8 @@ struct ResyncClient {
     list: Option<Ticket>,
 }
 
-async fn run_client(run: u64, groups: usize, begin: ClientSetup, arrived: ArrivalSender) {
-    let ClientSetup { client, config, seed, way, attach_permit: turn } = begin;
+async fn run_client(run: u64, groups: usize, setup: ClientSetup, arrived: ArrivalSender) {
+    let ClientSetup { client, config, seed, way, attach_permit } = setup;
     let names = rooms_of(client, groups).map(|room| format!("crowd-{run:016x}-{room}"));
     let mut home = ResyncClient {
         driver: way.drive(UpdateClient(Client::new(config, seed))),
@@ -136,8 +137,8 @@ async fn run_client(run: u64, groups: usize, begin: ClientSetup, arrived: Arriva
     };
     for room in names.clone() {
         home.command(|ticket| {
-            let ask = Ask::Open { room, last: 0, mode: Mode::Join };
-            Command::Ask { ticket, ask }
+            let request = Ask::Open { room, last: 0, mode: Mode::Join };
+            Command::Ask { ticket, ask: request }
         });
     }
     // Each client posts in one of its rooms, so that every room has unread messages.
@@ -147,19 +148,19 @@ async fn run_client(run: u64, groups: usize, begin: ClientSetup, arrived: Arriva
             Command::Send { ticket, to, text, level: Level::Stored }
         });
     }
-    let mut turn = Some(turn);
+    let mut attach_permit = Some(attach_permit);
     let mut was_home = false;
     loop {
-        let told = home.driver.next().await;
-        let result = home.handle_output(told);
-        if turn.is_some() && home.rooms.values().all(|room| room.is_open) {
-            turn = None;
+        let output = home.driver.next().await;
+        let result = home.handle_output(output);
+        if attach_permit.is_some() && home.rooms.values().all(|room| room.is_open) {
+            attach_permit = None;
         }
         let is_home = home.is_synced();
         let came = is_home && !was_home;
         was_home = is_home;
         let arrival = match result {
-            Err(why) => Err(format!("client {client}: {why}")),
+            Err(error) => Err(format!("client {client}: {error}")),
             Ok(()) if came => {
                 let server = home.server.clone();
                 Ok(Arrival { client, server, at: Instant::now(), outage: None })
@@ -192,8 +193,8 @@ impl ResyncClient {
         self.list.is_none() && self.rooms.values().all(|room| room.is_listed && room.is_full)
     }
 
-    fn handle_output(&mut self, told: Told) -> Result<(), String> {
-        match told {
+    fn handle_output(&mut self, output: Told) -> Result<(), String> {
+        match output {
             Told::Event(ClientEvent::Attached(attached)) => {
                 self.server = attached.server.to_string();
                 self.resubscribe();
@@ -209,11 +210,13 @@ impl ResyncClient {
                 }
             }
             Told::Event(ClientEvent::Failed { failure, .. }) => return Err(failure.to_string()),
-            Told::Event(ClientEvent::Ended(why)) => {
-                return Err(why.map_or_else(|| "it ended".to_owned(), |why| why.to_string()));
+            Told::Event(ClientEvent::Ended(reason)) => {
+                return Err(
+                    reason.map_or_else(|| "it ended".to_owned(), |reason| reason.to_string())
+                );
             }
             Told::Event(_) => {}
-            Told::Fact(fact) => self.apply_update(&fact),
+            Told::Fact(update) => self.apply_update(&update),
         }
         Ok(())
     }
@@ -232,14 +235,14 @@ impl ResyncClient {
         open.into_iter().for_each(|room| self.watch(room));
     }
 
-    fn apply_update(&mut self, fact: &Fact) {
-        if let Some(mine) = ConversationsUpdate::read(fact) {
+    fn apply_update(&mut self, update: &Fact) {
+        if let Some(mine) = ConversationsUpdate::read(update) {
             for conversation in mine.conversations {
                 if let Some(room) = self.rooms.get_mut(&conversation.room) {
                     room.is_listed = true;
                 }
             }
-        } else if let Some(people) = MembersUpdate::read(fact)
+        } else if let Some(people) = MembersUpdate::read(update)
             && let Some(room) = self.rooms.get_mut(&people.room)
         {
             room.is_full = usize::try_from(people.here) == Ok(ROOM_MEMBERS);

@@ -98,11 +98,11 @@ impl FailoverReport {
     /// A human-readable summary of what the clients recovered, where, and how long it took.
     pub(super) fn summary(&self, what: &str) -> String {
         let Self { clients, p50_ms, p99_ms, max_ms, .. } = self;
-        let places: Vec<_> = self.servers.iter().map(|(s, n)| format!("{n} on {s}")).collect();
+        let counts: Vec<_> = self.servers.iter().map(|(s, n)| format!("{n} on {s}")).collect();
         format!(
             "{clients} clients {what} again: {}; that took p50 {p50_ms:.0} ms, \
              p99 {p99_ms:.0} ms, max {max_ms:.0} ms",
-            places.join(", ")
+            counts.join(", ")
         )
     }
 }
@@ -130,7 +130,7 @@ pub async fn run(
                 let before = outages.remove(&client).map_or(Duration::ZERO, |(_, outage)| outage);
                 outages.insert(client, (server, before + outage.unwrap_or_default()));
             }
-            Ok(Some(Err(why))) => return Err(Trouble::Say(why)),
+            Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
             Ok(None) | Err(_) => return Err(incomplete(outages.len(), plan.clients)),
         }
     }
@@ -166,7 +166,7 @@ pub(super) async fn wait_for_attach(
     while here.len() < plan.clients {
         match timeout_at(until, arrivals.recv()).await {
             Ok(Some(Ok(Arrival { client, server, .. }))) => here.insert(client, server),
-            Ok(Some(Err(why))) => return Err(Trouble::Say(why)),
+            Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
             Ok(None) | Err(_) => return Err(incomplete(here.len(), plan.clients)),
         };
     }
@@ -227,25 +227,29 @@ fn run_thread<L, F>(
         };
         let mine: Vec<usize> = (thread..plan.clients).step_by(plan.threads()).collect();
         // The initial connections are paced. Only the reconnections are a storm.
-        let turns = Arc::new(Semaphore::new(ATTACHING));
+        let permits = Arc::new(Semaphore::new(ATTACHING));
         for together in mine.chunks(CLIENTS_PER_SOCKET) {
             let shared = || Endpoint::client().map(Sockets::Shared);
             let sockets = match plan.through {
                 BenchTransport::Quic => shared().map_err(|error| error.to_string())?,
                 BenchTransport::Web => Sockets::Own,
             };
-            let way = Connector { sockets, trust: trust.clone(), door: plan.through.door() };
+            let connector = Connector {
+                sockets,
+                trust: trust.clone(),
+                custom_transport: plan.through.custom_transport(),
+            };
             for client in together {
                 let seed = chatty_client::chat::seed().map_err(|error| error.to_string())?;
-                let turn = turns.clone().acquire_owned().await.map_err(|e| e.to_string())?;
-                let begin = ClientSetup {
+                let permit = permits.clone().acquire_owned().await.map_err(|e| e.to_string())?;
+                let setup = ClientSetup {
                     client: *client,
                     config: config.clone(),
                     seed,
-                    way: way.clone(),
-                    attach_permit: turn,
+                    way: connector.clone(),
+                    attach_permit: permit,
                 };
-                tokio::spawn(live(begin, arrived.clone()));
+                tokio::spawn(live(setup, arrived.clone()));
             }
         }
         arrived.closed().await;
@@ -256,26 +260,26 @@ fn run_thread<L, F>(
         Ok(runtime) => runtime.block_on(clients),
         Err(error) => Err(error.to_string()),
     };
-    if let Err(why) = result {
+    if let Err(cause) = result {
         // If the receiver is gone, the benchmark is over.
-        let _ = arrived.send(Err(why));
+        let _ = arrived.send(Err(cause));
     }
 }
 
-async fn run_client(begin: ClientSetup, arrived: ArrivalSender) {
-    let ClientSetup { client, config, seed, way, attach_permit: turn } = begin;
+async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
+    let ClientSetup { client, config, seed, way, attach_permit } = setup;
     let mut driver = way.drive(Client::new(config, seed));
-    let mut turn = Some(turn);
+    let mut attach_permit = Some(attach_permit);
     let room = format!("storm-{}", client / PER_ROOM);
-    let ask = Ask::Open { room, last: 0, mode: Mode::Watch };
-    driver.command(Command::Ask { ticket: Ticket(1), ask });
+    let request = Ask::Open { room, last: 0, mode: Mode::Watch };
+    driver.command(Command::Ask { ticket: Ticket(1), ask: request });
     let mut opened = false;
-    let mut place = String::new();
+    let mut location = String::new();
     loop {
         let arrival = match driver.next().await {
             ClientEvent::Attached(attached) => {
-                place = attached.server.to_string();
-                let (server, at, outage) = (place.clone(), Instant::now(), attached.outage);
+                location = attached.server.to_string();
+                let (server, at, outage) = (location.clone(), Instant::now(), attached.outage);
                 let arrival = Arrival { client, server, at, outage };
                 // The first arrival is reported only once the room is open.
                 if !opened {
@@ -285,12 +289,14 @@ async fn run_client(begin: ClientSetup, arrived: ArrivalSender) {
             }
             ClientEvent::Answered { .. } => {
                 opened = true;
-                turn.take();
-                let (server, at) = (place.clone(), Instant::now());
+                attach_permit.take();
+                let (server, at) = (location.clone(), Instant::now());
                 Ok(Arrival { client, server, at, outage: None })
             }
             ClientEvent::Failed { failure, .. } => Err(failure.to_string()),
-            ClientEvent::Ended(why) => Err(why.map_or_else(String::new, |why| why.to_string())),
+            ClientEvent::Ended(reason) => {
+                Err(reason.map_or_else(String::new, |reason| reason.to_string()))
+            }
             _ => continue,
         };
         if arrived.send(arrival).is_err() {

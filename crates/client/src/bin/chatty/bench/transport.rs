@@ -33,17 +33,17 @@ impl BenchTransport {
     }
 
     /// The custom transport that replaces the client's sockets, if any.
-    pub fn door(self) -> Option<Door> {
+    pub fn custom_transport(self) -> Option<Door> {
         match self {
             Self::Quic => None,
-            Self::Web => Some(websocket::door(None)),
+            Self::Web => Some(websocket::custom_transport(None)),
         }
     }
 
     /// The client's timeouts. The web app gets fewer signs of life from its server, so it waits
     /// longer.
-    pub fn timing(self, patience: Duration) -> Timing {
-        let timing = Timing { patience, ..Timing::default() };
+    pub fn timing(self, timeout: Duration) -> Timing {
+        let timing = Timing { patience: timeout, ..Timing::default() };
         let ms = Duration::from_millis;
         match self {
             Self::Quic => timing,
@@ -58,15 +58,15 @@ pub struct Connector {
     pub sockets: Sockets,
     pub trust: Trust,
     /// A custom transport, used instead of the sockets.
-    pub door: Option<Door>,
+    pub custom_transport: Option<Door>,
 }
 
 impl Connector {
     /// Creates a driver for a client. Must be called inside a runtime.
     pub fn drive<M: Machine>(&self, machine: M) -> Driver<M> {
         let driver = Driver::of(machine, self.sockets.clone(), self.trust.clone());
-        match &self.door {
-            Some(door) => driver.through(door.clone()),
+        match &self.custom_transport {
+            Some(transport) => driver.through(transport.clone()),
             None => driver,
         }
     }
@@ -74,7 +74,7 @@ impl Connector {
 
 /// Raises the limit on open files, 1,024 by default, to fit this many clients. Each client may need
 /// a second file for its account's lock.
-pub fn raise_file_limit(clients: usize, through: BenchTransport) -> Result<(), Trouble> {
+pub fn raise_file_limit(clients: usize, transport: BenchTransport) -> Result<(), Trouble> {
     let clients = u64::try_from(clients).unwrap_or(u64::MAX);
     let (now, most) = getrlimit(Resource::RLIMIT_NOFILE)?;
     let allowed = clients.saturating_mul(2).saturating_add(OTHER_FILES).min(most).max(now);
@@ -82,12 +82,12 @@ pub fn raise_file_limit(clients: usize, through: BenchTransport) -> Result<(), T
         setrlimit(Resource::RLIMIT_NOFILE, allowed, most)?;
     }
     // Over QUIC many clients share a socket.
-    if through == BenchTransport::Web && allowed < clients.saturating_add(OTHER_FILES) {
-        let why = format!(
+    if transport == BenchTransport::Web && allowed < clients.saturating_add(OTHER_FILES) {
+        let reason = format!(
             "this process can open {most} files, too few for {clients} web clients; raise its \
              hard limit (`ulimit -Hn`), or use fewer"
         );
-        return Err(Trouble::Say(why));
+        return Err(Trouble::Say(reason));
     }
     Ok(())
 }

@@ -31,20 +31,20 @@ const HEAD_BYTES_MAX: usize = 16 << 10;
 const HEAD_END: &[u8] = b"\r\n\r\n";
 
 /// The WebSocket transport. It connects from the given local address, or from the default one.
-pub fn door(from: Option<Ipv4Addr>) -> Door {
+pub fn custom_transport(from: Option<Ipv4Addr>) -> Door {
     Arc::new(move |addr| -> Opening { Box::pin(connect(addr, from)) })
 }
 
 /// Checks that at least one of these servers accepts web clients.
 pub async fn probe(addrs: &[String]) -> Result<(), Trouble> {
-    let mut whys = Vec::new();
+    let mut reasons = Vec::new();
     for addr in addrs {
         match open(addr, None).await {
             Ok(_) => return Ok(()),
-            Err(why) => whys.push(format!("{addr}: {why}")),
+            Err(error) => reasons.push(format!("{addr}: {error}")),
         }
     }
-    Err(Trouble::Say(format!("no server accepts web clients: {}", whys.join("; "))))
+    Err(Trouble::Say(format!("no server accepts web clients: {}", reasons.join("; "))))
 }
 
 async fn connect(addr: String, from: Option<Ipv4Addr>) -> Result<Streams, String> {
@@ -54,7 +54,7 @@ async fn connect(addr: String, from: Option<Ipv4Addr>) -> Result<Streams, String
 }
 
 async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<WebSocketIo> {
-    let _turn = OPENING.acquire().await.map_err(io::Error::other)?;
+    let _permit = OPENING.acquire().await.map_err(io::Error::other)?;
     let found = lookup_host(addr).await?.find(|found| found.ip().to_canonical().is_loopback());
     let near = || io::Error::other("only servers on this machine accept unencrypted web clients");
     let server = found.ok_or_else(near)?;
@@ -67,16 +67,16 @@ async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<WebSocketIo> {
         }
     };
     stream.set_nodelay(true)?;
-    let asked = format!(
+    let request = format!(
         "GET /ws HTTP/1.1\r\nHost: {addr}\r\nOrigin: http://{addr}\r\nConnection: Upgrade\r\n\
          Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: chatty-c.1\r\n\
          Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
     );
-    stream.write_all(asked.as_bytes()).await?;
+    stream.write_all(request.as_bytes()).await?;
     let (head, rest) = read_head(&mut stream).await?;
     if !head.starts_with(b"HTTP/1.1 101") {
-        let why = [head, rest].concat();
-        return Err(io::Error::other(String::from_utf8_lossy(&why).into_owned()));
+        let reason = [head, rest].concat();
+        return Err(io::Error::other(String::from_utf8_lossy(&reason).into_owned()));
     }
     let config = WebSocketConfig::default().read_buffer_size(READ_BYTES);
     let socket =
@@ -86,13 +86,13 @@ async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<WebSocketIo> {
 
 /// Returns the response head and any bytes that followed it.
 async fn read_head(stream: &mut TcpStream) -> io::Result<(Vec<u8>, Vec<u8>)> {
-    let mut come = Vec::with_capacity(READ_BYTES);
+    let mut received = Vec::with_capacity(READ_BYTES);
     loop {
-        if let Some(at) = come.windows(HEAD_END.len()).position(|bytes| bytes == HEAD_END) {
-            let rest = come.split_off(at + HEAD_END.len());
-            return Ok((come, rest));
+        if let Some(at) = received.windows(HEAD_END.len()).position(|bytes| bytes == HEAD_END) {
+            let rest = received.split_off(at + HEAD_END.len());
+            return Ok((received, rest));
         }
-        if come.len() > HEAD_BYTES_MAX || stream.read_buf(&mut come).await? == 0 {
+        if received.len() > HEAD_BYTES_MAX || stream.read_buf(&mut received).await? == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
     }
@@ -114,8 +114,8 @@ impl AsyncRead for WebSocketIo {
         while self.unread.is_empty() {
             match ready!(self.socket.poll_next_unpin(context)) {
                 Some(Ok(Message::Binary(bytes))) => self.unread = bytes,
-                Some(Ok(Message::Close(Some(why)))) => {
-                    return Poll::Ready(Err(io::Error::other(why.to_string())));
+                Some(Ok(Message::Close(Some(reason)))) => {
+                    return Poll::Ready(Err(io::Error::other(reason.to_string())));
                 }
                 Some(Ok(Message::Close(None))) | None => return Poll::Ready(Ok(())),
                 // Pings are answered by the library.
@@ -179,13 +179,13 @@ mod tests {
             socket.next().await.unwrap().unwrap()
         };
         let client = async {
-            let (mut streams, mut heard) = (connect(addr, None).await.unwrap(), [0; 5]);
-            streams.from.read_exact(&mut heard).await.unwrap();
-            streams.to.write_all(&heard).await.unwrap();
+            let (mut streams, mut received) = (connect(addr, None).await.unwrap(), [0; 5]);
+            streams.from.read_exact(&mut received).await.unwrap();
+            streams.to.write_all(&received).await.unwrap();
             tokio::io::AsyncWriteExt::flush(&mut streams.to).await.unwrap();
-            heard
+            received
         };
-        let (said, heard) = tokio::join!(server, client);
-        assert_eq!((said, &heard), (Message::binary("hello"), b"hello"));
+        let (sent, received) = tokio::join!(server, client);
+        assert_eq!((sent, &received), (Message::binary("hello"), b"hello"));
     }
 }

@@ -38,48 +38,52 @@ struct ResetObject<'a> {
 }
 
 pub async fn register(
-    run: &CommandContext,
+    context: &CommandContext,
     name: Option<&str>,
     file: Option<&Path>,
 ) -> Result<(), Trouble> {
     let password = PasswordSource::new(file)?.next_new("new password")?;
-    let chat = run.connect(Answers::Anywhere).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
     let nick = chat.state().nick;
     let name = name.unwrap_or(&nick);
     chat.register(name, password).await?;
     let object = DoneObject { kind: "registered", nick: Some(name), ..Default::default() };
-    run.out.print(&object, |_| {
+    context.out.print(&object, |_| {
         let name = sanitize::one_line(name);
         format!("registered {name}; to log in on another computer: chatty login {name}")
     })
 }
 
-pub async fn login(run: &CommandContext, name: &str, file: Option<&Path>) -> Result<(), Trouble> {
+pub async fn login(
+    context: &CommandContext,
+    name: &str,
+    file: Option<&Path>,
+) -> Result<(), Trouble> {
     let password = PasswordSource::new(file)?.next("password")?;
-    let start = async |options| Chat::log_in(&run.cluster, options, name, password).await;
-    let (called, nick) = sign_in(run, name, start).await?;
+    let start = async |options| Chat::log_in(&context.cluster, options, name, password).await;
+    let (called, nick) = sign_in(context, name, start).await?;
     let object = DoneObject { kind: "login", nick: Some(&called), ..Default::default() };
-    run.out.print(&object, |_| {
+    context.out.print(&object, |_| {
         let called = sanitize::one_line(&called);
         format!("logged in as {called}; to chat: chatty --nick {}", sanitize::one_line(nick))
     })?;
-    remember(&run.cluster);
+    remember(&context.cluster);
     Ok(())
 }
 
 /// Runs a session that `start` logs in, and stores the account on this computer. Returns the account's current name,
 /// and the `--nick` under which it is stored.
 pub async fn sign_in<'a>(
-    run: &CommandContext,
+    context: &CommandContext,
     name: &'a str,
     start: impl AsyncFnOnce(Options) -> Result<(Chat, Events), ConnectError>,
 ) -> Result<(String, &'a str), Trouble> {
     // The account is stored under its name. The suffix only distinguishes it from others with that
     // name.
     let nick = name.split('~').next().unwrap_or(name);
-    let options = run.args.options(Answers::Anywhere, TIMEOUT)?;
+    let options = context.args.options(Answers::Anywhere, TIMEOUT)?;
     let options = Options { nick: Some(nick.to_owned()), outbox: OutboxAt::Nowhere, ..options };
-    let before = stored_account(&run.cluster, &options, nick);
+    let before = stored_account(&context.cluster, &options, nick);
     let (chat, events) = start(options).await?;
     tokio::spawn(log_events(events));
     let attached = chat.attached().await;
@@ -113,20 +117,22 @@ pub fn stored_account(
     Some((file, account))
 }
 
-pub async fn password(run: &CommandContext, file: Option<&Path>) -> Result<(), Trouble> {
+pub async fn password(context: &CommandContext, file: Option<&Path>) -> Result<(), Trouble> {
     let mut passwords = PasswordSource::new(file)?;
     let old = passwords.next("current password")?;
     let new = passwords.next_new("new password")?;
-    let chat = run.connect(Answers::Anywhere).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
     chat.change_password(old, new).await?;
     let nick = chat.state().nick;
     let object = DoneObject { kind: "password", nick: Some(&nick), ..Default::default() };
-    run.out.print(&object, |_| "password changed; your other devices must log in again".to_owned())
+    context
+        .out
+        .print(&object, |_| "password changed; your other devices must log in again".to_owned())
 }
 
-pub async fn devices(run: &CommandContext, take_back: Option<DeviceId>) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
-    if let Some(device) = take_back {
+pub async fn devices(context: &CommandContext, revoke: Option<DeviceId>) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
+    if let Some(device) = revoke {
         chat.take_back(device).await?;
     }
     let devices = chat.devices().await?;
@@ -141,7 +147,7 @@ pub async fn devices(run: &CommandContext, take_back: Option<DeviceId>) -> Resul
     let notices: String = resets.iter().map(notice).collect();
     for (nth, device) in devices.iter().enumerate() {
         let below = if nth + 1 == devices.len() { notices.as_str() } else { "" };
-        run.out.print(&object_of(device, &resets), |paint| {
+        context.out.print(&object_of(device, &resets), |paint| {
             let name = sanitize::one_line(&device.name);
             let this = if device.whose == Whose::This { " (this device)" } else { "" };
             let since = paint.dim(&format!("since {}", format_time(device.since_ms)));

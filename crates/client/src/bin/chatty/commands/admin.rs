@@ -65,9 +65,9 @@ impl<'a> AccountObject<'a> {
             Seen::Unknown => "away".to_owned(),
         };
         let rooms = crate::output::printer::count(resident.rooms.into(), "room", "rooms");
-        let office = role_name(resident.rank).map_or(String::new(), |office| format!(", {office}"));
+        let role = role_name(resident.rank).map_or(String::new(), |role| format!(", {role}"));
         let suspended = if resident.suspended.is_some() { ", suspended" } else { "" };
-        format!("{nick:<20} {kind:<10} {rooms:>9}  {seen}{office}{suspended}")
+        format!("{nick:<20} {kind:<10} {rooms:>9}  {seen}{role}{suspended}")
     }
 }
 
@@ -79,18 +79,18 @@ struct RoomSummaryObject<'a> {
     ops: u32,
 }
 
-pub async fn people(run: &CommandContext) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::ThatServer).await?;
+pub async fn people(context: &CommandContext) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::ThatServer).await?;
     for resident in chat.people_of_cluster().await? {
-        run.out.print(&AccountObject::of(&resident), |_| AccountObject::line(&resident))?;
+        context.out.print(&AccountObject::of(&resident), |_| AccountObject::line(&resident))?;
     }
     Ok(())
 }
 
-pub async fn rooms(run: &CommandContext) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::ThatServer).await?;
+pub async fn rooms(context: &CommandContext) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::ThatServer).await?;
     for Place { name, members, ops, .. } in chat.rooms_of_cluster().await? {
-        run.out.print(&RoomSummaryObject { room: &name, members, ops }, |_| {
+        context.out.print(&RoomSummaryObject { room: &name, members, ops }, |_| {
             let members = crate::output::printer::count(members.into(), "member", "members");
             let ops = if ops == 0 {
                 "no op".into()
@@ -105,57 +105,59 @@ pub async fn rooms(run: &CommandContext) -> Result<(), Trouble> {
 
 /// Suspends a user for this many days, or permanently.
 pub async fn suspend(
-    run: &CommandContext,
-    whom: &str,
+    context: &CommandContext,
+    nick: &str,
     days: Option<u32>,
     reason: Option<&str>,
 ) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
     let term = match days {
         Some(days) => Term::Until(in_days(chat, days).await?),
         None => Term::ForGood,
     };
-    chat.suspend(whom, term, reason.unwrap_or_default()).await?;
-    confirm(run.out, "suspended", whom, reason)
+    chat.suspend(nick, term, reason.unwrap_or_default()).await?;
+    confirm(context.out, "suspended", nick, reason)
 }
 
 /// Lifts a suspension.
-pub async fn readmit(run: &CommandContext, whom: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
-    chat.suspend(whom, Term::Over, "").await?;
-    confirm(run.out, "readmitted", whom, None)
+pub async fn readmit(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
+    chat.suspend(nick, Term::Over, "").await?;
+    confirm(context.out, "readmitted", nick, None)
 }
 
 fn confirm(
     out: Printer,
     kind: &'static str,
-    whom: &str,
+    nick: &str,
     reason: Option<&str>,
 ) -> Result<(), Trouble> {
-    let object = DoneObject { kind, nick: Some(whom), reason, ..Default::default() };
-    out.print(&object, |_| format!("{} is {kind}", sanitize::one_line(whom)))
+    let object = DoneObject { kind, nick: Some(nick), reason, ..Default::default() };
+    out.print(&object, |_| format!("{} is {kind}", sanitize::one_line(nick)))
 }
 
-pub async fn free(run: &CommandContext, whom: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
-    chat.free_name(whom).await?;
-    let object = DoneObject { kind: "freed", nick: Some(whom), ..Default::default() };
-    run.out.print(&object, |_| format!("the name {} is available again", sanitize::one_line(whom)))
+pub async fn free(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
+    chat.free_name(nick).await?;
+    let object = DoneObject { kind: "freed", nick: Some(nick), ..Default::default() };
+    context
+        .out
+        .print(&object, |_| format!("the name {} is available again", sanitize::one_line(nick)))
 }
 
 pub async fn appoint(
-    run: &CommandContext,
+    context: &CommandContext,
     first: &str,
-    whom: Option<&str>,
-    office: Option<Office>,
+    nick: Option<&str>,
+    role: Option<Office>,
 ) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
-    match (whom, office) {
-        (Some(whom), _) => assign_role(chat, run.out, Some(first), whom, Rank::Op).await,
-        (None, Some(office)) => assign_role(chat, run.out, None, first, office.into()).await,
+    let chat = context.connect(Answers::Anywhere).await?;
+    match (nick, role) {
+        (Some(nick), _) => assign_role(chat, context.out, Some(first), nick, Rank::Op).await,
+        (None, Some(role)) => assign_role(chat, context.out, None, first, role.into()).await,
         (None, None) => {
-            let why = "name the room to make them a moderator of, or use --as to set their role in the cluster";
-            Err(Trouble::Usage(why.into()))
+            let reason = "name the room to make them a moderator of, or use --as to set their role in the cluster";
+            Err(Trouble::Usage(reason.into()))
         }
     }
 }
@@ -164,19 +166,19 @@ async fn assign_role(
     chat: &Chat,
     out: Printer,
     room: Option<&str>,
-    whom: &str,
+    nick: &str,
     rank: Rank,
 ) -> Result<(), Trouble> {
-    chat.appoint(room, whom, rank).await?;
+    chat.appoint(room, nick, rank).await?;
     let what = match (room, role_name(rank)) {
         (Some(_), _) => "op",
-        (None, Some(office)) => office,
+        (None, Some(role)) => role,
         (None, None) => "member",
     };
     let rank = Some(what.to_owned());
-    let object = DoneObject { kind: "role", room, nick: Some(whom), rank, ..Default::default() };
+    let object = DoneObject { kind: "role", room, nick: Some(nick), rank, ..Default::default() };
     out.print(&object, |_| {
-        let place = room.map_or("the cluster".into(), sanitize::one_line);
-        format!("{} is now {what} of {place}", sanitize::one_line(whom))
+        let scope = room.map_or("the cluster".into(), sanitize::one_line);
+        format!("{} is now {what} of {scope}", sanitize::one_line(nick))
     })
 }

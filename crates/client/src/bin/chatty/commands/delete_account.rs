@@ -34,20 +34,20 @@ struct DeletedObject<'a> {
     messages: bool,
 }
 
-pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
+pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
     let Arguments { user, messages, yes } = arguments;
     if !yes && !io::stdin().is_terminal() {
-        let why = "deleting an account can't be undone; pass --yes to confirm";
-        return Err(Trouble::Usage(why.into()));
+        let reason = "deleting an account can't be undone; pass --yes to confirm";
+        return Err(Trouble::Usage(reason.into()));
     }
     // Connecting would create an account, and deleting that one would look like success.
-    let options = run.args.options(Answers::Anywhere, TIMEOUT)?;
-    let stored_as = options.nick.clone().unwrap_or_else(|| nick_in(&run.cluster));
-    if stored_account(&run.cluster, &options, &stored_as).is_none() {
-        let why = "no account is stored here; choose one with --nick or --identity, or run `chatty login` first";
-        return Err(Trouble::Say(why.into()));
+    let options = context.args.options(Answers::Anywhere, TIMEOUT)?;
+    let stored_as = options.nick.clone().unwrap_or_else(|| nick_in(&context.cluster));
+    if stored_account(&context.cluster, &options, &stored_as).is_none() {
+        let reason = "no account is stored here; choose one with --nick or --identity, or run `chatty login` first";
+        return Err(Trouble::Say(reason.into()));
     }
-    let chat = run.connect(Answers::Anywhere).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
     let user = user.as_deref().map(|user| user.trim_start_matches('@'));
     let nick = user.map_or_else(|| chat.state().nick, str::to_owned);
     let name = sanitize::one_line(&nick);
@@ -58,16 +58,16 @@ pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trou
     }
     chat.delete_account(user, *messages).await?;
     let object = DeletedObject { kind: "account-deleted", nick: &nick, messages: *messages };
-    run.out.print(&object, |_| deletion.result())
+    context.out.print(&object, |_| deletion.result())
 }
 
 /// Asks on the terminal, in another thread so that the session stays alive.
 pub async fn confirm(warning: String, question: &'static str) -> Result<bool, Trouble> {
-    let ask = move || -> io::Result<bool> {
+    let confirm = move || -> io::Result<bool> {
         write!(io::stderr(), "{warning}\n{question} [y/N] ")?;
         let mut answer = String::new();
         io::stdin().read_line(&mut answer)?;
         Ok(["y", "yes"].contains(&answer.trim().to_lowercase().as_str()))
     };
-    Ok(tokio::task::spawn_blocking(ask).await??)
+    Ok(tokio::task::spawn_blocking(confirm).await??)
 }

@@ -43,15 +43,15 @@ struct DownloadedObject<'a> {
     file: FileObject<'a>,
 }
 
-pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
+pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
     let output = arguments.output.as_deref();
     let is_stdout = output.is_some_and(|path| path == "-" || path == "/dev/stdout");
     if is_stdout && io::stdout().is_terminal() {
-        let why = "a file could disturb your terminal; pipe it to a program, or use -o FILE";
-        return Err(Trouble::Usage(why.into()));
+        let reason = "a file could disturb your terminal; pipe it to a program, or use -o FILE";
+        return Err(Trouble::Usage(reason.into()));
     }
     let conversation = arguments.message.conversation()?;
-    let chat = run.connect_for_transfer().await?;
+    let chat = context.connect_for_transfer().await?;
     let message = arguments.message.find_in(chat, &conversation).await?;
     let Some(file) = &message.file else {
         return Err(Trouble::Say(format!(
@@ -85,7 +85,7 @@ pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trou
         path: &path,
         file: FileObject::new(file, message.caption()),
     };
-    run.out.print(&object, |_| one_line(&format!("saved {path} ({})", format_size(file.size))))
+    context.out.print(&object, |_| one_line(&format!("saved {path} ({})", format_size(file.size))))
 }
 
 struct Download<'a> {

@@ -34,8 +34,8 @@ struct ExportedObject<'a> {
     complete: bool,
 }
 
-pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
-    let (chat, folder) = (run.connect_for_transfer().await?, arguments.folder.as_path());
+pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
+    let (chat, folder) = (context.connect_for_transfer().await?, arguments.folder.as_path());
     let mut step = chat.export_step(None).await?;
     let writer = Writer::create(folder, step.cluster).map_err(write_failed(folder))?;
     let spinner = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);
@@ -51,7 +51,7 @@ pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trou
     let path = folder.to_string_lossy();
     let object =
         ExportedObject { kind: "exported", path: &path, summary, complete: export.is_complete };
-    run.out.print(&object, |_| one_line(&format!("exported to {path}: {summary}")))
+    context.out.print(&object, |_| one_line(&format!("exported to {path}: {summary}")))
 }
 
 fn write_failed(folder: &Path) -> impl Fn(io::Error) -> Trouble {
@@ -77,11 +77,11 @@ impl Export<'_> {
         loop {
             let page = self.chat.page_after(room, after).await?;
             self.is_complete &= page.complete;
-            for line in &page.lines {
-                if let Some((message, file)) = line.identity().zip(line.event.details().file) {
+            for entry in &page.lines {
+                if let Some((message, file)) = entry.identity().zip(entry.event.details().file) {
                     self.file(message, &file).await?;
                 }
-                self.writer.message(&line.event, members).map_err(write_failed(self.folder))?;
+                self.writer.message(&entry.event, members).map_err(write_failed(self.folder))?;
                 self.spinner.set_message(self.writer.summary().to_string());
             }
             after = match page.lines.last() {
@@ -94,14 +94,15 @@ impl Export<'_> {
 
     /// Saves a file, or warns that it can't be had. Fails if trying again may get it.
     async fn file(&self, message: Identity, file: &Attachment) -> Result<(), Trouble> {
-        let why = match self.download(message, file).await {
+        let cause = match self.download(message, file).await {
             Ok(true) => return Ok(()),
             Ok(false) => "no reachable server has all of it".to_owned(),
             Err(TransferFailure::Refused(refusal)) => refusal.to_string(),
             Err(TransferFailure::Request(Failure::Refused(_, reason))) => reason,
             Err(failure) => return Err(failure.into()),
         };
-        let warning = format!("left out the file {} of message {}: {why}", file.name, message.mid);
+        let warning =
+            format!("left out the file {} of message {}: {cause}", file.name, message.mid);
         self.spinner.suspend(|| printer::print_error(&one_line(&warning)));
         Ok(())
     }

@@ -16,16 +16,18 @@ struct Health {
 }
 
 pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
-    let ask = |(name, address): (String, String)| {
+    let check_server = |(name, address): (String, String)| {
         (name, tokio::spawn(problems_at(cluster.clone(), address)))
     };
     let learned = cluster.learned_servers().into_iter().map(|it| (it.name.to_string(), it.addr));
-    let queries: Vec<_> = named_addresses(cluster).chain(learned).map(ask).collect();
+    let queries: Vec<_> = named_addresses(cluster).chain(learned).map(check_server).collect();
     let (mut reports, mut silent) = (Vec::new(), Vec::new());
     for (name, query) in queries {
         match query.await? {
             Ok(problems) => reports.push(problems),
-            Err(why) => silent.push(format!("{name} did not answer: {}", sanitize::one_line(&why))),
+            Err(error) => {
+                silent.push(format!("{name} did not answer: {}", sanitize::one_line(&error)))
+            }
         }
     }
     // An address may be outdated, or unreachable only from here. The servers know better.

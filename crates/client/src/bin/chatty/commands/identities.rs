@@ -74,22 +74,24 @@ impl<'a> IdentityObject<'a> {
     }
 }
 
-pub async fn run(run: &CommandContext, command: &IdentityCommand) -> Result<(), Trouble> {
+pub async fn run(context: &CommandContext, command: &IdentityCommand) -> Result<(), Trouble> {
     match command {
-        IdentityCommand::List => list(run).await,
-        IdentityCommand::Assign { imported, whom, yes } => assign(run, imported, whom, *yes).await,
-        IdentityCommand::Unassign { imported } => unassign(run, imported).await,
+        IdentityCommand::List => list(context).await,
+        IdentityCommand::Assign { imported, whom: nick, yes } => {
+            assign(context, imported, nick, *yes).await
+        }
+        IdentityCommand::Unassign { imported } => unassign(context, imported).await,
     }
 }
 
-async fn list(run: &CommandContext) -> Result<(), Trouble> {
-    let mut identities = run.connect(Answers::ThatServer).await?.imported_identities().await?;
+async fn list(context: &CommandContext) -> Result<(), Trouble> {
+    let mut identities = context.connect(Answers::ThatServer).await?.imported_identities().await?;
     if identities.is_empty() {
         note("There are no imported identities. `chatty-server import` adds them.");
     }
     identities.sort_by_cached_key(|identity| fold(&identity.profile.name));
     for identity in &identities {
-        run.out.print(&IdentityObject::of(identity, None), |_| {
+        context.out.print(&IdentityObject::of(identity, None), |_| {
             let (name, id) = (&identity.profile.name, &identity.profile.source_id);
             let holder = match &identity.holder {
                 Some((_, nick)) => format!("assigned to {nick}"),
@@ -103,16 +105,16 @@ async fn list(run: &CommandContext) -> Result<(), Trouble> {
 }
 
 async fn assign(
-    run: &CommandContext,
+    context: &CommandContext,
     imported: &str,
     nick: &str,
     yes: bool,
 ) -> Result<(), Trouble> {
     if !yes && !io::stdin().is_terminal() {
-        let why = "this lets the user read the identity's private rooms; pass --yes to confirm";
-        return Err(Trouble::Usage(why.into()));
+        let reason = "this lets the user read the identity's private rooms; pass --yes to confirm";
+        return Err(Trouble::Usage(reason.into()));
     }
-    let chat = run.connect(Answers::Anywhere).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
     let mut identity = find(chat.imported_identities().await?, imported).map_err(Trouble::Say)?;
     let (nick, users) = (nick.trim_start_matches('@'), chat.people_of_cluster().await?);
     let Some(user) = users.into_iter().find(|user| fold(&user.nick) == fold(nick)) else {
@@ -125,15 +127,17 @@ async fn assign(
     let (name, rooms) = (&identity.profile.name, rooms_of(&identity));
     let done = format!("assigned the imported {name} to {}, with {rooms}", user.nick);
     identity.holder = Some((user.account, user.nick));
-    run.out.print(&IdentityObject::of(&identity, Some("identity-assigned")), |_| one_line(&done))
+    context
+        .out
+        .print(&IdentityObject::of(&identity, Some("identity-assigned")), |_| one_line(&done))
 }
 
-async fn unassign(run: &CommandContext, imported: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+async fn unassign(context: &CommandContext, imported: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     let mut identity = find(chat.imported_identities().await?, imported).map_err(Trouble::Say)?;
     chat.assign_identity(identity.id, None).await?;
     identity.holder = None;
-    run.out.print(&IdentityObject::of(&identity, Some("identity-unassigned")), |_| {
+    context.out.print(&IdentityObject::of(&identity, Some("identity-unassigned")), |_| {
         one_line(&format!("the imported {} is unassigned", identity.profile.name))
     })
 }

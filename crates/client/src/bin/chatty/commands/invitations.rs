@@ -28,12 +28,12 @@ struct CreatedObject<'a> {
 }
 
 pub async fn invite(
-    run: &CommandContext,
+    context: &CommandContext,
     room: Option<&str>,
     days: u32,
     people: u32,
 ) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = match room {
         Some(room) => Some(require_room(chat, room).await?),
         None => None,
@@ -42,14 +42,14 @@ pub async fn invite(
     let created = chat.create_invitation(room, in_days(chat, days).await?, people).await?;
     let mut links = created.links;
     if links.is_empty() {
-        links.push(link(&run.cluster.url(), LinkPurpose::Join, &created.secret));
+        links.push(link(&context.cluster.url(), LinkPurpose::Join, &created.secret));
     }
-    links.extend(created.local_link.filter(|_| run.args.server.is_some()));
+    links.extend(created.local_link.filter(|_| context.args.server.is_some()));
     let links = links.iter().map(Secret::reveal).collect();
     let id = created.info.as_ref().map(|info| info.id);
     let admits_newcomers = created.info.map(|info| info.admits_newcomers);
     let object = CreatedObject { room, people, days, links, id, admits_newcomers };
-    run.out.print(&object, |_| object.links.join("\n"))?;
+    context.out.print(&object, |_| object.links.join("\n"))?;
     printer::note(&format!(
         "valid for {} and {}; in a terminal, run `chatty accept` and paste it",
         printer::count(people.into(), "person", "people"),
@@ -92,18 +92,18 @@ pub struct Options {
     revoke_all: bool,
 }
 
-pub async fn run(run: &CommandContext, options: &Options) -> Result<(), Trouble> {
+pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
     let which = match options.revoke.as_deref() {
-        None if options.revoke_all => return revoke(run, RevokeInvitations::All).await,
-        None => return list(run).await,
+        None if options.revoke_all => return revoke(context, RevokeInvitations::All).await,
+        None => return list(context).await,
         Some("-") => crate::commands::links::read_pasted()?,
         Some(typed) => unbroken(typed),
     };
-    revoke(run, which.parse().map_err(Trouble::Usage)?).await
+    revoke(context, which.parse().map_err(Trouble::Usage)?).await
 }
 
-async fn list(run: &CommandContext) -> Result<(), Trouble> {
-    let invitations = run.connect(Answers::ThatServer).await?.invitations().await?;
+async fn list(context: &CommandContext) -> Result<(), Trouble> {
+    let invitations = context.connect(Answers::ThatServer).await?.invitations().await?;
     if invitations.is_empty() {
         printer::note("You have no active invitations.");
     }
@@ -118,7 +118,7 @@ async fn list(run: &CommandContext) -> Result<(), Trouble> {
             expires: rfc3339(info.expires_ms),
             admits_newcomers: info.admits_newcomers,
         };
-        run.out.print(&object, |_| line(info))?;
+        context.out.print(&object, |_| line(info))?;
     }
     Ok(())
 }
@@ -136,11 +136,11 @@ struct RevokedObject {
     all: bool,
 }
 
-async fn revoke(run: &CommandContext, which: RevokeInvitations) -> Result<(), Trouble> {
+async fn revoke(context: &CommandContext, which: RevokeInvitations) -> Result<(), Trouble> {
     let id = if let RevokeInvitations::Id(id) = which { Some(id) } else { None };
     let (all, confirmation) = (which == RevokeInvitations::All, which.confirmation());
-    run.connect(Answers::Anywhere).await?.revoke_invitations(which).await?;
-    run.out.print(&RevokedObject { id, all }, |_| confirmation.into())
+    context.connect(Answers::Anywhere).await?.revoke_invitations(which).await?;
+    context.out.print(&RevokedObject { id, all }, |_| confirmation.into())
 }
 
 /// The JSON of `chat-name`.
@@ -151,13 +151,13 @@ struct NameObject {
 }
 
 /// Prints the chat's name, after setting it if one is given.
-pub async fn chat_name(run: &CommandContext, new: Option<&str>) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+pub async fn chat_name(context: &CommandContext, new: Option<&str>) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     if let Some(new) = new {
         chat.set_chat_name(new).await?;
     }
     let object = NameObject { name: chat.chat_info().await?.name };
-    run.out.print(&object, |_| {
+    context.out.print(&object, |_| {
         object.name.as_deref().map_or("This chat has no name.".into(), sanitize::one_line)
     })
 }

@@ -217,9 +217,9 @@ mod tests {
         input.extend(vec![b'y'; MAX + 100]);
         input.push(b'\n');
         let read = in_pieces(&input, 16);
-        assert!(matches!(&read[0], Err(why) if why.contains("UTF-8")));
+        assert!(matches!(&read[0], Err(error) if error.contains("UTF-8")));
         assert!(read[1].is_ok());
-        assert!(matches!(&read[2], Err(why) if why.contains("200 bytes")), "{:?}", read[2]);
+        assert!(matches!(&read[2], Err(error) if error.contains("200 bytes")), "{:?}", read[2]);
         assert_eq!(read.len(), 3);
     }
 
@@ -234,7 +234,7 @@ mod tests {
     async fn read_all(input: &[u8]) -> Result<String, String> {
         match read_all_from(input, MAX).await {
             Ok(text) => Ok(text),
-            Err(Trouble::Say(why)) => Err(why),
+            Err(Trouble::Say(reason)) => Err(reason),
             Err(other) => panic!("{other:?}"),
         }
     }
@@ -252,10 +252,10 @@ mod tests {
 
     #[tokio::test]
     async fn read_all_rejects_oversized_or_invalid_input() {
-        let why = read_all("x".repeat(MAX + 1).as_bytes()).await.unwrap_err();
-        assert!(why.contains("100 bytes") && why.contains("--stdin"), "{why}");
-        let why = read_all(b"one\ntwo\ncaf\xe9\n").await.unwrap_err();
-        assert!(why.contains("line 3") && why.contains("UTF-8"), "{why}");
+        let error = read_all("x".repeat(MAX + 1).as_bytes()).await.unwrap_err();
+        assert!(error.contains("100 bytes") && error.contains("--stdin"), "{error}");
+        let error = read_all(b"one\ntwo\ncaf\xe9\n").await.unwrap_err();
+        assert!(error.contains("line 3") && error.contains("UTF-8"), "{error}");
         let endless = read_all_from(tokio::io::repeat(b'x'), MAX).await;
         assert!(matches!(endless, Err(Trouble::Say(_))), "it is not read to its end");
     }

@@ -34,30 +34,30 @@ pub fn from_args(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
     };
     let link = if typed == "-" { read_pasted()? } else { unbroken(typed) };
     // A reset link is opened by the same command as an invitation.
-    let reset = split_link(&link).map(|(place, secret)| (place, LinkPurpose::Join, secret));
+    let reset = split_link(&link).map(|(url, secret)| (url, LinkPurpose::Join, secret));
     if let Some((.., secret)) = &reset {
         crate::commands::password_reset::target(secret)?;
     }
-    let (place, secret) = match reset.or_else(|| parts(&link)) {
-        Some((place, purpose, secret)) if purpose == wanted => (place, secret),
+    let (url, secret) = match reset.or_else(|| parts(&link)) {
+        Some((url, purpose, secret)) if purpose == wanted => (url, secret),
         Some((_, LinkPurpose::Own, _)) => {
-            let why = "this is an owner's link; open it with `chatty own`";
-            return Err(Trouble::Say(why.into()));
+            let reason = "this is an owner's link; open it with `chatty own`";
+            return Err(Trouble::Say(reason.into()));
         }
         Some(_) => {
             return Err(Trouble::Say("this is an invitation; use it with `chatty accept`".into()));
         }
         None => {
-            let why = "that is not a valid link: it should end with `join/` or `own/` and a code; copy all of it";
-            return Err(Trouble::Say(why.into()));
+            let reason = "that is not a valid link: it should end with `join/` or `own/` and a code; copy all of it";
+            return Err(Trouble::Say(reason.into()));
         }
     };
     let named = args.cluster();
-    if !place.starts_with("chatty://") {
+    if !url.starts_with("chatty://") {
         // A web link doesn't say where native clients connect.
         return Ok(Some((named?, secret)));
     }
-    let linked = Cluster::parse_url(place)?;
+    let linked = Cluster::parse_url(url)?;
     // If it is the same cluster, its folder has more details than the link.
     let named = named.ok().filter(|named| named.authority == linked.authority);
     Ok(Some((named.unwrap_or(linked), secret)))
@@ -67,14 +67,14 @@ pub fn from_args(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
 pub fn read_pasted() -> Result<String, Trouble> {
     let input = io::stdin();
     let has_person = input.is_terminal();
-    let ask = |what| {
+    let prompt = |what| {
         if has_person {
             printer::note(what);
         }
     };
-    ask("paste the link, and press Enter");
+    prompt("paste the link, and press Enter");
     let input = input.lock().take(PASTED_BYTES_MAX);
-    Ok(read(input, || ask("the link is incomplete: paste the rest, and press Enter"))?)
+    Ok(read(input, || prompt("the link is incomplete: paste the rest, and press Enter"))?)
 }
 
 /// Reads a whole link, even if email wrapped it across lines. Otherwise the shell would run the
@@ -124,32 +124,32 @@ pub fn remember(cluster: &Cluster) {
     }
 }
 
-pub async fn own(run: &CommandContext, secret: Secret) -> Result<(), Trouble> {
-    let chat = run.connect_with(Answers::Anywhere, Some(secret.clone())).await?;
+pub async fn own(context: &CommandContext, secret: Secret) -> Result<(), Trouble> {
+    let chat = context.connect_with(Answers::Anywhere, Some(secret.clone())).await?;
     chat.own(secret).await?;
     let nick = chat.state().nick;
     let object = DoneObject { kind: "owner", nick: Some(&nick), ..Default::default() };
-    run.out.print(&object, |_| {
+    context.out.print(&object, |_| {
         let nick = sanitize::one_line(&nick);
         format!("{nick} owns this cluster; `chatty invite` creates invitation links")
     })?;
     if chat.devices().await.is_ok_and(|devices| devices.is_empty()) {
         printer::note("Your account exists only on this computer. Set a password: chatty register");
     }
-    remember(&run.cluster);
+    remember(&context.cluster);
     Ok(())
 }
 
-pub async fn accept(run: &CommandContext, secret: Secret) -> Result<(), Trouble> {
-    let chat = run.connect_with(Answers::Anywhere, Some(secret.clone())).await?;
+pub async fn accept(context: &CommandContext, secret: Secret) -> Result<(), Trouble> {
+    let chat = context.connect_with(Answers::Anywhere, Some(secret.clone())).await?;
     let opened = chat.accept(secret).await?;
     let nick = chat.state().nick;
     let mut object = DoneObject { kind: "accepted", nick: Some(&nick), ..Default::default() };
     if let Some(opened) = &opened {
         object.room = Some(&opened.room.name);
-        crate::commands::pins::show_on_join(chat, run.out, &opened.room.name).await?;
+        crate::commands::pins::show_on_join(chat, context.out, &opened.room.name).await?;
     }
-    run.out.print(&object, |_| match &opened {
+    context.out.print(&object, |_| match &opened {
         Some(opened) => {
             format!(
                 "you joined {} as {}",
@@ -159,7 +159,7 @@ pub async fn accept(run: &CommandContext, secret: Secret) -> Result<(), Trouble>
         }
         None => format!("you joined as {}", sanitize::one_line(&nick)),
     })?;
-    remember(&run.cluster);
+    remember(&context.cluster);
     Ok(())
 }
 
@@ -175,16 +175,16 @@ mod tests {
         for (purpose, bytes) in
             [(LinkPurpose::Own, OWNER_BYTES), (LinkPurpose::Join, INVITATION_BYTES)]
         {
-            let made = link(
+            let created = link(
                 &format!("chatty://a.b:1,c.d:2/#{hash}"),
                 purpose,
                 &Secret::of(&vec![7; bytes]),
             );
-            let made = made.reveal();
-            for at in "chatty://".len()..made.len() {
-                let (begin, end) = made.split_at(at);
+            let created = created.reveal();
+            for at in "chatty://".len()..created.len() {
+                let (begin, end) = created.split_at(at);
                 let pasted = format!("\n{begin}\r\n> {end}\nnext");
-                assert_eq!(read(pasted.as_bytes(), || {}).unwrap(), made);
+                assert_eq!(read(pasted.as_bytes(), || {}).unwrap(), created);
             }
         }
     }

@@ -12,9 +12,9 @@ use crate::commands::run::{CommandContext, TIMEOUT};
 use crate::output::printer;
 
 /// Returns once the user has logged in or has chosen a new account. `link` is the invitation they came with, if any.
-pub async fn offer_login(run: &CommandContext, link: Option<&Secret>) -> Result<(), Trouble> {
-    let options = run.args.options(Answers::Anywhere, TIMEOUT)?;
-    let Some(name) = taken_name(&run.cluster, &options, link).await else { return Ok(()) };
+pub async fn offer_login(context: &CommandContext, link: Option<&Secret>) -> Result<(), Trouble> {
+    let options = context.args.options(Answers::Anywhere, TIMEOUT)?;
+    let Some(name) = taken_name(&context.cluster, &options, link).await else { return Ok(()) };
     printer::note(&format!(
         "The name {name} is taken. If it is yours, enter your password to log in."
     ));
@@ -28,9 +28,9 @@ pub async fn offer_login(run: &CommandContext, link: Option<&Secret>) -> Result<
             // The line was empty.
             Err(_) => return Ok(()),
         };
-        let start = async |options| Chat::log_in(&run.cluster, options, &name, password).await;
-        match sign_in(run, &name, start).await {
-            Err(Trouble::Say(why)) => printer::print_error(&why),
+        let start = async |options| Chat::log_in(&context.cluster, options, &name, password).await;
+        match sign_in(context, &name, start).await {
+            Err(Trouble::Say(reason)) => printer::print_error(&reason),
             result => return result.map(drop),
         }
     }

@@ -80,8 +80,8 @@ struct ChangedObject<'a> {
 /// Describes a failed lookup. If the ID is ambiguous, it says how to choose.
 pub fn lookup_error(failure: Failure) -> Trouble {
     match failure {
-        Failure::Refused(Code::Conflict, why) => {
-            Trouble::Say(format!("{why}; choose one with --author NICK or --author ACCOUNT"))
+        Failure::Refused(Code::Conflict, reason) => {
+            Trouble::Say(format!("{reason}; choose one with --author NICK or --author ACCOUNT"))
         }
         failure => failure.into(),
     }
@@ -115,41 +115,41 @@ impl MessageArgs {
 
     async fn find<'a>(
         &self,
-        run: &'a CommandContext,
+        context: &'a CommandContext,
     ) -> Result<(&'a Chat, DetailedMessage), Trouble> {
         let conversation = self.conversation()?;
-        let chat = run.connect(Answers::Anywhere).await?;
+        let chat = context.connect(Answers::Anywhere).await?;
         Ok((chat, self.find_in(chat, &conversation).await?))
     }
 }
 
-pub async fn run(run: &CommandContext, command: &MessageCommand) -> Result<(), Trouble> {
+pub async fn run(context: &CommandContext, command: &MessageCommand) -> Result<(), Trouble> {
     let (message, kind, emoji, done) = match command {
         MessageCommand::Edit { message, text } => {
             let text = read_text(text).await?;
-            let (chat, message) = message.find(run).await?;
+            let (chat, message) = message.find(context).await?;
             chat.edit(message.id(), &text).await?;
             (message, "edited", None, "edited".to_owned())
         }
         MessageCommand::DeleteMessage(message) => {
-            let (chat, message) = message.find(run).await?;
+            let (chat, message) = message.find(context).await?;
             chat.delete_message(message.id()).await?;
             (message, "message-deleted", None, "deleted".to_owned())
         }
         MessageCommand::React { message, emoji, remove: false } => {
-            let (chat, message) = message.find(run).await?;
+            let (chat, message) = message.find(context).await?;
             chat.react(message.id(), emoji).await?;
             (message, "reacted", Some(emoji.as_str()), format!("reacted with {emoji} to"))
         }
         MessageCommand::React { message, emoji, remove: true } => {
-            let (chat, message) = message.find(run).await?;
+            let (chat, message) = message.find(context).await?;
             chat.remove_reaction(message.id(), emoji).await?;
             let done = format!("removed your {emoji} from");
             (message, "reaction-removed", Some(emoji.as_str()), done)
         }
     };
     let (mid, author) = (message.mid.to_string(), message.account.to_string());
-    run.out.print(&ChangedObject { kind, room: &message.room, mid, author, emoji }, |_| {
+    context.out.print(&ChangedObject { kind, room: &message.room, mid, author, emoji }, |_| {
         let author = chatty_view::author_label(message.account, &message.nick);
         sanitize::one_line(&format!("{done} {author}'s message in {}", message.room))
     })

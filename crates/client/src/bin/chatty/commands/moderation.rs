@@ -58,49 +58,49 @@ fn parse_duration(text: &str) -> Result<Duration, &'static str> {
     ms.map(Duration::from_millis).ok_or("not a duration; use for example 30m, 2h, 7d or 2w")
 }
 
-pub async fn run(run: &CommandContext, order: &ModerationCommand) -> Result<(), Trouble> {
-    let (chat, out) = (run.connect(Answers::Anywhere).await?, run.out);
-    match order {
-        ModerationCommand::Ban { room, whom, reason, time } => {
+pub async fn run(context: &CommandContext, command: &ModerationCommand) -> Result<(), Trouble> {
+    let (chat, out) = (context.connect(Answers::Anywhere).await?, context.out);
+    match command {
+        ModerationCommand::Ban { room, whom: nick, reason, time } => {
             let (room, reason) = (&require_room(chat, room).await?, reason.as_deref());
-            chat.ban(room, whom, *time, reason.unwrap_or_default()).await?;
+            chat.ban(room, nick, *time, reason.unwrap_or_default()).await?;
             let seconds = Some(time.map_or(0, |time| time.as_secs()));
-            let object = DoneObject { reason, seconds, ..done("banned", room, whom) };
-            out.print(&object, |_| describe_action("banned", whom, "from", room))?;
+            let object = DoneObject { reason, seconds, ..done("banned", room, nick) };
+            out.print(&object, |_| describe_action("banned", nick, "from", room))?;
         }
-        ModerationCommand::Unban(InRoom { room, whom }) => {
+        ModerationCommand::Unban(InRoom { room, whom: nick }) => {
             let room = &require_room(chat, room).await?;
-            chat.unban(room, whom).await?;
-            out.print(&done("unbanned", room, whom), |_| {
-                describe_action("", whom, "is no longer banned from", room)
+            chat.unban(room, nick).await?;
+            out.print(&done("unbanned", room, nick), |_| {
+                describe_action("", nick, "is no longer banned from", room)
             })?;
         }
-        ModerationCommand::Quiet(InRoom { room, whom }) => {
+        ModerationCommand::Quiet(InRoom { room, whom: nick }) => {
             let room = &require_room(chat, room).await?;
-            chat.quiet(room, whom, Switch::On).await?;
-            out.print(&done("quiet", room, whom), |_| {
-                describe_action("", whom, "is now read-only in", room)
+            chat.quiet(room, nick, Switch::On).await?;
+            out.print(&done("quiet", room, nick), |_| {
+                describe_action("", nick, "is now read-only in", room)
             })?;
         }
-        ModerationCommand::Unquiet(InRoom { room, whom }) => {
+        ModerationCommand::Unquiet(InRoom { room, whom: nick }) => {
             let room = &require_room(chat, room).await?;
-            chat.quiet(room, whom, Switch::Off).await?;
-            out.print(&done("unquiet", room, whom), |_| {
-                describe_action("", whom, "can post again in", room)
+            chat.quiet(room, nick, Switch::Off).await?;
+            out.print(&done("unquiet", room, nick), |_| {
+                describe_action("", nick, "can post again in", room)
             })?;
         }
-        ModerationCommand::LetIn(InRoom { room, whom }) => {
+        ModerationCommand::LetIn(InRoom { room, whom: nick }) => {
             let room = &require_room(chat, room).await?;
-            chat.let_in(room, whom).await?;
-            out.print(&done("let-in", room, whom), |_| {
-                describe_action("", whom, "can now join", room)
+            chat.let_in(room, nick).await?;
+            out.print(&done("let-in", room, nick), |_| {
+                describe_action("", nick, "can now join", room)
             })?;
         }
-        ModerationCommand::HandOver(InRoom { room, whom }) => {
+        ModerationCommand::HandOver(InRoom { room, whom: nick }) => {
             let room = &require_room(chat, room).await?;
-            chat.make_founder(room, whom).await?;
-            out.print(&done("founder", room, whom), |_| {
-                describe_action("", whom, "is the founder of", room)
+            chat.make_founder(room, nick).await?;
+            out.print(&done("founder", room, nick), |_| {
+                describe_action("", nick, "is the founder of", room)
             })?;
         }
         ModerationCommand::Room(args) => room_settings::run(chat, out, args).await?,

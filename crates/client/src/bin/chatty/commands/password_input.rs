@@ -33,19 +33,20 @@ impl PasswordSource {
         let mut bytes = Vec::new();
         match file {
             Some(file) => {
-                let told = |why: io::Error| Trouble::Say(format!("{}: {why}", file.display()));
-                let file = std::fs::File::open(file).map_err(told)?;
-                file.take(BYTES_MAX).read_to_end(&mut bytes).map_err(told)?;
+                let describe =
+                    |error: io::Error| Trouble::Say(format!("{}: {error}", file.display()));
+                let file = std::fs::File::open(file).map_err(describe)?;
+                file.take(BYTES_MAX).read_to_end(&mut bytes).map_err(describe)?;
             }
             None if io::stdin().is_terminal() => return Ok(Self::Prompt),
             None => {
                 io::stdin().lock().take(BYTES_MAX).read_to_end(&mut bytes)?;
             }
         }
-        let lines = lines(&bytes).map_err(|why| {
+        let lines = lines(&bytes).map_err(|error| {
             let from =
                 file.map_or_else(|| "standard input".into(), |file| file.display().to_string());
-            Trouble::Say(format!("{from}: {why}"))
+            Trouble::Say(format!("{from}: {error}"))
         })?;
         Ok(Self::Lines(lines.into_iter()))
     }
@@ -166,8 +167,8 @@ mod tests {
         let mut two = passwords("old horse \r\n battery staple\n");
         assert_eq!(two.next("the old one").unwrap().reveal(), "old horse ");
         assert_eq!(two.next_new("the new one").unwrap().reveal(), " battery staple");
-        let why = "another is missing: put each on its own line";
-        assert!(matches!(two.next("another"), Err(Trouble::Say(said)) if said == why));
+        let reason = "another is missing: put each on its own line";
+        assert!(matches!(two.next("another"), Err(Trouble::Say(message)) if message == reason));
         assert!(passwords("short").next_new("the new one").is_err());
     }
 

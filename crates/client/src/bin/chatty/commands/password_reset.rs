@@ -26,22 +26,22 @@ struct ResetLinkObject<'a> {
 }
 
 /// Prints the links with which a user sets a new password.
-pub async fn make_link(run: &CommandContext, nick: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
-    let mut made = chat.reset_link(nick).await?;
-    if made.links.is_empty() {
-        made.links.push(link_to(&run.cluster.url(), &made.secret));
+pub async fn make_link(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
+    let mut created = chat.reset_link(nick).await?;
+    if created.links.is_empty() {
+        created.links.push(link_to(&context.cluster.url(), &created.secret));
     }
     let object = ResetLinkObject {
         kind: "reset-link",
-        nick: &made.name,
-        expires: sanitize::rfc3339(made.expires_ms),
-        links: made.links.iter().map(Secret::reveal).collect(),
+        nick: &created.name,
+        expires: sanitize::rfc3339(created.expires_ms),
+        links: created.links.iter().map(Secret::reveal).collect(),
     };
-    run.out.print(&object, |_| object.links.join("\n"))?;
+    context.out.print(&object, |_| object.links.join("\n"))?;
     printer::note(&format!(
         "Send a link to {} privately. It works once, for a day, in a browser or with `chatty accept`.",
-        sanitize::one_line(&made.name)
+        sanitize::one_line(&created.name)
     ));
     Ok(())
 }
@@ -54,22 +54,23 @@ pub fn target(secret: &Secret) -> Result<ResetTarget, Trouble> {
 
 /// Sets a new password with a link, and logs in on this computer.
 pub async fn accept(
-    run: &CommandContext,
+    context: &CommandContext,
     secret: Secret,
     file: Option<&Path>,
 ) -> Result<(), Trouble> {
     let name = target(&secret)?.name;
     let prompt = format!("new password for {}", sanitize::one_line(&name));
     let password = PasswordSource::new(file)?.next_new(&prompt)?;
-    let start = async |options| Chat::reset_password(&run.cluster, options, secret, password).await;
-    let (nick, key) = sign_in(run, &name, start).await?;
+    let start =
+        async |options| Chat::reset_password(&context.cluster, options, secret, password).await;
+    let (nick, key) = sign_in(context, &name, start).await?;
     let object = DoneObject { kind: "password-reset", nick: Some(&nick), ..Default::default() };
-    run.out.print(&object, |_| {
+    context.out.print(&object, |_| {
         let (nick, key) = (sanitize::one_line(&nick), sanitize::one_line(key));
         format!(
             "The password of {nick} is reset, and all other devices are logged out. To chat: chatty --nick {key}"
         )
     })?;
-    remember(&run.cluster);
+    remember(&context.cluster);
     Ok(())
 }

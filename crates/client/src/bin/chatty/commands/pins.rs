@@ -13,39 +13,39 @@ use crate::output::json::DoneObject;
 use crate::output::printer::{self, Printer};
 
 pub async fn pin(
-    run: &CommandContext,
+    context: &CommandContext,
     room: &str,
     message: Mid,
     author: &AuthorArg,
 ) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     chat.pin_by(room, message, author.get()).await.map_err(lookup_error)?;
-    confirm(run, "pinned", room, message)
+    confirm(context, "pinned", room, message)
 }
 
-pub async fn unpin(run: &CommandContext, room: &str, message: Mid) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+pub async fn unpin(context: &CommandContext, room: &str, message: Mid) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     chat.unpin(room, message).await?;
-    confirm(run, "unpinned", room, message)
+    confirm(context, "unpinned", room, message)
 }
 
 fn confirm(
-    run: &CommandContext,
+    context: &CommandContext,
     kind: &'static str,
     room: &str,
     message: Mid,
 ) -> Result<(), Trouble> {
     let mid = Some(message.to_string());
     let object = DoneObject { kind, room: Some(room), mid, ..Default::default() };
-    run.out.print(&object, |_| format!("{kind} in {}", sanitize::one_line(room)))
+    context.out.print(&object, |_| format!("{kind} in {}", sanitize::one_line(room)))
 }
 
-pub async fn list(run: &CommandContext, room: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::ThatServer).await?;
+pub async fn list(context: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::ThatServer).await?;
     let room = &require_room(chat, room).await?;
-    run.out.messages(&chat.detailed_pins(room).await?)
+    context.out.messages(&chat.detailed_pins(room).await?)
 }
 
 /// Shows the pinned messages to a user who has joined. Older servers have no pins. Any other

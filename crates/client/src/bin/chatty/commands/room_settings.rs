@@ -123,21 +123,21 @@ struct SettingsObject<'a> {
 
 pub async fn run(chat: &Chat, out: Printer, args: &RoomArgs) -> Result<(), Trouble> {
     let room = &require_room(chat, &args.room).await?;
-    let door = either((args.open, Door::Open), (args.invited, Door::Invited));
+    let join_policy = either((args.open, Door::Open), (args.invited, Door::Invited));
     let listing = either((args.listed, Listing::Listed), (args.hidden, Listing::Hidden));
     let writers = args.writers.map(Writers::from);
     // First, so that a room that is made public and given a key is never open to everyone.
     args.restrictions.apply(chat, room).await?;
-    if (door, listing, writers) == (None, None, None) {
+    if (join_policy, listing, writers) == (None, None, None) {
         return show(chat, out, room).await;
     }
-    chat.set_room(room, door, listing, writers).await?;
+    chat.set_room(room, join_policy, listing, writers).await?;
     if args.restrictions != RestrictionArgs::default() {
         return show(chat, out, room).await;
     }
-    let object = rules_object(room, door, listing, writers);
+    let object = rules_object(room, join_policy, listing, writers);
     out.print(&object, |_| {
-        let opened = match door {
+        let opened = match join_policy {
             Some(Door::Open) => "; everyone can also read its earlier messages",
             _ => "",
         };
@@ -174,9 +174,9 @@ impl RestrictionArgs {
 
 async fn show(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
     let all = chat.restrictions(room).await?;
-    let RoomRules { door, listing, writers } = all.rules;
+    let RoomRules { door: join_policy, listing, writers } = all.rules;
     let object = SettingsObject {
-        rules: rules_object(room, Some(door), Some(listing), Some(writers)),
+        rules: rules_object(room, Some(join_policy), Some(listing), Some(writers)),
         key: all.key.as_deref(),
         limit: all.limit,
         topic_lock: all.is_topic_locked,
@@ -196,14 +196,15 @@ async fn show(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
 
 fn rules_object(
     room: &str,
-    door: Option<Door>,
+    join_policy: Option<Door>,
     listing: Option<Listing>,
     writers: Option<Writers>,
 ) -> DoneObject<'_> {
     DoneObject {
         kind: "room",
         room: Some(room),
-        door: door.map(|door| if door == Door::Open { "open" } else { "invited" }),
+        door: join_policy
+            .map(|join_policy| if join_policy == Door::Open { "open" } else { "invited" }),
         listing: listing.map(|it| if it == Listing::Listed { "listed" } else { "hidden" }),
         writers: writers.map(|writers| match writers {
             Writers::All => "all",

@@ -11,32 +11,32 @@ use crate::args::Answers;
 use crate::commands::run::{CommandContext, require_room};
 use crate::output::json::DoneObject;
 
-pub async fn create(run: &CommandContext, room: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+pub async fn create(context: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     chat.make_room(room).await?;
     let object = DoneObject { kind: "made", room: Some(room), ..Default::default() };
-    run.out.print(&object, |_| format!("created {}", sanitize::one_line(room)))
+    context.out.print(&object, |_| format!("created {}", sanitize::one_line(room)))
 }
 
-pub async fn rename(run: &CommandContext, room: &str, new: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+pub async fn rename(context: &CommandContext, room: &str, new: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     let before = &require_room(chat, room).await?;
     chat.rename_room(before, new).await?;
     let (room, before) = (Some(new), Some(before.as_str()));
     let object = DoneObject { kind: "renamed", room, before, ..Default::default() };
     let before = sanitize::one_line(before.unwrap_or_default());
-    run.out.print(&object, |_| format!("renamed {before} to {}", sanitize::one_line(new)))
+    context.out.print(&object, |_| format!("renamed {before} to {}", sanitize::one_line(new)))
 }
 
-pub async fn delete(run: &CommandContext, room: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+pub async fn delete(context: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = &match chat.room_of_cluster(room).await {
-        Some(place) => place.name,
+        Some(listed) => listed.name,
         None => require_room(chat, room).await?,
     };
     chat.delete_room(room).await?;
     let object = DoneObject { kind: "deleted", room: Some(room), ..Default::default() };
-    run.out.print(&object, |_| format!("deleted {}", sanitize::one_line(room)))
+    context.out.print(&object, |_| format!("deleted {}", sanitize::one_line(room)))
 }
 
 /// The warning for a user at a terminal who sends to a room that doesn't exist yet, since the name

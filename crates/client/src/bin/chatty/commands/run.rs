@@ -64,10 +64,10 @@ impl CommandContext {
         &self,
         answers: Answers,
         invitation: Option<Secret>,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<&Chat, Trouble> {
         let Self { args, cluster, .. } = self;
-        let options = args.options(answers, patience)?;
+        let options = args.options(answers, timeout)?;
         let (chat, events) = match invitation {
             Some(secret) => {
                 crate::commands::waiting::start_invited(cluster, options, secret).await?
@@ -77,11 +77,11 @@ impl CommandContext {
         tokio::spawn(log_events(events));
         match (chat.attached().await, &args.server) {
             (Ok(()), _) => Ok(self.chat.get_or_init(|| chat)),
-            (Err(ConnectError::NoServer(troubles)), Some(server))
+            (Err(ConnectError::NoServer(errors)), Some(server))
                 if answers == Answers::ThatServer =>
             {
-                let seconds = patience.as_secs();
-                Err(Trouble::Say(format!("{server} was not ready within {seconds} s{troubles}")))
+                let seconds = timeout.as_secs();
+                Err(Trouble::Say(format!("{server} was not ready within {seconds} s{errors}")))
             }
             (Err(error), _) => Err(error.into()),
         }
@@ -115,7 +115,7 @@ pub async fn last_messages(
 ) -> Result<Vec<DetailedMessage>, Trouble> {
     let me = chat.state().account.unwrap_or_default();
     let room = opened.room.name.as_str();
-    let read = |line| DetailedMessage::of(line, false, Some(room), me);
+    let read = |entry| DetailedMessage::of(entry, false, Some(room), me);
     let messages: Vec<_> = opened.lines.iter().filter_map(read).collect();
     if messages.is_empty() || messages.len() as u64 >= last {
         return Ok(messages);
@@ -127,44 +127,44 @@ pub async fn last_messages(
 }
 
 pub async fn join(
-    run: &CommandContext,
+    context: &CommandContext,
     room: &str,
     key: Option<&str>,
     last: u64,
 ) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
     let count = u32::try_from(last).unwrap_or(u32::MAX);
     let opened = match key {
         Some(key) => chat.join_with_key(room, key, count).await?,
         None => chat.join(room, count).await?,
     };
-    run.out.messages(&last_messages(chat, &opened, last).await?)?;
+    context.out.messages(&last_messages(chat, &opened, last).await?)?;
     printer::note_complete(opened.complete, &opened.unreachable);
-    crate::commands::pins::show_on_join(chat, run.out, room).await?;
+    crate::commands::pins::show_on_join(chat, context.out, room).await?;
     let (room, topic) = (opened.room.name.as_str(), opened.room.topic.as_str());
     let object =
         DoneObject { kind: "joined", room: Some(room), topic: Some(topic), ..Default::default() };
-    run.out.print(&object, |_| match topic {
+    context.out.print(&object, |_| match topic {
         "" => format!("joined {}", sanitize::one_line(room)),
         topic => format!("joined {}: {}", sanitize::one_line(room), sanitize::one_line(topic)),
     })
 }
 
-pub async fn leave(run: &CommandContext, room: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+pub async fn leave(context: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     chat.leave(room).await?;
     let object = DoneObject { kind: "left", room: Some(room), ..Default::default() };
-    run.out.print(&object, |_| format!("left {}", sanitize::one_line(room)))
+    context.out.print(&object, |_| format!("left {}", sanitize::one_line(room)))
 }
 
-pub async fn nick(run: &CommandContext, nick: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+pub async fn nick(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     let named = chat.nick(nick).await?;
     let taken = named.taken.as_deref();
     let object = DoneObject { kind: "nick", nick: Some(&named.nick), taken, ..Default::default() };
     let name = sanitize::one_line(&named.nick);
-    run.out.print(&object, |_| match taken {
+    context.out.print(&object, |_| match taken {
         None => format!("you are {name}"),
         Some(taken) => {
             format!("the name {} is taken: you are {name}", sanitize::one_line(taken))
@@ -206,9 +206,9 @@ pub fn target(room: &str) -> Result<Target, Trouble> {
     }
 }
 
-pub async fn history(run: &CommandContext, room: &str, last: u64) -> Result<(), Trouble> {
+pub async fn history(context: &CommandContext, room: &str, last: u64) -> Result<(), Trouble> {
     let of = target(room)?;
-    let chat = run.connect(Answers::ThatServer).await?;
+    let chat = context.connect(Answers::ThatServer).await?;
     let history = chat.detailed_history(of.clone(), last).await?;
     // Scripts query rooms that have no messages yet, so this is not a failure.
     if let (Target::Room(room), true) = (&of, history.messages.is_empty())
@@ -216,31 +216,31 @@ pub async fn history(run: &CommandContext, room: &str, last: u64) -> Result<(), 
     {
         printer::print_error(&no_room_message(chat, room).await);
     }
-    run.out.messages(&history.messages)?;
+    context.out.messages(&history.messages)?;
     printer::note_complete(history.complete, &history.unreachable);
     Ok(())
 }
 
 pub async fn thread(
-    run: &CommandContext,
+    context: &CommandContext,
     room: &str,
     last: u64,
     mid: Mid,
     author: &AuthorArg,
 ) -> Result<(), Trouble> {
     let of = target(room)?;
-    let chat = run.connect(Answers::ThatServer).await?;
+    let chat = context.connect(Answers::ThatServer).await?;
     let root = messages::find(chat, &of, mid, author).await?.thread_root();
     let thread = chat.thread(&of, root, last).await?;
-    run.out.messages(&thread.messages)?;
+    context.out.messages(&thread.messages)?;
     printer::note_complete(thread.complete, &thread.unreachable);
     Ok(())
 }
 
-pub async fn rooms(run: &CommandContext) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::ThatServer).await?;
+pub async fn rooms(context: &CommandContext) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::ThatServer).await?;
     for room in chat.rooms().await? {
-        run.out.print(&RoomObject::of(&room), |paint| {
+        context.out.print(&RoomObject::of(&room), |paint| {
             let name = sanitize::one_line(&room.name);
             let topic = match sanitize::one_line(&room.topic) {
                 topic if topic.is_empty() => topic,
@@ -255,8 +255,8 @@ pub async fn rooms(run: &CommandContext) -> Result<(), Trouble> {
     Ok(())
 }
 
-pub async fn who(run: &CommandContext, room: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::ThatServer).await?;
+pub async fn who(context: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::ThatServer).await?;
     let found = chat.find_room(room).await?;
     let people = chat.who(room).await?;
     // As in `history`: someone may be waiting for the room to be created.
@@ -265,27 +265,27 @@ pub async fn who(run: &CommandContext, room: &str) -> Result<(), Trouble> {
     }
     let room = found.as_deref().unwrap_or(room);
     for person in people {
-        run.out.print(&ParticipantObject::of(room, &person), |paint| {
+        context.out.print(&ParticipantObject::of(room, &person), |paint| {
             let nick = sanitize::one_line(&person.nick);
             let servers: Vec<_> = person.servers.iter().map(|slot| slot.as_str()).collect();
-            let place = if servers.is_empty() { "away".to_owned() } else { servers.join(", ") };
+            let location = if servers.is_empty() { "away".to_owned() } else { servers.join(", ") };
             let rank = match (person.rank, person.member) {
                 (Rank::Member, false) => "watching".to_owned(),
                 (rank, _) => rank.to_string(),
             };
-            format!("{nick:<20} {rank:<8} {}", paint.dim(&place))
+            format!("{nick:<20} {rank:<8} {}", paint.dim(&location))
         })?;
     }
     Ok(())
 }
 
 pub async fn kick(
-    run: &CommandContext,
+    context: &CommandContext,
     room: &str,
     nick: &str,
     reason: Option<&str>,
 ) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     chat.kick(room, nick, reason.unwrap_or_default()).await?;
     let object = DoneObject {
@@ -295,13 +295,18 @@ pub async fn kick(
         reason,
         ..Default::default()
     };
-    run.out.print(&object, |_| {
+    context.out.print(&object, |_| {
         format!("kicked {} out of {}", sanitize::one_line(nick), sanitize::one_line(room))
     })
 }
 
-pub async fn role(run: &CommandContext, room: &str, nick: &str, rank: Rank) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+pub async fn role(
+    context: &CommandContext,
+    room: &str,
+    nick: &str,
+    rank: Rank,
+) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     chat.role(room, nick, rank).await?;
     let object = DoneObject {
@@ -311,33 +316,39 @@ pub async fn role(run: &CommandContext, room: &str, nick: &str, rank: Rank) -> R
         rank: Some(rank.to_string()),
         ..Default::default()
     };
-    run.out.print(&object, |_| {
+    context.out.print(&object, |_| {
         format!("{} is now {rank} of {}", sanitize::one_line(nick), sanitize::one_line(room))
     })
 }
 
 pub async fn keep(
-    run: &CommandContext,
+    context: &CommandContext,
     room: &str,
     days: Option<u64>,
     messages: Option<u64>,
 ) -> Result<(), Trouble> {
     let age_ms = days.unwrap_or(0).saturating_mul(86_400_000);
-    let keep = Retention { age_ms, messages: messages.unwrap_or(0) };
-    let chat = run.connect(Answers::Anywhere).await?;
+    let retention = Retention { age_ms, messages: messages.unwrap_or(0) };
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
-    chat.keep(room, keep).await?;
+    chat.keep(room, retention).await?;
     let object = DoneObject {
         kind: "keep",
         room: Some(room),
-        keep: Some(keep.into()),
+        keep: Some(retention.into()),
         ..Default::default()
     };
-    run.out.print(&object, |_| format!("{room} keeps {}", printer::describe_retention(keep)))
+    context
+        .out
+        .print(&object, |_| format!("{room} keeps {}", printer::describe_retention(retention)))
 }
 
-pub async fn topic(run: &CommandContext, room: &str, text: Option<&str>) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+pub async fn topic(
+    context: &CommandContext,
+    room: &str,
+    text: Option<&str>,
+) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     let topic = chat.topic(room, text).await?;
     // Servers of the first release don't report this.
@@ -354,7 +365,7 @@ pub async fn topic(run: &CommandContext, room: &str, text: Option<&str>) -> Resu
         time,
         ..Default::default()
     };
-    run.out.print(&object, |_| match topic.as_str() {
+    context.out.print(&object, |_| match topic.as_str() {
         "" => format!("{} has no topic", sanitize::one_line(room)),
         topic => sanitize::one_line(topic),
     })

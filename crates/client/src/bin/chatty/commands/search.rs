@@ -71,7 +71,7 @@ fn key(text: &str) -> Result<Key, &'static str> {
     text.parse().map_err(|_| "not a message's key; see `key` in `chatty search --json`")
 }
 
-pub async fn run(run: &CommandContext, options: &Options) -> Result<(), Trouble> {
+pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
     let mut search = Search::new(options.words.join(" "));
     search.within = options.room.as_deref().map(target).transpose()?;
     search.from = options.from.as_deref().map(|nick| nick.strip_prefix('@').unwrap_or(nick).into());
@@ -81,13 +81,13 @@ pub async fn run(run: &CommandContext, options: &Options) -> Result<(), Trouble>
     if search.since_ms.zip(search.until_ms).is_some_and(|(since, until)| since >= until) {
         return Err(Trouble::Usage("--since must be before --until".into()));
     }
-    let chat = run.connect(Answers::ThatServer).await?;
+    let chat = context.connect(Answers::ThatServer).await?;
     if let Some(Target::Room(room)) = &search.within {
         require_room(chat, room).await?;
     }
     let found = chat.search(search).await?;
     let messages = Vec::from_iter(found.matches.into_iter().map(|found| found.message));
-    run.out.messages(&messages)?;
+    context.out.messages(&messages)?;
     match found.next {
         Some(next) => printer::note(&format!("there may be more; continue with --before {next}")),
         None if messages.is_empty() => printer::note("no messages found"),

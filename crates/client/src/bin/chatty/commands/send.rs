@@ -28,9 +28,9 @@ const REPLICATION_TIMEOUT: Duration = Duration::from_secs(3);
 /// Explains what happens to an unacknowledged message that is in the outbox.
 const SENT_LATER: &str = "; do not repeat the message: the next `send` with this --state sends it";
 
-async fn start(run: &CommandContext) -> Result<(Chat, Events), Trouble> {
-    let options = run.args.options(Answers::Anywhere, ACK_TIMEOUT)?;
-    Ok(crate::commands::waiting::start(&run.cluster, options).await?)
+async fn start(context: &CommandContext) -> Result<(Chat, Events), Trouble> {
+    let options = context.args.options(Answers::Anywhere, ACK_TIMEOUT)?;
+    Ok(crate::commands::waiting::start(&context.cluster, options).await?)
 }
 
 /// Looks up what the messages reply to. Without a server, a reply can't enter the outbox.
@@ -46,8 +46,8 @@ pub async fn find_parent(
     };
     match found {
         Ok(parent) => Ok(Some(parent.as_parent())),
-        Err(Trouble::Say(why)) => Err(Trouble::Say(format!("the reply was not sent: {why}"))),
-        Err(trouble) => Err(trouble),
+        Err(Trouble::Say(reason)) => Err(Trouble::Say(format!("the reply was not sent: {reason}"))),
+        Err(problem) => Err(problem),
     }
 }
 
@@ -122,8 +122,8 @@ impl RestoredMessages {
                     printer::print_error(&format!(
                         "from last time, to {room}: {failure} ({text:?})"
                     ));
-                    let why = self.chat.why(*ticket, failure);
-                    out.print_json(&RestoredObject::refused(&left, failure, why))?;
+                    let reason = self.chat.why(*ticket, failure);
+                    out.print_json(&RestoredObject::refused(&left, failure, reason))?;
                 }
                 Ok(true)
             }
@@ -134,36 +134,36 @@ impl RestoredMessages {
 
 /// Sends one message. The text `-` means all of standard input.
 async fn send_text(
-    run: &CommandContext,
+    context: &CommandContext,
     to: Target,
     text: &str,
     level: Level,
     reply: &ReplyArgs,
 ) -> Result<(), Trouble> {
-    let out = run.out;
+    let out = context.out;
     let text = &read_text(text).await?;
-    let (chat, mut events) = start(run).await?;
+    let (chat, mut events) = start(context).await?;
     let mut leftover = RestoredMessages::of(&chat);
     let reply = find_parent(&chat, &to, reply).await?;
-    let said = async {
+    let sending = async {
         if let Some(reply) = reply {
             return chat.say_reply(to.clone(), text, level, reply).await.map(|state| (state, None));
         }
         // Look the room up first, because sending creates it.
         let new_room = crate::commands::rooms::new_room_warning(&chat, &to);
-        let (new_room, said) = tokio::join!(new_room, chat.say(to.clone(), text, level));
-        said.map(|state| (state, new_room))
+        let (new_room, sending) = tokio::join!(new_room, chat.say(to.clone(), text, level));
+        sending.map(|state| (state, new_room))
     };
-    let said = tokio::time::timeout(ACK_TIMEOUT, said);
-    tokio::pin!(said);
+    let sending = tokio::time::timeout(ACK_TIMEOUT, sending);
+    tokio::pin!(sending);
     // Behind this many restored messages, it may not be in the outbox yet.
-    let mut is_kept = chat.keeps() && chat.left().len() < DRAFTS_MAX;
+    let mut is_stored = chat.keeps() && chat.left().len() < DRAFTS_MAX;
     let answer = loop {
         tokio::select! {
-            said = &mut said => match said {
+            sending = &mut sending => match sending {
                 // A message that is refused individually is removed from the outbox.
                 Ok(Err(failure)) if chat.state().ended.is_none() => return Err(failure.into()),
-                Ok(said) => break said.map_err(|failure| failure.to_string()),
+                Ok(sending) => break sending.map_err(|failure| failure.to_string()),
                 Err(_) => {
                     break Err(format!("the message was not acknowledged{}", chat.troubles()));
                 }
@@ -171,7 +171,7 @@ async fn send_text(
             Some(event) = events.next() => match event {
                 Event::Ended(Some(failure)) => break Err(failure.to_string()),
                 event => {
-                    is_kept &= !matches!(event, Event::Unkept(_));
+                    is_stored &= !matches!(event, Event::Unkept(_));
                     if !leftover.on_event(out, &event)? {
                         printer::note_event(&event);
                     }
@@ -180,15 +180,15 @@ async fn send_text(
         }
     };
     let (state, new_room) = match answer {
-        Ok(said) => said,
-        Err(why) if is_kept => {
+        Ok(sending) => sending,
+        Err(error) if is_stored => {
             // The outbox is fully written once the session has ended, which requires dropping its
             // event stream.
             drop(events);
             chat.leave_cluster().await;
-            return Err(Trouble::Say(format!("{why}{SENT_LATER}")));
+            return Err(Trouble::Say(format!("{error}{SENT_LATER}")));
         }
-        Err(why) => return Err(Trouble::Say(why)),
+        Err(error) => return Err(Trouble::Say(error)),
     };
     print_receipt(out, 1, &state)?;
     new_room.iter().for_each(|new| printer::note(new));
@@ -211,23 +211,23 @@ async fn send_text(
 }
 
 pub async fn one(
-    run: &CommandContext,
+    context: &CommandContext,
     room: &str,
     text: &str,
     level: Level,
     reply: &ReplyArgs,
 ) -> Result<(), Trouble> {
-    send_text(run, target(room)?, text, level, reply).await
+    send_text(context, target(room)?, text, level, reply).await
 }
 
 pub async fn dm(
-    run: &CommandContext,
+    context: &CommandContext,
     nick: &str,
     text: &str,
     reply: &ReplyArgs,
 ) -> Result<(), Trouble> {
     let nick = nick.strip_prefix('@').unwrap_or(nick);
-    send_text(run, Target::Nick(nick.to_owned()), text, Level::Replicated, reply).await
+    send_text(context, Target::Nick(nick.to_owned()), text, Level::Replicated, reply).await
 }
 
 type Submitting = Pin<Box<dyn Future<Output = Result<Ticket, Failure>>>>;
@@ -254,9 +254,9 @@ impl PendingLines {
         ticket: Option<Ticket>,
         failure: &Failure,
     ) -> Result<(), Trouble> {
-        let why = self.leftover.chat.why(ticket.unwrap_or_default(), failure);
+        let code = self.leftover.chat.why(ticket.unwrap_or_default(), failure);
         let (reason, unsure) = (failure.to_string(), !failure.is_certain());
-        self.refuse(out, &RefusedObject::new(line, &reason, unsure, why))
+        self.refuse(out, &RefusedObject::new(line, &reason, unsure, code))
     }
 
     fn refuse(&mut self, out: Printer, refused: &RefusedObject<'_>) -> Result<(), Trouble> {
@@ -275,9 +275,9 @@ impl PendingLines {
                 let line = tickets.iter().filter_map(|ticket| self.open.get(ticket)).max();
                 line.map_or(Ok(()), |line| out.print_json(&PersistedObject::new(*line)))
             }
-            Event::Unkept(why) => {
-                printer::note_event(&Event::Unkept(why.clone()));
-                self.outbox_error = Some(why);
+            Event::Unkept(reason) => {
+                printer::note_event(&Event::Unkept(reason.clone()));
+                self.outbox_error = Some(reason);
                 Ok(())
             }
             Event::State(state) => {
@@ -304,13 +304,13 @@ impl PendingLines {
 }
 
 pub async fn stdin(
-    run: &CommandContext,
+    context: &CommandContext,
     room: &str,
     level: Level,
     reply: &ReplyArgs,
 ) -> Result<(), Trouble> {
-    let (to, out) = (target(room)?, run.out);
-    let (chat, mut events) = start(run).await?;
+    let (to, out) = (target(room)?, context.out);
+    let (chat, mut events) = start(context).await?;
     let reply = find_parent(&chat, &to, reply).await?;
     let (asker, room) = (chat.clone(), to.clone());
     tokio::spawn(async move {
@@ -364,8 +364,8 @@ pub async fn stdin(
                     lines.read += 1;
                     match line.and_then(|text| check_text(&text).map(|()| text)) {
                         Err(reason) => {
-                            let why = Some(Why::Invalid);
-                            lines.refuse(out, &RefusedObject::new(lines.read, &reason, false, why))?;
+                            let code = Some(Why::Invalid);
+                            lines.refuse(out, &RefusedObject::new(lines.read, &reason, false, code))?;
                         }
                         Ok(text) => {
                             let (chat, to) = (chat.clone(), to.clone());
@@ -388,7 +388,7 @@ pub async fn stdin(
     let left = lines.leftover.open.len() + lines.leftover.refused;
     chat.leave_cluster().await;
     if missing > 0 || left > 0 {
-        let (read, troubles) = (lines.read, chat.troubles());
+        let (read, errors) = (lines.read, chat.troubles());
         let before = if left > 0 { format!(", nor were {left} of earlier") } else { String::new() };
         let waiting = lines.open.len() + lines.leftover.open.len();
         let next = if chat.keeps() && lines.outbox_error.is_none() && waiting > 0 {
@@ -397,7 +397,7 @@ pub async fn stdin(
             String::new()
         };
         return Err(Trouble::Say(format!(
-            "{missing} of {read} lines were not acknowledged{before}{troubles}{next}"
+            "{missing} of {read} lines were not acknowledged{before}{errors}{next}"
         )));
     }
     lines.outbox_error.map_or(Ok(()), |_| Err(Trouble::Silent))

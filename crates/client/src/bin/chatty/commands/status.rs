@@ -307,14 +307,14 @@ mod tests {
 
     #[test]
     fn certificate_text_depends_on_days_left() {
-        let words = |days| certificate(Paint::None, days);
-        assert_eq!(words(-1), "certificate has expired: renew it now");
-        assert_eq!(words(0), "certificate expires within a day: renew it now");
-        assert_eq!(words(1), "certificate expires in 1 day: renew it now");
-        assert_eq!(words(6), "certificate expires in 6 days: renew it now");
-        assert_eq!(words(7), "certificate expires in 7 days: renew it");
-        assert_eq!(words(29), "certificate expires in 29 days: renew it");
-        assert_eq!(words(30), "certificate valid for 30 days");
-        assert_eq!(words(2_900_000), "certificate does not expire");
+        let describe = |days| certificate(Paint::None, days);
+        assert_eq!(describe(-1), "certificate has expired: renew it now");
+        assert_eq!(describe(0), "certificate expires within a day: renew it now");
+        assert_eq!(describe(1), "certificate expires in 1 day: renew it now");
+        assert_eq!(describe(6), "certificate expires in 6 days: renew it now");
+        assert_eq!(describe(7), "certificate expires in 7 days: renew it");
+        assert_eq!(describe(29), "certificate expires in 29 days: renew it");
+        assert_eq!(describe(30), "certificate valid for 30 days");
+        assert_eq!(describe(2_900_000), "certificate does not expire");
     }
 }

@@ -67,7 +67,7 @@ impl IdleTimer {
 }
 
 pub async fn run(
-    run: &CommandContext,
+    context: &CommandContext,
     rooms: &[String],
     last: u64,
     until_idle: Option<Duration>,
@@ -77,11 +77,11 @@ pub async fn run(
     }
     let mut stop = StopSignals::listen()?;
     let (chat, mut events, open) = tokio::select! {
-        begun = open_rooms(run, rooms, last) => begun?,
+        begun = open_rooms(context, rooms, last) => begun?,
         () = stop.recv() => return Ok(()),
     };
     let mut tail =
-        Tail { out: run.out, open, marks: Marks::default(), idle: IdleTimer::new(until_idle) };
+        Tail { out: context.out, open, marks: Marks::default(), idle: IdleTimer::new(until_idle) };
     tail.idle.restart();
     let ended = tail.follow(&chat, &mut events, &mut stop).await;
     if ended.is_ok() {
@@ -93,13 +93,14 @@ pub async fn run(
 
 /// Attaches, opens the rooms and shows their last messages.
 async fn open_rooms(
-    run: &CommandContext,
+    context: &CommandContext,
     rooms: &[String],
     last: u64,
 ) -> Result<(Chat, Events, BTreeMap<RoomId, String>), Trouble> {
-    let mut options = run.args.options(Answers::Anywhere, TIMEOUT)?;
+    let mut options = context.args.options(Answers::Anywhere, TIMEOUT)?;
     options.direct = Direct::Take;
-    let (chat, events) = crate::commands::waiting::start_unattended(&run.cluster, options).await?;
+    let (chat, events) =
+        crate::commands::waiting::start_unattended(&context.cluster, options).await?;
     chat.attached().await?;
     let mut open = BTreeMap::new();
     // A room that is named twice, in any case, is opened once.
@@ -113,12 +114,12 @@ async fn open_rooms(
         // Either nobody has posted there yet, which is fine, or the name is misspelled.
         if opened.lines.is_empty()
             && matches!(chat.find_room(room).await, Ok(None))
-            && let Some(why) = suggest_room(&chat, room).await
+            && let Some(reason) = suggest_room(&chat, room).await
         {
-            printer::print_error(&why);
+            printer::print_error(&reason);
         }
         for message in last_messages(&chat, &opened, last).await? {
-            run.out.followed(&message)?;
+            context.out.followed(&message)?;
         }
         printer::note_complete(opened.complete, &opened.unreachable);
         open.insert(opened.room.id, opened.room.name);
@@ -155,8 +156,8 @@ impl Tail {
                     return match chat.state().server {
                         Some(_) => Ok(()),
                         None => {
-                            let troubles = chat.troubles();
-                            Err(Trouble::Say(format!("no server of the cluster answers{troubles}")))
+                            let errors = chat.troubles();
+                            Err(Trouble::Say(format!("no server of the cluster answers{errors}")))
                         }
                     };
                 }
@@ -198,7 +199,9 @@ impl Tail {
 
     fn show_event(&mut self, chat: &Chat, event: Event) -> Result<(), Trouble> {
         match &event {
-            Event::Happened(happening) => self.out.happening(happening, chat.is_ban(happening))?,
+            Event::Happened(room_event) => {
+                self.out.room_event(room_event, chat.is_ban(room_event))?
+            }
             Event::RoomClosed(closed) => {
                 let rejoin = chat.rejoin(closed);
                 self.out.closed(closed, rejoin)?;

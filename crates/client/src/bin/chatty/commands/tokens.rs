@@ -56,13 +56,15 @@ struct RevokedObject {
     id: String,
 }
 
-pub async fn run(run: &CommandContext, command: &TokenCommand) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+pub async fn run(context: &CommandContext, command: &TokenCommand) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     match command {
         TokenCommand::Create { name } => {
             let created = chat.create_api_token(name).await?;
             let (id, token) = (created.info.id, created.secret.reveal());
-            run.out.print(&TokenObject::new(&created.info, Some(token)), |_| token.to_owned())?;
+            context
+                .out
+                .print(&TokenObject::new(&created.info, Some(token)), |_| token.to_owned())?;
             printer::note(&format!(
                 "Keep this token secret. It is not shown again. To revoke it: chatty token revoke {id}"
             ));
@@ -74,7 +76,7 @@ pub async fn run(run: &CommandContext, command: &TokenCommand) -> Result<(), Tro
                 printer::note("You have no API tokens.");
             }
             tokens.iter().try_for_each(|info| {
-                run.out.print(&TokenObject::new(info, None), |_| {
+                context.out.print(&TokenObject::new(info, None), |_| {
                     let created = format_time(info.created_ms);
                     one_line(&format!("{}  {}, created {created}", info.id, info.name))
                 })
@@ -82,7 +84,8 @@ pub async fn run(run: &CommandContext, command: &TokenCommand) -> Result<(), Tro
         }
         TokenCommand::Revoke { id } => {
             chat.revoke_api_token(*id).await?;
-            run.out
+            context
+                .out
                 .print(&RevokedObject { id: id.to_string() }, |_| "The token was revoked.".into())
         }
     }

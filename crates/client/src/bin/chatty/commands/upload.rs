@@ -64,11 +64,11 @@ struct UploadedObject<'a> {
     file: FileObject<'a>,
 }
 
-pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
+pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
     let started = Instant::now();
     let (to, caption) = (target(&arguments.room)?, arguments.text.as_deref().unwrap_or_default());
     let input = Input::open(&arguments.file)?;
-    let chat = run.connect_for_transfer().await?;
+    let chat = context.connect_for_transfer().await?;
     let reply = find_parent(chat, &to, &arguments.reply).await?;
     let mut file = match input {
         Input::File(file) => file,
@@ -95,7 +95,7 @@ pub async fn run(run: &CommandContext, arguments: &Arguments) -> Result<(), Trou
         sent: uploaded.sent_bytes,
         file: FileObject::new(file, caption),
     };
-    run.out.print(&object, |paint| {
+    context.out.print(&object, |paint| {
         let (name, size) = (one_line(&file.name), format_size(file.size));
         let mid = paint.dim(&object.mid);
         format!("uploaded {name} ({size}), replicated ({} on disk) {mid}", object.replicas)
@@ -215,11 +215,11 @@ impl Upload<'_> {
     }
 
     /// Deletes the message, and describes the outcome.
-    async fn abandon(&self, stop: &mut StopSignals, message: MessageId, why: &str) -> Trouble {
+    async fn abandon(&self, stop: &mut StopSignals, message: MessageId, reason: &str) -> Trouble {
         Trouble::Say(match stop.unless_stopped(delete_unfinished(self.chat, message)).await {
-            Some(true) => format!("{why}; its message is deleted"),
+            Some(true) => format!("{reason}; its message is deleted"),
             _ => format!(
-                "{why}; to remove its message: `chatty delete-message {} {}`",
+                "{reason}; to remove its message: `chatty delete-message {} {}`",
                 shell_quote(self.room),
                 message.mid
             ),

@@ -83,30 +83,31 @@ impl Verdict {
 pub async fn run(cluster: &Cluster, to: Printer) -> Result<(), Trouble> {
     let mut verdict = agreement(cluster, to).await?;
     for (name, addr) in targets(cluster) {
-        let mut told = ScanProgress::default();
+        let mut scan_progress = ScanProgress::default();
         let verified = match verdict.unreachable.get(&name) {
-            Some(why) => Err(why.clone()),
+            Some(cause) => Err(cause.clone()),
             None => {
-                let progress = |events| told.report(&name, events);
+                let progress = |events| scan_progress.report(&name, events);
                 chatty_client::query::verify(cluster, &addr, TIMEOUT, progress).await
             }
         };
         let (events, reason) = match &verified {
             Ok(verified) => (verified.events, verified.damage.as_deref()),
-            Err(why) => (0, Some(why.as_str())),
+            Err(cause) => (0, Some(cause.as_str())),
         };
-        let sound = reason.is_none();
+        let is_healthy = reason.is_none();
         let files = verdict.files.get(&name).copied();
-        let object = DiskObject { kind: "disk", server: &name, events, sound, reason, files };
+        let object =
+            DiskObject { kind: "disk", server: &name, events, sound: is_healthy, reason, files };
         to.print(&object, |_| match reason {
             None => format!("{name}: {}", describe_intact(events, files)),
-            Some(why) => format!("{name}: {}", sanitize::one_line(why)),
+            Some(cause) => format!("{name}: {}", sanitize::one_line(cause)),
         })?;
-        if !sound && !verdict.unreachable.contains_key(&name) {
+        if !is_healthy && !verdict.unreachable.contains_key(&name) {
             verdict.damaged.push(name);
         }
     }
-    verdict.describe(targets(cluster).len()).map_or(Ok(()), |why| Err(Trouble::Say(why)))
+    verdict.describe(targets(cluster).len()).map_or(Ok(()), |cause| Err(Trouble::Say(cause)))
 }
 
 fn describe_intact(events: u64, files: Option<FileStatus>) -> String {
@@ -169,14 +170,14 @@ async fn agreement(cluster: &Cluster, to: Printer) -> Result<Verdict, Trouble> {
             if verdict.unreachable.contains_key(&name) {
                 continue;
             }
-            let asked = chatty_client::query::status_with_files(cluster, &addr, TIMEOUT);
-            match waiting::with_notice(&format!("{name} does not answer yet"), asked).await {
+            let response = chatty_client::query::status_with_files(cluster, &addr, TIMEOUT);
+            match waiting::with_notice(&format!("{name} does not answer yet"), response).await {
                 Ok((status, files)) => {
                     all.push(status);
                     verdict.files.extend(files.map(|files| (name, files)));
                 }
-                Err(why) => {
-                    verdict.unreachable.insert(name, why);
+                Err(error) => {
+                    verdict.unreachable.insert(name, error);
                 }
             }
         }
@@ -208,7 +209,7 @@ fn rooms_of(status: &Status) -> usize {
 
 fn print_agreement(verdict: &Verdict, all: &[Status], to: Printer) -> Result<(), Trouble> {
     let (servers, rooms) = (all.len(), all.first().map_or(0, rooms_of));
-    let silent = |(name, why): (&String, &String)| format!("{name} does not answer: {why}");
+    let silent = |(name, cause): (&String, &String)| format!("{name} does not answer: {cause}");
     let wrong: Vec<String> =
         verdict.difference.iter().cloned().chain(verdict.unreachable.iter().map(silent)).collect();
     let reason = (!wrong.is_empty()).then(|| wrong.join("; "));
@@ -220,7 +221,7 @@ fn print_agreement(verdict: &Verdict, all: &[Status], to: Printer) -> Result<(),
         reason: reason.as_deref(),
     };
     to.print(&object, |_| {
-        let mut lines: Vec<_> = wrong.iter().map(|why| sanitize::one_line(why)).collect();
+        let mut lines: Vec<_> = wrong.iter().map(|cause| sanitize::one_line(cause)).collect();
         if verdict.difference.is_none() && (servers > 1 || wrong.is_empty()) {
             lines.insert(0, same(servers, rooms));
         }
@@ -241,7 +242,7 @@ fn first_difference(all: &[Status]) -> Option<String> {
         for room in ours.keys().chain(theirs.keys()) {
             let (a, b) = (ours.get(room), theirs.get(room));
             if a != b {
-                let say = |held: Option<&(u64, u64)>| match held {
+                let describe = |held: Option<&(u64, u64)>| match held {
                     Some((count, digest)) => {
                         format!("{} ({digest:016x})", printer::messages(*count))
                     }
@@ -250,9 +251,9 @@ fn first_difference(all: &[Status]) -> Option<String> {
                 return Some(format!(
                     "room {room} differs: {} has {}, {} has {}",
                     first.server,
-                    say(a),
+                    describe(a),
                     other.server,
-                    say(b)
+                    describe(b)
                 ));
             }
         }
@@ -349,12 +350,12 @@ mod tests {
         let silent = |names: &[&str]| {
             names.iter().map(|name| ((*name).to_owned(), "no answer in 15 s".to_owned())).collect()
         };
-        let words = |verdict: Verdict| verdict.describe(3);
-        assert_eq!(words(Verdict::default()), None);
+        let describe = |verdict: Verdict| verdict.describe(3);
+        assert_eq!(describe(Verdict::default()), None);
         let all = Verdict { unreachable: silent(&["s1", "s2", "s3"]), ..Verdict::default() };
-        assert_eq!(words(all).unwrap(), "not verified: no server of the cluster answers");
+        assert_eq!(describe(all).unwrap(), "not verified: no server of the cluster answers");
         let one = Verdict { unreachable: silent(&["s2"]), ..Verdict::default() };
-        assert_eq!(words(one).unwrap(), "not verified: no answer from s2");
+        assert_eq!(describe(one).unwrap(), "not verified: no answer from s2");
         let both = Verdict {
             difference: Some("room lobby differs".into()),
             unreachable: silent(&["s2"]),
@@ -362,7 +363,7 @@ mod tests {
             ..Verdict::default()
         };
         assert_eq!(
-            words(both).unwrap(),
+            describe(both).unwrap(),
             "the servers' data differs; not verified: no answer from s2; not verified: the disk of s3"
         );
     }

@@ -77,16 +77,16 @@ struct RevokedObject<'a> {
     room: &'a str,
 }
 
-pub async fn run(run: &CommandContext, action: &Action) -> Result<(), Trouble> {
+pub async fn run(context: &CommandContext, action: &Action) -> Result<(), Trouble> {
     match action {
-        Action::Create { room, name } => create(run, room, name).await,
-        Action::List { room } => list(run, room).await,
-        Action::Revoke { room, id } => revoke(run, room, id).await,
+        Action::Create { room, name } => create(context, room, name).await,
+        Action::List { room } => list(context, room).await,
+        Action::Revoke { room, id } => revoke(context, room, id).await,
     }
 }
 
-async fn create(run: &CommandContext, room: &str, name: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+async fn create(context: &CommandContext, room: &str, name: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = require_room(chat, room).await?;
     let created = chat.create_webhook(&room, name).await?;
     let object = WebhookObject {
@@ -94,7 +94,7 @@ async fn create(run: &CommandContext, room: &str, name: &str) -> Result<(), Trou
         warning: created.warning.as_deref(),
         ..WebhookObject::new(&room, &created.info)
     };
-    run.out.print(&object, |_| {
+    context.out.print(&object, |_| {
         object.urls.iter().map(|url| sanitize::one_line(url)).collect::<Vec<_>>().join("\n")
     })?;
     if let Some(warning) = object.warning {
@@ -106,15 +106,15 @@ async fn create(run: &CommandContext, room: &str, name: &str) -> Result<(), Trou
     Ok(())
 }
 
-async fn list(run: &CommandContext, room: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::ThatServer).await?;
+async fn list(context: &CommandContext, room: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::ThatServer).await?;
     let room = require_room(chat, room).await?;
     let webhooks = chat.webhooks(&room).await?;
     if webhooks.is_empty() {
         printer::note(&format!("{} has no webhooks.", sanitize::one_line(&room)));
     }
     for info in &webhooks {
-        run.out.print(&WebhookObject::new(&room, info), |_| line(info))?;
+        context.out.print(&WebhookObject::new(&room, info), |_| line(info))?;
     }
     Ok(())
 }
@@ -126,10 +126,10 @@ fn line(info: &WebhookInfo) -> String {
     sanitize::one_line(&format!("{id}  {name}, by {creator}, created {created}{paused}"))
 }
 
-async fn revoke(run: &CommandContext, room: &str, id: &str) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
+async fn revoke(context: &CommandContext, room: &str, id: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
     let room = require_room(chat, room).await?;
     chat.revoke_webhook(&room, id).await?;
     let object = RevokedObject { id, room: &room };
-    run.out.print(&object, |_| "Webhook revoked. Its messages stay.".into())
+    context.out.print(&object, |_| "Webhook revoked. Its messages stay.".into())
 }

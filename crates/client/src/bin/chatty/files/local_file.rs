@@ -110,12 +110,12 @@ fn prepare_image(name: &str, original: Bytes, metadata: Metadata) -> io::Result<
 
 fn dimensions(image: &[u8], orientation: Orientation) -> Option<Dimensions> {
     let stored = imagesize::blob_size(image).ok().filter(|it| it.width > 0 && it.height > 0)?;
-    let (width, height) = orientation.upright_size((stored.width, stored.height));
+    let (width, height) = orientation.upright_size(stored.width, stored.height);
     Some(Dimensions { width: width.try_into().ok()?, height: height.try_into().ok()? })
 }
 
-fn unstrippable(why: &str) -> io::Error {
+fn unstrippable(reason: &str) -> io::Error {
     io::Error::other(format!(
-        "the photo's location can't be removed, because {why}; use --original to send it unchanged"
+        "the photo's location can't be removed, because {reason}; use --original to send it unchanged"
     ))
 }

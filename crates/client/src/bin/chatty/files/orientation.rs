@@ -32,15 +32,17 @@ impl Orientation {
     }
 
     /// The width and height after turning.
-    pub const fn upright_size(self, (width, height): (usize, usize)) -> (usize, usize) {
+    pub const fn upright_size(self, width: usize, height: usize) -> (usize, usize) {
         if self.0 >= 5 { (height, width) } else { (width, height) }
     }
 
     /// Where a pixel of the upright image is in the stored image, which has this size.
     pub const fn stored_position(
         self,
-        (x, y): (usize, usize),
-        (width, height): (usize, usize),
+        x: usize,
+        y: usize,
+        width: usize,
+        height: usize,
     ) -> (usize, usize) {
         let (x, y) = if self.0 >= 5 { (y, x) } else { (x, y) };
         let x = if matches!(self.0, 2 | 3 | 7 | 8) { width - 1 - x } else { x };

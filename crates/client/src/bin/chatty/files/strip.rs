@@ -63,7 +63,7 @@ fn strip_jpeg(image: &[u8], mut exif: Option<Bytes>) -> Option<Vec<u8>> {
         let (segment, after) =
             after.split_at_checked(u16::from_be_bytes(*after.first_chunk()?).into())?;
         let contents = segment.get(2..)?;
-        let kept = match marker {
+        let retained = match marker {
             APP0 if contents.starts_with(b"JFIF\0") => {
                 contents.get(..JFIF_HEADER_BYTES).map(|header| [header, &[0, 0]].concat())
             }
@@ -75,10 +75,10 @@ fn strip_jpeg(image: &[u8], mut exif: Option<Bytes>) -> Option<Vec<u8>> {
             APP0..=APP15 | JPG0..=COM => None,
             _ => Some(contents.to_vec()),
         };
-        if let Some(kept) = kept {
+        if let Some(retained) = retained {
             stripped.extend([0xff, marker]);
-            stripped.extend(u16::try_from(kept.len() + 2).ok()?.to_be_bytes());
-            stripped.extend(kept);
+            stripped.extend(u16::try_from(retained.len() + 2).ok()?.to_be_bytes());
+            stripped.extend(retained);
         }
         let (scan, after) = after.split_at(if marker == SOS { find_marker(after)? } else { 0 });
         stripped.extend(scan);

@@ -23,7 +23,7 @@ fn exif(orientation: u8) -> Vec<u8> {
 }
 
 /// A photo whose stored top left quarter is white, with a secret in every kind of block.
-fn jpeg((width, height): (u16, u16), orientation: u8, is_progressive: bool) -> Bytes {
+fn jpeg(width: u16, height: u16, orientation: u8, is_progressive: bool) -> Bytes {
     let is_white = |x, y| x < width / 2 && y < height / 2;
     let rows = (0..height).flat_map(|y| (0..width).map(move |x| 255 * u8::from(is_white(x, y))));
     let mut image = Vec::new();
@@ -81,7 +81,7 @@ fn stripped(image: &Bytes) -> Option<Bytes> {
 
 #[test]
 fn stripping_keeps_only_the_picture_its_colours_and_its_orientation() {
-    let jpegs = [false, true].map(|is_progressive| jpeg((32, 16), 6, is_progressive));
+    let jpegs = [false, true].map(|is_progressive| jpeg(32, 16, 6, is_progressive));
     for image in jpegs.iter().chain(&[png(), webp()]) {
         let clean = stripped(image).unwrap();
         assert!(!contains(&clean, SECRET) && contains(&clean, PROFILE), "{clean:?}");
@@ -95,12 +95,12 @@ fn stripping_keeps_only_the_picture_its_colours_and_its_orientation() {
         }
     }
     assert_eq!(stripped(&webp()).unwrap()[20], 0x28, "XMP is no longer announced");
-    assert!(!contains(&stripped(&jpeg((8, 8), 1, false)).unwrap(), b"Exif"));
+    assert!(!contains(&stripped(&jpeg(8, 8, 1, false)).unwrap(), b"Exif"));
 }
 
 #[test]
 fn truncated_images_never_keep_their_location() {
-    for image in [jpeg((16, 8), 6, true), png(), webp()] {
+    for image in [jpeg(16, 8, 6, true), png(), webp()] {
         for len in 0..image.len() {
             let clean = stripped(&image.slice(..len)).unwrap_or_default();
             assert!(!contains(&clean, SECRET), "{len}: {clean:?}");
@@ -111,7 +111,7 @@ fn truncated_images_never_keep_their_location() {
 proptest! {
     #[test]
     fn damaged_images_cause_no_panic(kind in 0..3_usize, at: prop::sample::Index, byte: u8) {
-        let mut image = [jpeg((16, 8), 6, true), png(), webp()][kind].to_vec();
+        let mut image = [jpeg(16, 8, 6, true), png(), webp()][kind].to_vec();
         *at.get_mut(&mut image) = byte;
         stripped(&image.into());
     }
@@ -121,7 +121,7 @@ proptest! {
 fn thumbnails_are_small_and_upright() {
     // Where the stored top left corner belongs, as (right, bottom).
     let corners = [(0, 0), (1, 0), (1, 1), (0, 1), (0, 0), (1, 0), (1, 1), (0, 1)];
-    let photo = jpeg((1600, 80), 1, false);
+    let photo = jpeg(1600, 80, 1, false);
     for (orientation, white) in (1..).zip(corners) {
         let thumbnail = thumbnail::of_jpeg(&photo, Orientation(orientation)).unwrap();
         assert!(!contains(&thumbnail, SECRET) && contains(&thumbnail, PROFILE));
@@ -134,7 +134,7 @@ fn thumbnails_are_small_and_upright() {
             assert_eq!(pixel > 128, (x, y) == white, "{orientation}: {x}, {y}");
         }
     }
-    assert_eq!(thumbnail::of_jpeg(&jpeg((720, 8), 1, false), Orientation::UPRIGHT), None);
+    assert_eq!(thumbnail::of_jpeg(&jpeg(720, 8, 1, false), Orientation::UPRIGHT), None);
 }
 
 #[tokio::test]

@@ -47,7 +47,7 @@ pub fn of_jpeg(image: &[u8], orientation: Orientation) -> Option<Vec<u8>> {
     if let Some(profile) = decoder.icc_profile().filter(|it| it.len() <= PROFILE_BYTES_MAX) {
         encoder.add_icc_profile(&profile).ok()?;
     }
-    let (width, height) = orientation.upright_size(size);
+    let (width, height) = orientation.upright_size(size.0, size.1);
     encoder.encode(&small, width as u16, height as u16, colors).ok()?;
     Some(thumbnail)
 }
@@ -65,10 +65,10 @@ impl Pixels {
         let covered = |at: usize, small: usize, large: usize| {
             at * large / small..((at + 1) * large).div_ceil(small)
         };
-        let (width, height) = orientation.upright_size(size);
+        let (width, height) = orientation.upright_size(size.0, size.1);
         let mut small = Vec::with_capacity(width * height * self.channels);
-        for upright in (0..height).flat_map(|y| (0..width).map(move |x| (x, y))) {
-            let (x, y) = orientation.stored_position(upright, size);
+        for (x, y) in (0..height).flat_map(|y| (0..width).map(move |x| (x, y))) {
+            let (x, y) = orientation.stored_position(x, y, size.0, size.1);
             let (columns, rows) =
                 (covered(x, size.0, self.size.0), covered(y, size.1, self.size.1));
             for channel in 0..self.channels {

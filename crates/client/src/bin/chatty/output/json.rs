@@ -149,18 +149,18 @@ pub struct RetentionObject {
 }
 
 impl From<Retention> for RetentionObject {
-    fn from(keep: Retention) -> Self {
-        Self { seconds: keep.age_ms / 1000, messages: keep.messages }
+    fn from(retention: Retention) -> Self {
+        Self { seconds: retention.age_ms / 1000, messages: retention.messages }
     }
 }
 
 impl<'a> EventObject<'a> {
-    pub fn of(happening: &'a Happening, banned: bool) -> Self {
+    pub fn of(room_event: &'a Happening, banned: bool) -> Self {
         let mut object = Self {
             kind: "join",
-            room: happening.room.as_deref(),
-            key: happening.key.to_string(),
-            nick: &happening.nick,
+            room: room_event.room.as_deref(),
+            key: room_event.key.to_string(),
+            nick: &room_event.nick,
             target: None,
             reason: None,
             banned,
@@ -168,10 +168,10 @@ impl<'a> EventObject<'a> {
             rank: None,
             before: None,
             keep: None,
-            time: rfc3339(happening.time_ms),
-            late: happening.late,
+            time: rfc3339(room_event.time_ms),
+            late: room_event.late,
         };
-        match &happening.what {
+        match &room_event.what {
             What::Joined => {}
             What::Left => object.kind = "leave",
             What::Kicked { nick, reason, .. } => {
@@ -219,13 +219,13 @@ pub struct ClosedObject<'a> {
 
 impl<'a> ClosedObject<'a> {
     pub fn of(closed: &'a RoomClosed, banned: bool) -> Self {
-        let (why, by, reason) = match &closed.why {
+        let (code, by, reason) = match &closed.why {
             ClosedWhy::Kicked { by, reason } => {
                 ("kicked", Some(by.as_str()), Some(reason.as_str()))
             }
             ClosedWhy::Left => ("left", None, None),
         };
-        Self { kind: "closed", room: &closed.name, why, by, reason, banned }
+        Self { kind: "closed", room: &closed.name, why: code, by, reason, banned }
     }
 }
 
@@ -238,8 +238,8 @@ pub struct Receipt {
 }
 
 impl Receipt {
-    pub fn of(line: u64, state: &MessageState) -> Self {
-        Self { line, state: DeliveryState::of(state) }
+    pub fn of(message: u64, state: &MessageState) -> Self {
+        Self { line: message, state: DeliveryState::of(state) }
     }
 }
 
@@ -289,8 +289,8 @@ pub struct RefusedObject<'a> {
 }
 
 impl<'a> RefusedObject<'a> {
-    pub fn new(line: u64, reason: &'a str, unsure: bool, why: Option<Why>) -> Self {
-        Self { kind: "refused", line, reason, unsure, why: why.map(Why::word) }
+    pub fn new(line: u64, reason: &'a str, unsure: bool, code: Option<Why>) -> Self {
+        Self { kind: "refused", line, reason, unsure, why: code.map(Why::word) }
     }
 }
 
@@ -333,11 +333,11 @@ impl<'a> RestoredObject<'a> {
         Self { kind: "resent", room, text, state, reason: None, unsure: false, why: None }
     }
 
-    pub fn refused(left: &'a Left, failure: &Failure, why: Option<Why>) -> Self {
+    pub fn refused(left: &'a Left, failure: &Failure, code: Option<Why>) -> Self {
         let (reason, unsure) = (Some(failure.to_string()), !failure.is_certain());
         let (room, text) = (target_name(&left.to), &left.text);
-        let why = why.map(Why::word);
-        Self { kind: "refused", room, text, state: None, reason, unsure, why }
+        let code = code.map(Why::word);
+        Self { kind: "refused", room, text, state: None, reason, unsure, why: code }
     }
 }
 
@@ -442,14 +442,14 @@ mod tests {
         let (room, actor, mid) = (RoomId::public("lobby"), AccountId::new(4), Mid::new(1));
         let (hlc, kind) = (Hlc::at_ms(1), Msg::KIND);
         let event = Event { seq: 3, hlc, wall_ms: 1000, room, actor, mid, kind, body };
-        let line = Line { origin: Origin::new(2), event: event.into() };
-        DetailedMessage::of(&line, false, Some("lobby"), actor).unwrap()
+        let message = Line { origin: Origin::new(2), event: event.into() };
+        DetailedMessage::of(&message, false, Some("lobby"), actor).unwrap()
     }
 
     #[test]
     fn refusal_includes_reason_code_and_uncertainty() {
-        let written = |unsure, why| {
-            chatty_client::sanitize::json(&RefusedObject::new(8, "out", unsure, why)).unwrap()
+        let written = |unsure, code| {
+            chatty_client::sanitize::json(&RefusedObject::new(8, "out", unsure, code)).unwrap()
         };
         let banned = r#"{"type":"refused","line":8,"reason":"out","why":"banned"}"#;
         assert_eq!(written(false, Some(Why::Banned)), banned);
@@ -487,7 +487,7 @@ mod tests {
         assert!(written.starts_with(r#"{"type":"dm","room":"@bob""#), "{written}");
         let account = AccountId::new(5);
         let kicked = What::Kicked { account, nick: "bob".into(), reason: "enough".into() };
-        let happening = Happening {
+        let room_event = Happening {
             room: Some("lobby".into()),
             key: message().key,
             account: AccountId::new(4),
@@ -496,7 +496,7 @@ mod tests {
             late: false,
             what: kicked,
         };
-        let written = chatty_client::sanitize::json(&EventObject::of(&happening, false)).unwrap();
+        let written = chatty_client::sanitize::json(&EventObject::of(&room_event, false)).unwrap();
         assert!(written.starts_with(r#"{"type":"kick","room":"lobby""#), "{written}");
         assert!(written.contains(r#""target":"bob","reason":"enough""#), "{written}");
     }

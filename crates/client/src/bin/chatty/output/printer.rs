@@ -114,9 +114,9 @@ impl Printer {
         self.print(&MessageObject::followed(message), |paint| message_line(paint, message))
     }
 
-    pub fn happening(self, happening: &Happening, is_ban: bool) -> Result<(), Trouble> {
-        let object = EventObject::of(happening, is_ban);
-        self.print(&object, |paint| paint.dim(&happening_line(happening, is_ban)))
+    pub fn room_event(self, room_event: &Happening, is_ban: bool) -> Result<(), Trouble> {
+        let object = EventObject::of(room_event, is_ban);
+        self.print(&object, |paint| paint.dim(&room_event_line(room_event, is_ban)))
     }
 
     pub fn closed(self, closed: &RoomClosed, rejoin: Rejoin) -> Result<(), Trouble> {
@@ -155,17 +155,17 @@ fn marked_line(paint: Paint, message: &DetailedMessage, listed: &[DetailedMessag
 }
 
 /// Describes an event.
-pub fn happening_line(happening: &Happening, is_ban: bool) -> String {
-    let nick = sanitize::one_line(&author_label(happening.account, &happening.nick));
-    let what = match &happening.what {
+pub fn room_event_line(room_event: &Happening, is_ban: bool) -> String {
+    let nick = sanitize::one_line(&author_label(room_event.account, &room_event.nick));
+    let what = match &room_event.what {
         What::Joined => format!("{nick} joined"),
         What::Left => format!("{nick} left"),
-        What::Kicked { nick: whom, reason, .. } => {
+        What::Kicked { nick: user, reason, .. } => {
             let verb = if is_ban { "banned" } else { "kicked" };
-            format!("{nick} {verb} {}{}", sanitize::one_line(whom), because(reason))
+            format!("{nick} {verb} {}{}", sanitize::one_line(user), because(reason))
         }
-        What::Role { nick: whom, rank } => {
-            format!("{nick} made {} {rank}", sanitize::one_line(whom))
+        What::Role { nick: user, rank } => {
+            format!("{nick} made {} {rank}", sanitize::one_line(user))
         }
         What::Topic(topic) if topic.is_empty() => format!("{nick} cleared the topic"),
         What::Topic(topic) => format!("{nick} set the topic: {}", sanitize::one_line(topic)),
@@ -173,7 +173,7 @@ pub fn happening_line(happening: &Happening, is_ban: bool) -> String {
         What::Created => "the room was made".to_owned(),
         What::Renamed { before } => format!("{} is now {nick}", sanitize::one_line(before)),
     };
-    match &happening.room {
+    match &room_event.room {
         Some(room) => format!("{}: {what}", sanitize::one_line(room)),
         None => what,
     }
@@ -229,7 +229,9 @@ pub fn note_event(event: &Event) {
     match event {
         // This was already reported as `Event::Held`.
         Event::Lost { why: LostWhy::Looking, .. } => {}
-        Event::Lost { server, why } => note(&format!("{server}: {why}; switching servers")),
+        Event::Lost { server, why: reason } => {
+            note(&format!("{server}: {reason}; switching servers"))
+        }
         Event::Attached(attached) => {
             if attached.outage.is_some() {
                 note(&format!("connected to {}", attached.server));
@@ -241,18 +243,18 @@ pub fn note_event(event: &Event) {
         Event::Named { nick, taken: Some(taken) } => {
             note(&format!("the name {taken} is taken: you are {nick}"));
         }
-        Event::Held { server, why } => note(&held_line(server, why)),
+        Event::Held { server, why: reason } => note(&held_line(server, reason)),
         Event::Notice(text) => note(text),
-        Event::Unkept(why) => {
-            print_error(&format!("unsent messages are no longer saved to disk: {why}"))
+        Event::Unkept(reason) => {
+            print_error(&format!("unsent messages are no longer saved to disk: {reason}"))
         }
         _ => {}
     }
 }
 
 /// Explains why messages can't be sent right now.
-pub fn held_line(server: &Slot, why: &LostWhy) -> String {
-    chatty_view::connection::held(server.as_str(), why)
+pub fn held_line(server: &Slot, reason: &LostWhy) -> String {
+    chatty_view::connection::held(server.as_str(), reason)
 }
 
 /// Warns that a server lacks events that the client has seen elsewhere.
@@ -277,15 +279,15 @@ pub fn incomplete_line(complete: bool, unreachable: &[Slot]) -> Option<String> {
 
 /// Warns on standard error if an answer may be incomplete.
 pub fn note_complete(complete: bool, unreachable: &[Slot]) {
-    if let Some(why) = incomplete_line(complete, unreachable) {
-        note(&why);
+    if let Some(reason) = incomplete_line(complete, unreachable) {
+        note(&reason);
     }
 }
 
-/// Explains what happens to `count` unacknowledged messages, of which `kept` are in the outbox.
-pub fn unacknowledged(count: usize, kept: usize) -> String {
-    let next = match count.saturating_sub(kept) {
-        _ if kept == 0 => String::new(),
+/// Explains what happens to `count` unacknowledged messages, of which `saved` are in the outbox.
+pub fn unacknowledged(count: usize, saved: usize) -> String {
+    let next = match count.saturating_sub(saved) {
+        _ if saved == 0 => String::new(),
         0 => "; they are sent at the next start".to_owned(),
         lost => format!("; all but {lost} are sent at the next start, resend the last {lost}"),
     };
@@ -293,14 +295,14 @@ pub fn unacknowledged(count: usize, kept: usize) -> String {
 }
 
 /// Describes a retention policy.
-pub fn describe_retention(keep: Retention) -> String {
+pub fn describe_retention(retention: Retention) -> String {
     const DAY_MS: u64 = 86_400_000;
-    let age = match keep.age_ms {
+    let age = match retention.age_ms {
         0 => None,
         ms if ms % DAY_MS == 0 => Some(count(ms / DAY_MS, "day", "days")),
         ms => Some(format!("{} s", ms / 1000)),
     };
-    let count = match keep.messages {
+    let count = match retention.messages {
         0 => None,
         1 => Some("the last message".into()),
         many => Some(format!("the last {many} messages")),
@@ -331,9 +333,9 @@ mod tests {
 
     #[test]
     fn only_what_is_in_the_outbox_is_promised_for_the_next_start() {
-        let told = |kept| unacknowledged(3, kept);
-        assert!(told(3).ends_with("; they are sent at the next start"));
-        assert!(told(2).ends_with("; all but 1 are sent at the next start, resend the last 1"));
-        assert_eq!(told(0), "3 of your messages were not acknowledged");
+        let describe = |saved| unacknowledged(3, saved);
+        assert!(describe(3).ends_with("; they are sent at the next start"));
+        assert!(describe(2).ends_with("; all but 1 are sent at the next start, resend the last 1"));
+        assert_eq!(describe(0), "3 of your messages were not acknowledged");
     }
 }

@@ -73,8 +73,8 @@ pub async fn save(
     Ok(info(sanitize::one_line(&line)))
 }
 
-fn refused(why: impl ToString) -> Failure {
-    Failure::Refused(Code::Invalid, why.to_string())
+fn refused(reason: impl ToString) -> Failure {
+    Failure::Refused(Code::Invalid, reason.to_string())
 }
 
 #[cfg(test)]

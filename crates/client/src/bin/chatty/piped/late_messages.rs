@@ -17,8 +17,8 @@ pub struct LateMessages {
 
 impl LateMessages {
     /// Adds a line. Returns whether the batch is full and must be printed.
-    pub fn push(&mut self, key: Key, line: Vec<Span>) -> bool {
-        self.lines.push((key, line));
+    pub fn push(&mut self, key: Key, message: Vec<Span>) -> bool {
+        self.lines.push((key, message));
         self.lines.len() >= BATCH_MAX
     }
 
@@ -31,9 +31,9 @@ impl LateMessages {
 
     /// Takes the batch, in timeline order.
     pub fn take(&mut self) -> Vec<Vec<Span>> {
-        let mut lines = std::mem::take(self).lines;
-        lines.sort_by_key(|(key, _)| *key);
-        lines.into_iter().map(|(_, line)| line).collect()
+        let mut messages = std::mem::take(self).lines;
+        messages.sort_by_key(|(key, _)| *key);
+        messages.into_iter().map(|(_, message)| message).collect()
     }
 }
 

@@ -61,7 +61,7 @@ pub async fn act(
 }
 
 async fn last(chat: &Chat, of: Target, action: &Action) -> Result<DetailedMessage, Failure> {
-    let (count, why) = match action {
+    let (count, reason) = match action {
         Action::Edit(_) | Action::Delete => (RECENT_MESSAGES, "you have no recent message here"),
         Action::Save(_) => (RECENT_MESSAGES, "there is no recent file here"),
         _ => (1, "there are no messages"),
@@ -73,17 +73,17 @@ async fn last(chat: &Chat, of: Target, action: &Action) -> Result<DetailedMessag
         Action::Save(_) => found.file.is_some(),
         _ => true,
     });
-    found.ok_or_else(|| Failure::Refused(Code::Unknown, why.into()))
+    found.ok_or_else(|| Failure::Refused(Code::Unknown, reason.into()))
 }
 
-pub async fn search(chat: &Chat, words: String) -> Result<Vec<Vec<Span>>, Failure> {
-    let found = chat.search(Search::new(words)).await?;
-    let lines = found.matches.iter().map(|found| message(&found.message, RoomLabel::Shown));
-    let mut lines = Vec::from_iter(lines);
+pub async fn search(chat: &Chat, text: String) -> Result<Vec<Vec<Span>>, Failure> {
+    let found = chat.search(Search::new(text)).await?;
+    let messages = found.matches.iter().map(|found| message(&found.message, RoomLabel::Shown));
+    let mut messages = Vec::from_iter(messages);
     if found.next.is_some() || !found.is_complete {
-        lines.push(info("there may be more"));
-    } else if lines.is_empty() {
-        lines.push(info("no messages found"));
+        messages.push(info("there may be more"));
+    } else if messages.is_empty() {
+        messages.push(info("no messages found"));
     }
-    Ok(lines)
+    Ok(messages)
 }

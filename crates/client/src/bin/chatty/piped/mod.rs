@@ -122,7 +122,7 @@ async fn event_loop(chat: Chat, mut events: Events, mut session: Session) -> Res
         });
     }
     if missing > 0 {
-        errors.push(unacknowledged(missing, session.kept()));
+        errors.push(unacknowledged(missing, session.saved_count()));
     }
     if session.rejected.count > 0 {
         errors.push(summarize(&session.rejected));

@@ -56,8 +56,8 @@ mod tests {
     use chatty_core::id::Slot;
 
     fn failing(servers: &[&str]) -> State {
-        let trouble = |server: &&str| ((*server).to_owned(), LostWhy::Dead);
-        State { troubles: servers.iter().map(trouble).collect(), ..State::default() }
+        let error = |server: &&str| ((*server).to_owned(), LostWhy::Dead);
+        State { troubles: servers.iter().map(error).collect(), ..State::default() }
     }
 
     fn seconds(after: u64) -> Duration {

@@ -169,7 +169,7 @@ impl Session {
     }
 
     /// How many unacknowledged messages are in the outbox.
-    pub fn kept(&self) -> usize {
+    pub fn saved_count(&self) -> usize {
         if !self.chat.keeps() {
             return 0;
         }
@@ -285,11 +285,11 @@ impl Session {
             return;
         }
         let me = self.chat.state().account.unwrap_or_default();
-        for line in &opened.lines {
-            if let Some(received) = Message::of(line, false, Some(&room), me) {
+        for entry in &opened.lines {
+            if let Some(received) = Message::of(entry, false, Some(&room), me) {
                 self.remember(received.account, Some(received.key), &received.nick);
-                let place = self.label_for(&received);
-                self.line(message(&received, place));
+                let location = self.label_for(&received);
+                self.line(message(&received, location));
             }
         }
         let (chat, joined) = (self.chat.clone(), self.conversations.qualified(&room));

@@ -66,7 +66,7 @@ pub async fn find(chat: &Chat, nick: &str) -> Result<User, Failure> {
 async fn find_in_history(chat: &Chat, nick: &str) -> Result<User, Failure> {
     let page = chat.page(Target::Nick(nick.to_owned()), None, 1).await?;
     let me = chat.state().account.unwrap_or_default();
-    let account = page.lines.last().and_then(|line| other(line, me)).ok_or_else(|| {
+    let account = page.lines.last().and_then(|message| other(message, me)).ok_or_else(|| {
         let reason = format!(
             "nothing was said between {nick} and you yet, and this server is too old to tell who that \
              is; begin with /dm {nick} TEXT"
@@ -77,10 +77,10 @@ async fn find_in_history(chat: &Chat, nick: &str) -> Result<User, Failure> {
 }
 
 /// The other participant of a direct message.
-fn other(line: &Line, me: AccountId) -> Option<AccountId> {
-    match line.event.body()? {
-        Body::Direct(direct) if line.event.actor == me => Some(direct.to),
-        Body::Direct(_) => Some(line.event.actor),
+fn other(message: &Line, me: AccountId) -> Option<AccountId> {
+    match message.event.body()? {
+        Body::Direct(direct) if message.event.actor == me => Some(direct.to),
+        Body::Direct(_) => Some(message.event.actor),
         _ => None,
     }
 }

@@ -88,8 +88,8 @@ fn file_change(old: &FileSummary, new: &FileSummary) -> Option<String> {
     let Some(upload) = &new.upload else {
         return (new.state == Replicated).then(|| format!("Uploaded {name}."));
     };
-    if let Some(why) = upload.error.as_ref().filter(|_| before.error.is_none()) {
-        return Some(format!("! The upload of {name} failed: {why}; {RESUME_HINT}."));
+    if let Some(reason) = upload.error.as_ref().filter(|_| before.error.is_none()) {
+        return Some(format!("! The upload of {name} failed: {reason}; {RESUME_HINT}."));
     }
     let has_advanced = step(before.sent_bytes) < step(upload.sent_bytes);
     (has_advanced && new.size >= PROGRESS_BYTES_MIN)

@@ -76,11 +76,11 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let ended = session.run().await;
     let Session { view, reader, .. } = session;
     drop(reader);
-    let (count, kept) = view.unacknowledged();
+    let (count, saved) = view.unacknowledged();
     view.close().await;
     match ended? {
         Some(reason) => Err(Trouble::Say(reason)),
-        None if count > 0 => Err(Trouble::Say(unacknowledged(count, kept))),
+        None if count > 0 => Err(Trouble::Say(unacknowledged(count, saved))),
         None => Ok(()),
     }
 }
@@ -293,7 +293,7 @@ impl Session {
                 }
             }
             MessageCommand::Search(_) => self.listings.expect_results(0),
-            MessageCommand::Goto(place) => self.transcript.is_jumping = !place.is_empty(),
+            MessageCommand::Goto(target) => self.transcript.is_jumping = !target.is_empty(),
             _ => {}
         }
     }

@@ -206,8 +206,8 @@ impl Transcript {
         let active = snapshot.active.as_ref().map(|active| active.id);
         for Notification { conversation, name, author, text, .. } in notifications {
             if Some(*conversation) != active {
-                let (place, author) = (label(*conversation, name), self.paint.nick(author));
-                lines.push(format!("In {place}, {author}: {}", one_line(text)));
+                let (location, author) = (label(*conversation, name), self.paint.nick(author));
+                lines.push(format!("In {location}, {author}: {}", one_line(text)));
                 self.conversations.entry(*conversation).or_default().is_unread_announced = true;
             }
         }
@@ -218,8 +218,9 @@ impl Transcript {
             if summary.is_active || (had_unread && !has_unread) {
                 printed.is_unread_announced = false;
             } else if has_unread && !std::mem::replace(&mut printed.is_unread_announced, true) {
-                let place = label(summary.id, &summary.name);
-                lines.push(format!("New activity in {place}. Type /join {place} to read it."));
+                let location = label(summary.id, &summary.name);
+                lines
+                    .push(format!("New activity in {location}. Type /join {location} to read it."));
             }
         }
     }

@@ -12,13 +12,13 @@ pub struct Cleared {
 impl Cleared {
     /// Covers everything in the active conversation.
     pub fn of(screen: &Snapshot) -> Option<Self> {
-        let front = screen.active.as_ref()?;
-        Some(Self { conv: front.id, last: front.entries.last()?.id })
+        let active = screen.active.as_ref()?;
+        Some(Self { conv: active.id, last: active.entries.last()?.id })
     }
 
     /// Whether the cleared conversation is the active one.
     pub fn is_active(&self, screen: &Snapshot) -> bool {
-        screen.active.as_ref().is_some_and(|front| front.id == self.conv)
+        screen.active.as_ref().is_some_and(|active| active.id == self.conv)
     }
 
     /// Removes the hidden entries from a snapshot, leaving those that arrived since.
@@ -26,10 +26,10 @@ impl Cleared {
         if !self.is_active(screen) {
             return;
         }
-        let Some(front) = &mut screen.active else { return };
-        if let Some(at) = front.entries.iter().position(|line| line.id == self.last) {
-            front.entries.drain(..=at);
-            (front.history, front.has_unread_above) = (HistoryState::Loaded, false);
+        let Some(active) = &mut screen.active else { return };
+        if let Some(at) = active.entries.iter().position(|entry| entry.id == self.last) {
+            active.entries.drain(..=at);
+            (active.history, active.has_unread_above) = (HistoryState::Loaded, false);
         }
     }
 }

@@ -38,24 +38,24 @@ pub fn draw(
     own: &UiState<'_>,
     theme: &Theme,
 ) -> FrameLayout {
-    let mut sheet = Canvas::new(buffer, theme);
+    let mut canvas = Canvas::new(buffer, theme);
     if area.width < MIN_SIZE.0 || area.height < MIN_SIZE.1 {
-        sheet.text(area.x, area.y, area.width, "Window too small", theme.dim);
-        return sheet.drawn;
+        canvas.text(area.x, area.y, area.width, "Window too small", theme.dim);
+        return canvas.drawn;
     }
     let help = u16::from(area.height >= HELP_MIN_HEIGHT);
     let columns = Columns::of(area, screen, own.sidebars);
-    draw_sidebars(&mut sheet, area, &columns, help, screen, own.list_from);
-    draw_middle(&mut sheet, columns.middle, help, columns.list_visibility(), screen, own);
+    draw_sidebars(&mut canvas, area, &columns, help, screen, own.list_from);
+    draw_middle(&mut canvas, columns.middle, help, columns.list_visibility(), screen, own);
     if help > 0 {
         let width = area.width.saturating_sub(columns.members_width() + 2);
         let row = Rect::new(area.x + 1, area.bottom() - 1, width, 1);
-        footer::draw_hints(&mut sheet, row, screen, own);
+        footer::draw_hints(&mut canvas, row, screen, own);
     }
     if let Some(help) = own.help {
-        help::draw(&mut sheet, area, help);
+        help::draw(&mut canvas, area, help);
     }
-    sheet.drawn
+    canvas.drawn
 }
 
 /// The width available for text in the composer. One more column is reserved for the cursor after a
@@ -77,12 +77,12 @@ struct Columns {
 impl Columns {
     fn of(area: Rect, screen: &Snapshot, sides: Sidebars) -> Self {
         let is_room =
-            matches!(&screen.active, Some(front) if matches!(front.id, ConversationId::Room(_)));
+            matches!(&screen.active, Some(active) if matches!(active.id, ConversationId::Room(_)));
         let shows = |from: u16| sides == Sidebars::Shown && area.width >= from;
         let list = if shows(LIST_MIN_WIDTH) { (area.width / 4).clamp(16, 28) } else { 0 };
-        let crowd =
+        let members_width =
             if is_room && shows(MEMBERS_MIN_WIDTH) { (area.width / 9).clamp(12, 20) } else { 0 };
-        let mut columns = Self { list, members: crowd, middle: area };
+        let mut columns = Self { list, members: members_width, middle: area };
         let left = if list > 0 { list + 1 } else { 0 };
         columns.middle.x += left + 1;
         columns.middle.width = area.width.saturating_sub(left + columns.members_width() + 2);
@@ -102,7 +102,7 @@ impl Columns {
 
 /// Draws the cluster's status, the conversation list and the member list.
 fn draw_sidebars(
-    sheet: &mut Canvas<'_>,
+    canvas: &mut Canvas<'_>,
     area: Rect,
     columns: &Columns,
     help: u16,
@@ -112,24 +112,24 @@ fn draw_sidebars(
     if columns.list > 0 {
         let rows = area.height - help;
         let width = columns.list;
-        header::draw_cluster(sheet, Rect::new(area.x + 1, area.y, width - 2, 1), screen);
+        header::draw_cluster(canvas, Rect::new(area.x + 1, area.y, width - 2, 1), screen);
         let list = Rect::new(area.x, area.y + 1, width, rows - 1);
-        conversation_list::draw(sheet, list, &screen.conversations, list_from);
-        sheet.vertical_line(area.x + width, area.y, rows);
+        conversation_list::draw(canvas, list, &screen.conversations, list_from);
+        canvas.vertical_line(area.x + width, area.y, rows);
     }
     if columns.members > 0
-        && let Some(front) = &screen.active
+        && let Some(active) = &screen.active
     {
         let x = area.right() - columns.members_width();
-        sheet.vertical_line(x, area.y, area.height);
+        canvas.vertical_line(x, area.y, area.height);
         let people = Rect::new(x + 2, area.y, columns.members, area.height);
-        member_list::draw(sheet, people, &front.members, &screen.me, screen.clock_ms);
+        member_list::draw(canvas, people, &active.members, &screen.me, screen.clock_ms);
     }
 }
 
 /// Draws the header, the timeline and the composer, from top to bottom.
 fn draw_middle(
-    sheet: &mut Canvas<'_>,
+    canvas: &mut Canvas<'_>,
     area: Rect,
     help: u16,
     list: header::ListVisibility,
@@ -138,57 +138,57 @@ fn draw_middle(
 ) {
     if let Some(panel) = own.search {
         let area = Rect { height: area.height - help, ..area };
-        return search_results::draw(sheet, area, panel, screen, own.zone);
+        return search_results::draw(canvas, area, panel, screen, own.zone);
     }
     let row = |y: u16| Rect { y, height: 1, ..area };
-    let front = screen.active.as_ref();
-    match (front, &screen.connection) {
-        (Some(front), _) => header::draw_conversation(sheet, row(area.y), screen, front, list),
+    let active = screen.active.as_ref();
+    match (active, &screen.connection) {
+        (Some(active), _) => header::draw_conversation(canvas, row(area.y), screen, active, list),
         (None, ConnectionState::Connecting { .. }) => {
-            sheet.text(area.x, area.y, area.width, "Connecting to a server", sheet.theme.dim);
+            canvas.text(area.x, area.y, area.width, "Connecting to a server", canvas.theme.dim);
         }
         (None, _) => {}
     }
     let mut top = area.y + 1;
-    let trouble = header::connection_notice(screen, sheet.theme, area.width);
-    for told in trouble.iter().take(usize::from(area.height / 4)) {
-        sheet.put(area.x, top, area.width, told);
+    let notices = header::connection_notice(screen, canvas.theme, area.width);
+    for notice in notices.iter().take(usize::from(area.height / 4)) {
+        canvas.put(area.x, top, area.width, notice);
         top += 1;
     }
 
     let air = u16::from(area.height >= PADDING_MIN_HEIGHT);
     let boxed = footer::rows(&own.composer, area.height);
     let bottom = area.bottom() - help - boxed;
-    footer::draw_composer(sheet, Rect { y: bottom, height: boxed, ..area }, front, &own.composer);
+    footer::draw_composer(canvas, Rect { y: bottom, height: boxed, ..area }, active, &own.composer);
 
-    let Some(front) = front else {
-        draw_switcher(sheet, area, bottom, own);
+    let Some(active) = active else {
+        draw_switcher(canvas, area, bottom, own);
         return;
     };
-    let status = status::status_line(front, own, sheet.theme, area.width);
+    let status = status::status_line(active, own, canvas.theme, area.width);
     let status = status.or_else(|| (air > 0).then(Vec::new));
     let mut end = bottom;
-    for line in status::banner(front, own.focus, sheet.theme, area.width).iter().chain(&status) {
+    for line in status::banner(active, own.focus, canvas.theme, area.width).iter().chain(&status) {
         end -= 1;
-        sheet.put(area.x, end, area.width, line);
+        canvas.put(area.x, end, area.width, line);
     }
     let height = end.saturating_sub(top + air);
     let text = Rect { y: top + air, height, ..area };
-    timeline::draw(sheet, text, front, screen.clock_ms, own);
-    if air > 0 && sheet.drawn.unread == UnreadPosition::Above && !own.has_shown_unread {
-        header::draw_unread_above(sheet, row(top));
+    timeline::draw(canvas, text, active, screen.clock_ms, own);
+    if air > 0 && canvas.drawn.unread == UnreadPosition::Above && !own.has_shown_unread {
+        header::draw_unread_above(canvas, row(top));
     }
-    draw_switcher(sheet, area, bottom, own);
+    draw_switcher(canvas, area, bottom, own);
 }
 
 /// Draws the quick switcher or the emoji picker over the area between the header and the composer.
-fn draw_switcher(sheet: &mut Canvas<'_>, area: Rect, bottom: u16, own: &UiState<'_>) {
-    if let Some(jump) = own.switcher {
+fn draw_switcher(canvas: &mut Canvas<'_>, area: Rect, bottom: u16, own: &UiState<'_>) {
+    if let Some(switcher) = own.switcher {
         let y = area.y + 1;
         conversation_list::draw_switcher(
-            sheet,
+            canvas,
             Rect { y, height: bottom.saturating_sub(y), ..area },
-            jump,
+            switcher,
         );
     }
 }

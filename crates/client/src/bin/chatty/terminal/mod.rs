@@ -140,11 +140,11 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let ended = session.run(keys, &mut signals).await;
     let TerminalApp { view, tty, .. } = session;
     drop(tty);
-    let (unanswered, kept) = view.unacknowledged();
+    let (unanswered, saved) = view.unacknowledged();
     view.close().await;
     match ended? {
-        Some(why) => Err(Trouble::Say(why)),
-        None if unanswered > 0 => Err(Trouble::Say(unacknowledged(unanswered, kept))),
+        Some(reason) => Err(Trouble::Say(reason)),
+        None if unanswered > 0 => Err(Trouble::Say(unacknowledged(unanswered, saved))),
         None => Ok(()),
     }
 }
@@ -232,7 +232,7 @@ impl TerminalApp {
             }
             let transfers_due = self.transfers.due(&self.view);
             tokio::select! { biased;
-                told = signals.next() => match told {
+                signal = signals.next() => match signal {
                     SignalEvent::Quit => return Ok(None),
                     SignalEvent::Suspend => due = self.suspend()?,
                     SignalEvent::Resumed => due = self.resume()?,
@@ -252,7 +252,7 @@ impl TerminalApp {
                     let mut next = Some(news);
                     for _ in 0..UPDATES_PER_BATCH {
                         match next {
-                            Some(Update::Ended(why)) => return Ok(why),
+                            Some(Update::Ended(reason)) => return Ok(reason),
                             Some(Update::Notification(call)) => self.notify(&call)?,
                             Some(Update::Changed) => {
                                 self.view.offer_password();
@@ -272,19 +272,19 @@ impl TerminalApp {
         }
     }
 
-    fn notify(&mut self, call: &chatty_view::Notification) -> Result<(), Trouble> {
-        let front = self.snapshot(0).active.map(|front| front.id);
-        let title = match call.conversation {
-            ConversationId::Room(_) => format!("{} in {}", call.author, call.name),
-            ConversationId::Person(_) => call.author.clone(),
+    fn notify(&mut self, notification: &chatty_view::Notification) -> Result<(), Trouble> {
+        let active = self.snapshot(0).active.map(|active| active.id);
+        let title = match notification.conversation {
+            ConversationId::Room(_) => format!("{} in {}", notification.author, notification.name),
+            ConversationId::Person(_) => notification.author.clone(),
         };
-        let call = platform::notifications::Alert {
-            conv: call.conversation,
-            active: front,
+        let notification = platform::notifications::Alert {
+            conv: notification.conversation,
+            active,
             title: &title,
-            text: &call.text,
+            text: &notification.text,
         };
-        match self.notifier.notify(Instant::now(), &call) {
+        match self.notifier.notify(Instant::now(), &notification) {
             Some(text) => write_raw(&text),
             None => Ok(()),
         }
@@ -316,8 +316,8 @@ impl TerminalApp {
 
     // Drawing.
 
-    fn snapshot(&self, lines: usize) -> Snapshot {
-        self.snapshot_at(lines, self.scroll_position.map(|place| place.line))
+    fn snapshot(&self, entries: usize) -> Snapshot {
+        self.snapshot_at(entries, self.scroll_position.map(|position| position.line))
     }
 
     fn composer_layout(&self, screen: &Snapshot) -> ComposerLayout {
@@ -345,24 +345,24 @@ impl TerminalApp {
         if let Some(title) = self.notifier.title(&screen.conversations) {
             write_raw(&title)?;
         }
-        if let Some(jump) = &mut self.switcher {
-            jump.update_conversations(&screen.conversations);
-            jump.update_directory(&self.view.account().directory.rooms);
+        if let Some(switcher) = &mut self.switcher {
+            switcher.update_conversations(&screen.conversations);
+            switcher.update_directory(&self.view.account().directory.rooms);
         }
-        let jump = self.switcher.as_ref().map(state::SwitcherView::of);
-        let jump = jump.or_else(|| self.picker.as_ref().map(EmojiPicker::view));
+        let switcher = self.switcher.as_ref().map(state::SwitcherView::of);
+        let switcher = switcher.or_else(|| self.picker.as_ref().map(EmojiPicker::view));
         let emoji = input::emoji::completions(&self.editor);
-        let first_new = screen.active.as_ref().and_then(|front| front.first_unread);
-        let front = screen.active.as_ref().map(|front| front.id);
-        let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == front);
+        let first_new = screen.active.as_ref().and_then(|active| active.first_unread);
+        let active = screen.active.as_ref().map(|active| active.id);
+        let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == active);
         let own = UiState {
             composer: self.composer_layout(&screen),
             emoji: &emoji,
-            switcher: jump.as_ref(),
+            switcher: switcher.as_ref(),
             search: self.search.is_open.then_some(&self.search),
             focus: self.focus,
             quit_prompt: self.quit_prompt,
-            rows_below: self.scroll_position.map_or(0, |place| place.rows_below),
+            rows_below: self.scroll_position.map_or(0, |position| position.rows_below),
             has_shown_unread: first_new.is_some() && first_new == self.shown_unread,
             zone: &self.zone,
             sidebars: self.sidebars,
@@ -380,8 +380,8 @@ impl TerminalApp {
         })?;
         self.terminal.backend_mut().write_all(END_FRAME)?;
         std::io::Write::flush(self.terminal.backend_mut())?;
-        if let UnreadPosition::Here(line) = drawn.unread {
-            self.shown_unread = Some(line);
+        if let UnreadPosition::Here(entry) = drawn.unread {
+            self.shown_unread = Some(entry);
         }
         if let Some(help) = &mut self.help {
             help.at = drawn.help_at;
@@ -402,10 +402,11 @@ impl TerminalApp {
                 self.view.act(Action::MarkRead(lowest));
             }
         }
-        let Some(front) = &screen.active else { return };
-        let first = front.entries.first().map(|line| line.id);
+        let Some(active) = &screen.active else { return };
+        let first = active.entries.first().map(|entry| entry.id);
         // On a cleared screen, the older entries are already loaded.
-        if first.is_some() && first == self.drawn.highest && front.history != HistoryState::Loaded {
+        if first.is_some() && first == self.drawn.highest && active.history != HistoryState::Loaded
+        {
             self.load_older();
         }
     }

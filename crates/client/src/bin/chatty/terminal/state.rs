@@ -242,8 +242,8 @@ impl LocalZone {
 
 /// Saturates, because a server's clock can have any value.
 fn timestamp(unix_ms: u64) -> Timestamp {
-    let told = i64::try_from(unix_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-    told.unwrap_or(Timestamp::MAX)
+    let timestamp = i64::try_from(unix_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    timestamp.unwrap_or(Timestamp::MAX)
 }
 
 /// `Friday, 18 December`, with the year if it is not the current one.
@@ -281,7 +281,7 @@ mod tests {
 
     #[test]
     fn duration_uses_largest_unit() {
-        let told = [59, 60, 7199, 7200, 86_400].map(|seconds| format_duration(seconds * 1000));
-        assert_eq!(told, ["59s", "1m", "1h", "2h", "1d"]);
+        let formatted = [59, 60, 7199, 7200, 86_400].map(|seconds| format_duration(seconds * 1000));
+        assert_eq!(formatted, ["59s", "1m", "1h", "2h", "1d"]);
     }
 }

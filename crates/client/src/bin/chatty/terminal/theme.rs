@@ -86,13 +86,13 @@ impl Theme {
         links: HyperlinkMode::Osc8,
     };
 
-    const fn coloured(names: &'static [Color], accent: Color, call: Color) -> Self {
+    const fn coloured(names: &'static [Color], accent: Color, mention: Color) -> Self {
         Self {
             names,
             dim: SOFT,
             accent: Style::new().fg(accent),
             unread: BOLD,
-            alert: BOLD.fg(call),
+            alert: BOLD.fg(mention),
             selected: BOLD.fg(accent),
             link: Style::new().fg(accent).add_modifier(Modifier::UNDERLINED),
             links: HyperlinkMode::Osc8,
@@ -162,16 +162,16 @@ mod tests {
 
     #[test]
     fn environment_selects_background_colours_and_links() {
-        let told = |set: &[(&str, &str)]| {
+        let detect = |set: &[(&str, &str)]| {
             let value = |name: &str| set.iter().find(|(known, _)| *known == name);
             Theme::from_env(|name| value(name).map(|(_, value)| (*value).to_owned()))
         };
-        assert_eq!(told(&[]), Theme::DARK);
-        assert_eq!(told(&[("COLORFGBG", "0;default;15")]), Theme::LIGHT);
-        assert_eq!(told(&[("COLORFGBG", "15;0"), ("NO_COLOR", "")]), Theme::DARK);
-        assert_eq!(told(&[("COLORFGBG", "0;15"), ("NO_COLOR", "1")]), Theme::PLAIN);
+        assert_eq!(detect(&[]), Theme::DARK);
+        assert_eq!(detect(&[("COLORFGBG", "0;default;15")]), Theme::LIGHT);
+        assert_eq!(detect(&[("COLORFGBG", "15;0"), ("NO_COLOR", "")]), Theme::DARK);
+        assert_eq!(detect(&[("COLORFGBG", "0;15"), ("NO_COLOR", "1")]), Theme::PLAIN);
         assert_eq!(
-            told(&[("TERM", "linux")]),
+            detect(&[("TERM", "linux")]),
             Theme { links: HyperlinkMode::Plain, ..Theme::DARK }
         );
     }
@@ -194,8 +194,8 @@ mod tests {
 
     #[test]
     fn names_and_alerts_have_contrast_on_light_background() {
-        let Theme { names, accent, alert: call, .. } = Theme::LIGHT;
-        for colour in names.iter().copied().chain(accent.fg).chain(call.fg) {
+        let Theme { names, accent, alert, .. } = Theme::LIGHT;
+        for colour in names.iter().copied().chain(accent.fg).chain(alert.fg) {
             if let Color::Indexed(colour @ 16..=231) = colour {
                 assert!(1.05 / (luminance(colour) + 0.05) > 4.5, "{colour}");
             }

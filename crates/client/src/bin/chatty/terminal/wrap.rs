@@ -119,11 +119,12 @@ pub fn rule(text: &str, room: u16) -> String {
 
 /// Wraps text into rows of this width, between words if possible, otherwise between clusters.
 /// Returns at least one row.
-pub fn wrap<'a>(pieces: &[StyledSpan<'a>], room: u16) -> Vec<Row<'a>> {
+pub fn wrap<'a>(spans: &[StyledSpan<'a>], room: u16) -> Vec<Row<'a>> {
     // A row must fit at least one wide character.
     let room = room.max(2);
-    let mut text = Wrapper { pieces, room, rows: Vec::new(), row: Vec::new(), used: 0, end: 0 };
-    for (at, piece) in pieces.iter().enumerate() {
+    let mut text =
+        Wrapper { pieces: spans, room, rows: Vec::new(), row: Vec::new(), used: 0, end: 0 };
+    for (at, piece) in spans.iter().enumerate() {
         let is_link = matches!(piece.hit, Some(ClickTarget::Link(_)));
         if is_link {
             text.make_room_for_link(text_width(&piece.text));
@@ -259,9 +260,9 @@ pub fn wrap_code(code: &str, room: u16) -> Vec<String> {
 mod tests {
     use super::*;
 
-    fn rows(pieces: &[StyledSpan<'_>], room: u16) -> Vec<String> {
+    fn rows(spans: &[StyledSpan<'_>], room: u16) -> Vec<String> {
         let text = |row: &Row<'_>| row.iter().map(|piece| &*piece.text).collect();
-        wrap(pieces, room).iter().map(text).collect()
+        wrap(spans, room).iter().map(text).collect()
     }
 
     fn plain(text: &str) -> StyledSpan<'_> {

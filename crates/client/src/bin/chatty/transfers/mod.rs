@@ -91,7 +91,7 @@ impl Transfers {
             return Err("Too many files are waiting to be sent. Try again in a moment.".into());
         }
         let file = LocalFile::open(&path)?;
-        let to = view.take_destination().map_err(|why| format!("Not sent: {why}"))?;
+        let to = view.take_destination().map_err(|error| format!("Not sent: {error}"))?;
         view.act(Action::CheckUpload(file.size));
         let (name, size) = (file.name.clone(), file.size);
         let unchecked = Some((file, Metadata::keep_if(is_original)));
@@ -180,8 +180,8 @@ impl Transfers {
             match download.task.result() {
                 None => return true,
                 Some(Ok(path)) => view.show_info(format!("Saved {}", path.display())),
-                Some(Err(why)) => {
-                    view.show_error(format!("{} was not saved: {why}", download.name))
+                Some(Err(error)) => {
+                    view.show_error(format!("{} was not saved: {error}", download.name))
                 }
             }
             false
@@ -195,8 +195,8 @@ impl Transfers {
         let result = match (check.map(|check| check.status), &mut next.preparing) {
             (_, Some(task)) => task.result(),
             (Some(RequestStatus::Pending), _) => None,
-            (Some(RequestStatus::Failed(why)), _) => {
-                Some(Err(format!("can't upload {}: {why}", next.name)))
+            (Some(RequestStatus::Failed(reason)), _) => {
+                Some(Err(format!("can't upload {}: {reason}", next.name)))
             }
             (_, preparing) => {
                 let unchecked = next.unchecked.take();

@@ -50,8 +50,9 @@ pub(super) struct Conversation {
 }
 
 async fn in_time<T>(response: impl Future<Output = Result<T, Rejection>>) -> Result<T, Rejection> {
-    let why = "the server did not respond in time, and a change may still take effect; try again";
-    timeout(RESPONSE_LIMIT, response).await.unwrap_or_else(|_| Err(Rejection::unavailable(why)))
+    let reason =
+        "the server did not respond in time, and a change may still take effect; try again";
+    timeout(RESPONSE_LIMIT, response).await.unwrap_or_else(|_| Err(Rejection::unavailable(reason)))
 }
 
 fn bearer_token(head: &Parts) -> Result<Vec<u8>, ApiError> {
@@ -98,13 +99,15 @@ pub(super) async fn inspect<T: Send + 'static>(
     gateway: &WebGateway,
     read: impl FnOnce(&Replica) -> T + Send + 'static,
 ) -> Result<T, ApiError> {
-    let found = gateway.0.inbox.ask(|replica, _| read(replica)).await;
+    let found = gateway.0.inbox.request(|replica, _| read(replica)).await;
     found.ok_or_else(|| ApiError::unavailable("the server is stopping; try another one"))
 }
 
 /// The updates of one type among a response's items.
 pub(super) fn updates<T: Tell>(items: &[Item]) -> impl Iterator<Item = T> {
-    items.iter().filter_map(|item| if let Item::Fact(fact) = item { T::read(fact) } else { None })
+    items
+        .iter()
+        .filter_map(|item| if let Item::Fact(update) = item { T::read(update) } else { None })
 }
 
 /// The page that ends a response.
@@ -167,9 +170,9 @@ impl Call {
         match self.feature(FindRoom { name: name.to_owned() }).await.map(|mut items| items.pop()) {
             Ok(Some(Item::Rooms(mut list))) => list.rooms.pop().ok_or_else(ApiError::unexpected),
             Ok(_) => Err(ApiError::unexpected()),
-            Err(Rejection { why: Why::NoSuchRoom | Why::Invalid, .. }) => {
-                let why = "there is no such room, or it is private and you are not a member";
-                Err(ApiError::because(Why::NoSuchRoom, why))
+            Err(Rejection { cause: Why::NoSuchRoom | Why::Invalid, .. }) => {
+                let reason = "there is no such room, or it is private and you are not a member";
+                Err(ApiError::because(Why::NoSuchRoom, reason))
             }
             Err(rejection) => Err(rejection.into()),
         }
@@ -185,7 +188,7 @@ impl Call {
         let user = match found.map(|mut items| items.pop()) {
             Ok(Some(Item::Participants(mut list))) => list.people.pop(),
             Ok(_) => None,
-            Err(Rejection { why: Why::Invalid, .. }) => None,
+            Err(Rejection { cause: Why::Invalid, .. }) => None,
             Err(rejection) => return Err(rejection.into()),
         };
         let user =
@@ -210,13 +213,13 @@ impl Call {
     ) -> Result<Vec<Item>, ApiError> {
         match self.feature(ReadMessages::new(conversation.id, selection)).await {
             // A direct conversation doesn't exist before its first message.
-            Err(Rejection { why: Why::NoSuchRoom, .. })
+            Err(Rejection { cause: Why::NoSuchRoom, .. })
                 if conversation.target.room_name().is_none() =>
             {
-                let (request, lines, unreachable) = (RequestId(0), Vec::new(), Vec::new());
+                let (request, messages, unreachable) = (RequestId(0), Vec::new(), Vec::new());
                 Ok(vec![Item::Page(Page {
                     request,
-                    lines,
+                    lines: messages,
                     more: false,
                     complete: true,
                     unreachable,
@@ -236,14 +239,14 @@ impl Call {
             Some(Account(author)) => Selection::These(vec![MessageRef::new(author, mid)]),
             None => Selection::WithId(mid),
         };
-        let mut lines = into_page(self.select(conversation, selection).await?)?.lines;
-        if lines.len() > 1 {
-            let why = "several messages have this ID; add the account ID of the one's author";
-            return Err(ApiError::because(Why::Conflict, why));
+        let mut messages = into_page(self.select(conversation, selection).await?)?.lines;
+        if messages.len() > 1 {
+            let reason = "several messages have this ID; add the account ID of the one's author";
+            return Err(ApiError::because(Why::Conflict, reason));
         }
-        let why = "there is no such message, or it was deleted";
-        let found = lines.pop().and_then(|line| Some((line.identity()?, line)));
-        found.ok_or_else(|| ApiError::not_found("no-such-message", why))
+        let reason = "there is no such message, or it was deleted";
+        let found = messages.pop().and_then(|message| Some((message.identity()?, message)));
+        found.ok_or_else(|| ApiError::not_found("no-such-message", reason))
     }
 
     /// The message in the path.
@@ -253,7 +256,7 @@ impl Call {
     ) -> Result<(Conversation, Identity, Line), ApiError> {
         let mid = MessageId::try_from(self.path_value("mid")).map_err(ApiError::invalid)?;
         let conversation = self.conversation().await?;
-        let (identity, line) = self.find_message(&conversation, mid, author).await?;
-        Ok((conversation, identity, line))
+        let (identity, message) = self.find_message(&conversation, mid, author).await?;
+        Ok((conversation, identity, message))
     }
 }

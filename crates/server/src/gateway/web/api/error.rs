@@ -52,8 +52,8 @@ impl ApiError {
     }
 
     /// The error for one of the core's reasons.
-    pub(super) fn because(why: Why, reason: impl Into<String>) -> Self {
-        let status = match why {
+    pub(super) fn because(code: Why, reason: impl Into<String>) -> Self {
+        let status = match code {
             Why::Invalid | Why::Protocol => StatusCode::BAD_REQUEST,
             Why::BadToken => StatusCode::UNAUTHORIZED,
             Why::Unknown | Why::NoSuchRoom | Why::NoSuchPerson | Why::NotIn => {
@@ -66,7 +66,7 @@ impl ApiError {
             }
             _ => StatusCode::FORBIDDEN,
         };
-        Self::new(status, why.word(), reason)
+        Self::new(status, code.word(), reason)
     }
 
     pub(super) fn invalid(reason: impl Into<String>) -> Self {
@@ -103,8 +103,8 @@ impl ApiError {
 }
 
 impl From<Rejection> for ApiError {
-    fn from(Rejection { why, reason, retry_ms }: Rejection) -> Self {
-        Self { retry_ms, ..Self::because(why, reason) }
+    fn from(Rejection { cause, reason, retry_ms }: Rejection) -> Self {
+        Self { retry_ms, ..Self::because(cause, reason) }
     }
 }
 

@@ -83,8 +83,8 @@ pub(super) async fn stream(
 ) -> Result<EventStream, ApiError> {
     let Call { gateway, head, from, deadline, .. } = call;
     let last = head.headers.get(LAST_EVENT_ID.name).map(|id| {
-        let why = "Last-Event-ID is not the ID of an event; leave it out to start now";
-        id.to_str().ok().and_then(LastEventId::parse).ok_or_else(|| ApiError::invalid(why))
+        let reason = "Last-Event-ID is not the ID of an event; leave it out to start now";
+        id.to_str().ok().and_then(LastEventId::parse).ok_or_else(|| ApiError::invalid(reason))
     });
     let last = last.transpose()?;
     let (durable, running) =
@@ -169,33 +169,36 @@ impl EventStream {
                 let after = Some(Key { seq: since.seq.saturating_sub(1), ..since }.to_string());
                 Some(self.event("gap", &GapObject { room, after }))
             }
-            Item::Fact(fact) => {
-                let erased = MessagesStale::read(&fact).and_then(|stale| stale.erased);
+            Item::Fact(update) => {
+                let erased = MessagesStale::read(&update).and_then(|stale| stale.erased);
                 erased.map(|account| self.event("erased", &Erased { account: account.to_string() }))
             }
             Item::Leaving(_) => {
-                let why =
+                let reason =
                     "this server is stopping or the cluster has changed; reconnect to any server";
-                return Err(ApiError::unavailable(why));
+                return Err(ApiError::unavailable(reason));
             }
             _ => None,
         })
     }
 
-    async fn on_entry(&mut self, Shown { line, late }: Shown) -> Result<Option<String>, ApiError> {
-        let id = line.key().event();
+    async fn on_entry(
+        &mut self,
+        Shown { line: entry, late }: Shown,
+    ) -> Result<Option<String>, ApiError> {
+        let id = entry.key().event();
         // This server may receive an event after the client got it from another one.
         if self.cursor.covers(id) {
             return Ok(None);
         }
-        let room = self.name(line.event.room).await?;
+        let room = self.name(entry.event.room).await?;
         // Only what is sent advances the cursor, because a reply shares its ID with updates that aren't.
-        if let Some(update) = line.event.update() {
+        if let Some(update) = entry.event.update() {
             let Some(change) = Change::of(update, room) else { return Ok(None) };
             self.cursor.raise(id.log, id.seq);
             return Ok(Some(self.event(change.r#type, &change)));
         }
-        let Some(mut message) = Message::of(&line, &room, self.account) else { return Ok(None) };
+        let Some(mut message) = Message::of(&entry, &room, self.account) else { return Ok(None) };
         message.late = late;
         self.cursor.raise(id.log, id.seq);
         Ok(Some(self.event("message", &message)))

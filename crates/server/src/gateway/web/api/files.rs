@@ -49,12 +49,12 @@ pub(super) async fn upload(
     query: UploadQuery,
     mut body: RequestBody,
 ) -> Result<Json<Receipt>, ApiError> {
-    let why = "an upload needs a Content-Length";
+    let reason = "an upload needs a Content-Length";
     let size = body.declared_len();
     let size =
-        size.ok_or_else(|| ApiError::new(StatusCode::LENGTH_REQUIRED, "length-required", why))?;
+        size.ok_or_else(|| ApiError::new(StatusCode::LENGTH_REQUIRED, "length-required", reason))?;
     let to = Destination::of(&mut call, query.reply_to, query.reply_to_author).await?;
-    call.feature(CheckUpload::new(size)).await.map_err(|rejection| match rejection.why {
+    call.feature(CheckUpload::new(size)).await.map_err(|rejection| match rejection.cause {
         Why::Full => ApiError::too_large(rejection.reason),
         _ => rejection.into(),
     })?;
@@ -148,8 +148,8 @@ pub(super) async fn download(
     query: MessageQuery,
     (): (),
 ) -> Result<Download, ApiError> {
-    let (_, message, line) = call.message(query.author).await?;
-    if line.event.details().file.is_none() {
+    let (_, message, entry) = call.message(query.author).await?;
+    if entry.event.details().file.is_none() {
         return Err(ApiError::not_found("no-such-file", "that message has no file"));
     }
     let ticket = ticket(&mut call, message).await?;

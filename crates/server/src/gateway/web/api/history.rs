@@ -43,10 +43,10 @@ impl Page {
         page: &chatty_core::session::Page,
         edge: Option<&Line>,
     ) -> Self {
-        let message = |line| Message::of(line, &conversation.name, call.account());
+        let message = |entry| Message::of(entry, &conversation.name, call.account());
         Self {
             messages: page.lines.iter().filter_map(message).collect(),
-            next: edge.filter(|_| page.more).map(|line| line.key().to_string()),
+            next: edge.filter(|_| page.more).map(|entry| entry.key().to_string()),
             complete: page.complete,
         }
     }
@@ -73,7 +73,8 @@ pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Jso
         return Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())));
     };
     let mut page = into_page(call.select(&conversation, Selection::After { key, limit }).await?)?;
-    let end = page.lines.partition_point(|line| before.is_none_or(|before| line.key() < before));
+    let end =
+        page.lines.partition_point(|message| before.is_none_or(|before| message.key() < before));
     page.more &= end == page.lines.len();
     page.lines.truncate(end);
     Ok(Json(Page::new(&call, &conversation, &page, page.lines.last())))
@@ -84,8 +85,8 @@ pub(super) async fn message(
     query: MessageQuery,
     (): (),
 ) -> Result<Json<Message>, ApiError> {
-    let (conversation, _, line) = call.message(query.author).await?;
-    Message::of(&line, &conversation.name, call.account())
+    let (conversation, _, message) = call.message(query.author).await?;
+    Message::of(&message, &conversation.name, call.account())
         .map(Json)
         .ok_or_else(ApiError::unexpected)
 }
@@ -106,8 +107,8 @@ pub(super) async fn replies(
     query: RepliesQuery,
     (): (),
 ) -> Result<Json<Page>, ApiError> {
-    let (conversation, message, line) = call.message(query.author).await?;
-    let root = line.event.details().reply.map_or_else(|| message.into(), |reply| reply.root);
+    let (conversation, message, entry) = call.message(query.author).await?;
+    let root = entry.event.details().reply.map_or_else(|| message.into(), |reply| reply.root);
     let (before, limit) = (query.before.map(|Position(key)| key), limit(query.limit));
     let page = call.select(&conversation, Selection::Thread { root, before, limit }).await?;
     let page = into_page(page)?;
@@ -149,7 +150,7 @@ pub(super) async fn search(
     search.limit = limit(query.limit);
     let items = match call.feature(search).await {
         // The query has no words, so nothing matches it.
-        Err(rejection) if rejection.why == Why::Invalid => {
+        Err(rejection) if rejection.cause == Why::Invalid => {
             return Ok(Json(Page { messages: Vec::new(), next: None, complete: true }));
         }
         items => items?,

@@ -56,9 +56,9 @@ impl RequestBody {
     /// The next bytes, which must arrive before `by`.
     pub(super) async fn next(&mut self, by: Instant) -> Result<Option<Bytes>, ApiError> {
         let Some(body) = &mut self.0 else { return Ok(None) };
-        let why = "the request's body did not arrive in time";
+        let reason = "the request's body did not arrive in time";
         let frame = timeout_at(by, body.frame()).await;
-        match frame.map_err(|_| ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", why))? {
+        match frame.map_err(|_| ApiError::new(StatusCode::REQUEST_TIMEOUT, "timeout", reason))? {
             Some(Ok(frame)) => Ok(Some(frame.into_data().unwrap_or_default())),
             Some(Err(_)) => Err(ApiError::invalid("the request's body is incomplete")),
             None => Ok(None),
@@ -125,15 +125,15 @@ impl<T: DeserializeOwned + JsonSchema + Send + 'static> Input for Json<T> {
         let media_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let media_type = media_type.and_then(|value| value.split(';').next()).unwrap_or_default();
         if !media_type.trim().eq_ignore_ascii_case("application/json") {
-            let why = "send the body as JSON, with `Content-Type: application/json`";
-            return Err(ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "not-json", why));
+            let reason = "send the body as JSON, with `Content-Type: application/json`";
+            return Err(ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "not-json", reason));
         }
         let (mut bytes, by) = (Vec::new(), Instant::now() + JSON_LIMIT);
         loop {
             let expected = body.declared_len().unwrap_or(0).saturating_add(bytes.len() as u64);
             if expected > JSON_BYTES_MAX as u64 {
-                let why = format!("the body is larger than the limit of {JSON_BYTES_MAX} bytes");
-                return Err(ApiError::too_large(why));
+                let reason = format!("the body is larger than the limit of {JSON_BYTES_MAX} bytes");
+                return Err(ApiError::too_large(reason));
             }
             let Some(data) = body.next(by).await? else { break };
             bytes.extend_from_slice(&data);

@@ -75,8 +75,8 @@ impl Destination {
         let conversation = call.conversation().await?;
         let mut reply = None;
         if let Some(mid) = reply_to {
-            let (parent, line) = call.find_message(&conversation, mid, author).await?;
-            reply = Some(Reply::to(parent.into(), line.event.details().reply));
+            let (parent, message) = call.find_message(&conversation, mid, author).await?;
+            reply = Some(Reply::to(parent.into(), message.event.details().reply));
         }
         Ok(Self { conversation, reply, key })
     }
@@ -88,7 +88,7 @@ impl Destination {
         let candidates = key.candidates(now_ms).map(|mid| MessageRef::new(call.account(), mid));
         let items = call.select(&self.conversation, Selection::These(candidates.into())).await?;
         let deleted = updates::<MessageUpdate>(&items).next().map(|update| update.message.mid);
-        let existing = into_page(items)?.lines.first().map(|line| line.event.mid);
+        let existing = into_page(items)?.lines.first().map(|message| message.event.mid);
         Ok(existing.or(deleted).unwrap_or(key.mid(now_ms)))
     }
 
@@ -101,7 +101,7 @@ impl Destination {
     ) -> Result<Sent, ApiError> {
         let mid = self.mid(call).await?;
         let mut sent = self.post_as(call, mid, text, extras).await;
-        if self.key.is_some() && sent.as_ref().is_err_and(|error| error.why == Why::Expired) {
+        if self.key.is_some() && sent.as_ref().is_err_and(|error| error.cause == Why::Expired) {
             // The room retains less than the age of a key's ID. A duplicate is better than a loss.
             let mid = call.new_mid()?;
             sent = self.post_as(call, mid, text, extras).await;
@@ -109,7 +109,7 @@ impl Destination {
         match sent.map(|mut items| items.pop()) {
             Ok(Some(Item::Sent(sent))) => Ok(sent),
             Ok(_) => Err(ApiError::unexpected()),
-            Err(Rejection { why: Why::Conflict, .. }) if self.key.is_some() => Err(reused_key()),
+            Err(Rejection { cause: Why::Conflict, .. }) if self.key.is_some() => Err(reused_key()),
             Err(rejection) => Err(rejection.into()),
         }
     }
@@ -135,8 +135,9 @@ impl Destination {
 }
 
 pub(super) fn reused_key() -> ApiError {
-    let why = "that Idempotency-Key was used for a different message; use a new key for each one";
-    ApiError::because(Why::Conflict, why)
+    let reason =
+        "that Idempotency-Key was used for a different message; use a new key for each one";
+    ApiError::because(Why::Conflict, reason)
 }
 
 fn idempotency_key(call: &Call) -> Result<Option<IdempotencyKey>, ApiError> {
@@ -190,8 +191,8 @@ pub(super) async fn delete(mut call: Call, query: MessageQuery, (): ()) -> Resul
 
 async fn react(mut call: Call, query: MessageQuery, add: bool) -> Result<(), ApiError> {
     let emoji = call.path_value("emoji");
-    let why = "that is not an emoji; put the emoji itself in the path, percent-encoded";
-    check_emoji(&emoji).map_err(|_| ApiError::not_found("no-such-emoji", why))?;
+    let reason = "that is not an emoji; put the emoji itself in the path, percent-encoded";
+    check_emoji(&emoji).map_err(|_| ApiError::not_found("no-such-emoji", reason))?;
     let (_, message, _) = call.message(query.author).await?;
     call.feature(React::new(message, emoji, add)).await?;
     Ok(())

@@ -67,11 +67,11 @@ async fn dispatch(
     deadline: Deadline,
 ) -> Result<StreamedResponse, ApiError> {
     if caller.exposure == Exposure::Plaintext {
-        let why =
+        let reason =
             "the API is only served over TLS; use https://, and revoke any token that you sent";
-        return Err(ApiError::new(StatusCode::FORBIDDEN, "tls-required", why));
+        return Err(ApiError::new(StatusCode::FORBIDDEN, "tls-required", reason));
     }
-    let forbidden = |why| ApiError::new(StatusCode::FORBIDDEN, "forbidden", why);
+    let forbidden = |reason| ApiError::new(StatusCode::FORBIDDEN, "forbidden", reason);
     gateway.site().allowed.host(&head.headers, caller.local).map_err(forbidden)?;
     let path = head.uri.path().strip_prefix(BASE).unwrap_or_default();
     if path == DESCRIPTION {
@@ -83,8 +83,8 @@ async fn dispatch(
     let mut matching: Vec<_> =
         ROUTES.iter().filter_map(|route| Some((route, route.match_path(path)?))).collect();
     if matching.is_empty() {
-        let why = format!("there is no such route; {BASE}{DESCRIPTION} lists them all");
-        return Err(ApiError::not_found("no-such-route", why));
+        let reason = format!("there is no such route; {BASE}{DESCRIPTION} lists them all");
+        return Err(ApiError::not_found("no-such-route", reason));
     }
     let Some(index) = matching.iter().position(|(route, _)| route.method == head.method) else {
         let methods: Vec<&str> = matching.iter().map(|(route, _)| route.method.as_str()).collect();
@@ -97,9 +97,9 @@ async fn dispatch(
 }
 
 fn method_not_allowed(allowed: &str) -> StreamedResponse {
-    let why = format!("this path only supports {allowed}");
+    let reason = format!("this path only supports {allowed}");
     let mut response =
-        ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "method-not-allowed", why).into_response();
+        ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "method-not-allowed", reason).into_response();
     response.headers_mut().extend(HeaderValue::from_str(allowed).map(|value| (ALLOW, value)));
     response
 }

@@ -90,8 +90,8 @@ fn reactions(all: Vec<message::Reaction>) -> Vec<Reaction> {
 
 impl Message {
     /// `None` if the entry is not a message. `room` is not used for a direct message.
-    pub(super) fn of(line: &Line, room: &str, reader: AccountId) -> Option<Self> {
-        let event = &line.event;
+    pub(super) fn of(message: &Line, room: &str, reader: AccountId) -> Option<Self> {
+        let event = &message.event;
         let (room, nick, to, text) = match event.body()? {
             Body::Msg(body) => (room.to_owned(), body.nick, None, body.text),
             Body::Direct(body) => {
@@ -114,7 +114,7 @@ impl Message {
         Some(Self {
             room,
             mid: event.mid.to_string(),
-            key: line.key().to_string(),
+            key: message.key().to_string(),
             nick,
             to,
             text,

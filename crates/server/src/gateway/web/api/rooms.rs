@@ -103,7 +103,7 @@ pub(super) async fn join(mut call: Call, _: NoQuery, (): ()) -> Result<(), ApiEr
 pub(super) async fn leave(mut call: Call, _: NoQuery, (): ()) -> Result<(), ApiError> {
     let room = room(&mut call).await?;
     match call.request(|request| Close { request, room, mode: CloseMode::Leave }.into()).await {
-        Err(rejection) if rejection.why != Why::NotIn => Err(rejection.into()),
+        Err(rejection) if rejection.cause != Why::NotIn => Err(rejection.into()),
         _ => Ok(()),
     }
 }

@@ -52,8 +52,8 @@ impl RequestLimiter {
                 return Ok(Arc::new(permit));
             }
             if started.elapsed() >= self.wait_limit {
-                let why = "the server is busy with other file transfers; try again shortly";
-                return Err(TransferRefusal::new(RefusalCode::Unavailable, why));
+                let reason = "the server is busy with other file transfers; try again shortly";
+                return Err(TransferRefusal::new(RefusalCode::Unavailable, reason));
             }
             sleep(RETRY_INTERVAL).await;
         }

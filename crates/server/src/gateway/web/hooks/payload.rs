@@ -25,8 +25,9 @@ pub(super) fn invalid(reason: impl Into<String>) -> HookError {
 pub(super) fn message_text(body: &[u8]) -> Result<String, HookError> {
     let text = slack::payload_text(&parse(&String::from_utf8_lossy(body))?).replace("\r\n", "\n");
     if text.trim().is_empty() {
-        let why = r#"the payload needs "text", "blocks" or "attachments" with something to show"#;
-        return Err(HookError::new(StatusCode::BAD_REQUEST, "no_text", why));
+        let reason =
+            r#"the payload needs "text", "blocks" or "attachments" with something to show"#;
+        return Err(HookError::new(StatusCode::BAD_REQUEST, "no_text", reason));
     }
     Ok(shorten(text))
 }

@@ -35,50 +35,52 @@ async fn eventually(is_so: impl AsyncFn() -> bool) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn server_with_a_shared_name_listens_only_while_it_accepts_clients() {
-    let made = make(2);
-    made.edit_config("\n[[servers]]\n", "\n[[servers]]\npage = \"https://chat.example.org\"\n");
-    let server = made.start("s1").await;
-    made.attach("s1").await;
-    let is_found = async || TcpStream::connect(made.address()).await.is_ok();
+    let cluster = create_cluster(2);
+    cluster.edit_config("\n[[servers]]\n", "\n[[servers]]\npage = \"https://chat.example.org\"\n");
+    let server = cluster.start("s1").await;
+    cluster.attach("s1").await;
+    let is_found = async || TcpStream::connect(cluster.address()).await.is_ok();
     assert!(is_found().await);
 
     server.inbox.send(InboxEvent::Request(ReplicaRequest::Drain));
-    let (refused, _) = made.request_upgrade(&format!("Host: {}\r\n", made.address())).await;
+    let (refused, _) = cluster.request_upgrade(&format!("Host: {}\r\n", cluster.address())).await;
     assert!(refused.starts_with("HTTP/1.1 503"), "{refused}");
     assert!(refused.contains("connection: close"), "{refused}");
     eventually(async || !is_found().await).await;
 
     server.inbox.send(InboxEvent::Request(ReplicaRequest::Resume));
     eventually(is_found).await;
-    assert!(made.get("/ready", "").await.starts_with("HTTP/1.1 200"));
+    assert!(cluster.get("/ready", "").await.starts_with("HTTP/1.1 200"));
     stop(server).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clients_behind_a_trusted_proxy_have_separate_limits() {
-    let made = make(1);
-    made.edit_config("# trusted_proxies = []", "trusted_proxies = [\"127.0.0.1\"]");
-    made.edit_config("# address_sessions = 5000", "address_sessions = 1");
-    let server = made.start("s1").await;
-    let (one, other) =
-        (made.connect_via_proxy("192.0.2.1").await, made.connect_via_proxy("192.0.2.2").await);
+    let cluster = create_cluster(1);
+    cluster.edit_config("# trusted_proxies = []", "trusted_proxies = [\"127.0.0.1\"]");
+    cluster.edit_config("# address_sessions = 5000", "address_sessions = 1");
+    let server = cluster.start("s1").await;
+    let (one, other) = (
+        cluster.connect_via_proxy("192.0.2.1").await,
+        cluster.connect_via_proxy("192.0.2.2").await,
+    );
     assert!(one.0.is_ping() && other.0.is_ping(), "{} {}", one.0, other.0);
-    let (full, _) = made.connect_via_proxy("192.0.2.1").await;
+    let (full, _) = cluster.connect_via_proxy("192.0.2.1").await;
     assert!(full.is_close() && full.to_string().contains("at your address"), "{full}");
     stop(server).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unfinished_handshake_times_out() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    made.attach("s1").await;
-    let after = async |said: &[u8]| {
-        let mut stream = made.tcp().await;
-        stream.write_all(said).await.unwrap();
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
+    cluster.attach("s1").await;
+    let after = async |payload: &[u8]| {
+        let mut stream = cluster.tcp().await;
+        stream.write_all(payload).await.unwrap();
         let mut rest = Vec::new();
         let ended = tokio::time::timeout(LIMIT, stream.read_to_end(&mut rest)).await;
-        assert!(ended.is_ok(), "{said:?}");
+        assert!(ended.is_ok(), "{payload:?}");
     };
     tokio::join!(after(b""), after(b"\x16"), after(b"GET / HTTP/1.1\r\n"));
     stop(server).await;
@@ -86,10 +88,10 @@ async fn unfinished_handshake_times_out() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn silent_native_client_is_disconnected_without_a_refusal() {
-    let made = make(1);
-    let server = made.start("s1").await;
-    made.attach("s1").await;
-    let mut program = made.native_client().await;
+    let cluster = create_cluster(1);
+    let server = cluster.start("s1").await;
+    cluster.attach("s1").await;
+    let mut program = cluster.native_client().await;
     program.write_all(&encode(&attach("program")).unwrap()).await.unwrap();
     program.flush().await.unwrap();
     let mut from = FrameReader::new(program);

@@ -53,8 +53,8 @@ impl Session {
                 let cluster = self.cluster.clone();
                 self.lines(async move { Ok(queries::status(&cluster).await) });
             }
-            Command::Search(words) => {
-                self.lines(async move { messages::search(&chat, words).await })
+            Command::Search(query) => {
+                self.lines(async move { messages::search(&chat, query).await })
             }
             Command::Upload(_) if !self.allows_files => self.reject(files::NOT_ALLOWED),
             Command::OnMessage(_, messages::Action::Save(_)) if !self.allows_files => {

@@ -38,7 +38,7 @@ impl Session {
                 self.marks.shown(received.room_id, received.key);
                 self.on_message(&received);
             }
-            Event::Happened(happening) => self.on_room_event(&happening),
+            Event::Happened(room_event) => self.on_room_event(&room_event),
             Event::State(state) => self.on_state(&state),
             Event::Failed { ticket, failure } if ticket.is_restored() => {
                 self.restored.remove(&ticket);
@@ -140,15 +140,15 @@ impl Session {
         if is_active { RoomLabel::Hidden } else { RoomLabel::Shown }
     }
 
-    fn on_room_event(&mut self, happening: &Happening) {
-        self.remember(happening.account, Some(happening.key), &happening.nick);
+    fn on_room_event(&mut self, room_event: &Happening) {
+        self.remember(room_event.account, Some(room_event.key), &room_event.nick);
         // The user's own kick is reported by `Event::RoomClosed`.
         let me = self.chat.state().account;
-        if matches!(&happening.what, What::Kicked { account, .. } if me == Some(*account)) {
+        if matches!(&room_event.what, What::Kicked { account, .. } if me == Some(*account)) {
             return;
         }
-        let line = info(printer::happening_line(happening, self.chat.is_ban(happening)));
-        self.arrived(happening.late, happening.key, line);
+        let line = info(printer::room_event_line(room_event, self.chat.is_ban(room_event)));
+        self.arrived(room_event.late, room_event.key, line);
     }
 
     pub(super) fn on_state(&mut self, state: &MessageState) {

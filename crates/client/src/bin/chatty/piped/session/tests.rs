@@ -101,8 +101,8 @@ async fn begin(authority: &Authority, server: SocketAddr) -> (Session, Events) {
     };
     let (nick, identity) = (Some("ann".into()), IdentityAt::Nowhere);
     // The test times out before the client does.
-    let patience = TIMEOUT * 2;
-    let options = Options { nick, identity, patience, ..Options::default() };
+    let timeout = TIMEOUT * 2;
+    let options = Options { nick, identity, patience: timeout, ..Options::default() };
     let (chat, events) = Chat::start(&cluster, options).await.unwrap();
     (Session::new(chat, cluster), events)
 }
@@ -129,8 +129,8 @@ async fn serve(endpoint: Endpoint, rooms: Arc<Mutex<Rooms>>) {
 }
 
 fn answer(rooms: &[(RoomId, &'static str)], request: Request) -> Vec<Item> {
-    let find = |said: &str| {
-        let (by_id, name) = id_and_name(said);
+    let find = |text: &str| {
+        let (by_id, name) = id_and_name(text);
         let found = rooms.iter().find(|(id, now)| by_id.map_or(*now == name, |room| room == *id));
         let (id, name) = *found.unwrap();
         OpenedRoom { id, name: name.to_owned(), since: Hlc::default(), topic: String::new() }
@@ -150,23 +150,23 @@ fn answer(rooms: &[(RoomId, &'static str)], request: Request) -> Vec<Item> {
             let Close { request, .. } = kit::read(&close);
             vec![Item::Done(Plain { request })]
         }
-        Request::Send(said) => {
-            let Target::Room(room) = &said.to else { panic!("{said:?}") };
-            let (request, mid, room) = (said.request, said.mid, find(room).id);
-            let line = line(request.0, mid, room, said.text);
-            let (key, level) = (line.key(), Level::Replicated);
+        Request::Send(text) => {
+            let Target::Room(room) = &text.to else { panic!("{text:?}") };
+            let (request, mid, room) = (text.request, text.mid, find(room).id);
+            let message = line(request.0, mid, room, text.text);
+            let (key, level) = (message.key(), Level::Replicated);
             let sent = Sent { request, mid, room, key, level, replicas: 1, to: None };
-            vec![Item::Event(Shown { line, late: false }), Item::Sent(sent)]
+            vec![Item::Event(Shown { line: message, late: false }), Item::Sent(sent)]
         }
-        Request::Feature(asked) if asked.number == FindRoom::NUMBER => {
+        Request::Feature(feature) if feature.number == FindRoom::NUMBER => {
             // The name has a length prefix.
             let OpenedRoom { id, name, topic, .. } =
-                find(std::str::from_utf8(&asked.what[1..]).unwrap());
+                find(std::str::from_utf8(&feature.what[1..]).unwrap());
             let (participants, messages, keep) = (1, 0, Retention::default());
             let rooms = vec![RoomInfo { id, name, topic, participants, messages, keep }];
-            vec![Item::Rooms(RoomList { request: asked.request, rooms, more: false })]
+            vec![Item::Rooms(RoomList { request: feature.request, rooms, more: false })]
         }
-        Request::Feature(asked) => vec![unknown(asked.request)],
+        Request::Feature(feature) => vec![unknown(feature.request)],
         Request::Topic(topic) => {
             let Topic { request, room, .. } = kit::read(&topic);
             let OpenedRoom { name, topic, .. } = find(&room);
@@ -251,12 +251,12 @@ async fn joining_an_open_room_by_its_old_name_repeats_nothing() {
 async fn input_pauses_until_servers_acknowledge() {
     let mut ann = Fixture::at(vec![(ROOM, "tea")]).await;
     ann.run("/join tea").await;
-    let mut said = 0;
-    while ann.session.accepts_input() && said < 2 * UNACKNOWLEDGED_MAX {
+    let mut sent = 0;
+    while ann.session.accepts_input() && sent < 2 * UNACKNOWLEDGED_MAX {
         ann.session.execute(parse("hello"));
-        said += 1;
+        sent += 1;
     }
-    assert_eq!(said, UNACKNOWLEDGED_MAX);
+    assert_eq!(sent, UNACKNOWLEDGED_MAX);
     ann.run("and one").await;
     assert!(ann.session.accepts_input());
 }

@@ -45,10 +45,10 @@ impl<'a> Canvas<'a> {
     }
 
     /// Writes spans side by side, as far as they fit. Returns their width.
-    pub fn put(&mut self, x: u16, y: u16, room: u16, pieces: &[StyledSpan<'_>]) -> u16 {
+    pub fn put(&mut self, x: u16, y: u16, room: u16, spans: &[StyledSpan<'_>]) -> u16 {
         let mut end = x.saturating_add(room).min(self.buffer.area.right());
         let (mut at, mut last, mut turns) = (x, None, false);
-        for piece in pieces {
+        for piece in spans {
             let (from, mut shown) = (at, String::new());
             for (cluster, width) in clusters(&piece.text) {
                 let (cluster, width) = if cluster == BREAK { (" ", 1) } else { (cluster, width) };
@@ -187,8 +187,8 @@ mod tests {
 
     fn written(theme: Theme, text: &str, hit: Option<ClickTarget>) -> Buffer {
         let mut buffer = Buffer::empty(Rect::new(0, 0, 8, 1));
-        let piece = StyledSpan { hit, ..StyledSpan::new(text, theme.link) };
-        Canvas::new(&mut buffer, &theme).put(0, 0, 8, &[piece]);
+        let span = StyledSpan { hit, ..StyledSpan::new(text, theme.link) };
+        Canvas::new(&mut buffer, &theme).put(0, 0, 8, &[span]);
         buffer
     }
 
@@ -225,20 +225,20 @@ mod tests {
     #[test]
     fn hyperlink_carries_full_url_on_each_row() {
         let link = Some(ClickTarget::Link("http://a/é\x1b".into()));
-        let told = written(Theme::DARK, "a/é", link.clone());
+        let output = written(Theme::DARK, "a/é", link.clone());
         let number = stable_hash("http://a/é\x1b");
         let all = format!("\x1b]8;id={number:x};http://a/%C3%A9%1B\x1b\\a/é\x1b]8;;\x1b\\");
-        assert_eq!(symbols(&told), [all.as_str(), "/", "é", " ", " ", " ", " ", " "]);
+        assert_eq!(symbols(&output), [all.as_str(), "/", "é", " ", " ", " ", " ", " "]);
         let plain = written(Theme { links: HyperlinkMode::Plain, ..Theme::DARK }, "a/é", link);
         assert_eq!(symbols(&plain), ["a", "/", "é", " ", " ", " ", " ", " "]);
     }
 
     #[test]
     fn replacing_a_hyperlink_redraws_all_its_cells() {
-        let told = written(Theme::DARK, "abcdef", Some(ClickTarget::Link("http://a".into())));
-        let mut next = Buffer::empty(told.area);
+        let output = written(Theme::DARK, "abcdef", Some(ClickTarget::Link("http://a".into())));
+        let mut next = Buffer::empty(output.area);
         next.set_string(0, 0, "abc", Style::new());
-        let changed: Vec<u16> = told.diff_iter(&next).map(|(x, _, _)| x).collect();
+        let changed: Vec<u16> = output.diff_iter(&next).map(|(x, _, _)| x).collect();
         assert_eq!(changed, [0, 1, 2, 3, 4, 5]);
     }
 }

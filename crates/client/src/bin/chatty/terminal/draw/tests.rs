@@ -75,9 +75,9 @@ fn painted<'a>(
 ) -> (Buffer, FrameLayout) {
     let area = Rect::new(0, 0, size.0, size.1);
     let mut buffer = Buffer::empty(area);
-    let boxed = ComposerLayout { rows: vec![String::new()], cursor: (0, 0) };
+    let composer = ComposerLayout { rows: vec![String::new()], cursor: (0, 0) };
     let mut own = UiState {
-        composer: boxed,
+        composer,
         emoji: &[],
         switcher: None,
         search: None,
@@ -128,7 +128,7 @@ fn message(nick: &str, at: (u64, u64), spans: Vec<TextSpan>) -> TimelineEntry {
 }
 
 fn entry(conv: ConversationId, name: &str, unread: u8, calls: u8) -> ConversationSummary {
-    let is_front = name == "deck";
+    let is_active = name == "deck";
     let (name, is_closed, is_muted, has_draft) = (name.to_owned(), false, false, false);
     fixture!(ConversationSummary {
         id: conv,
@@ -137,7 +137,7 @@ fn entry(conv: ConversationId, name: &str, unread: u8, calls: u8) -> Conversatio
         unread,
         mentions: calls,
         is_muted,
-        is_active: is_front,
+        is_active,
         has_draft
     })
 }
@@ -150,8 +150,8 @@ fn server(name: &str, is_up: bool, is_mine: bool) -> ServerStatus {
     ServerStatus::new(Slot::new(name).unwrap(), is_up, is_mine)
 }
 
-fn deck(lines: Vec<TimelineEntry>) -> ActiveConversation {
-    let number = |(at, line)| fixture!(TimelineEntry { id: EntryId(at), ..line });
+fn deck(entries: Vec<TimelineEntry>) -> ActiveConversation {
+    let number = |(at, entry)| fixture!(TimelineEntry { id: EntryId(at), ..entry });
     let gone = |minutes: u64| Where::Gone { since_ms: NOW_MS - minutes * MINUTE_MS };
     fixture!(ActiveConversation {
         id: ConversationId::Room(RoomId::public("deck")),
@@ -160,7 +160,7 @@ fn deck(lines: Vec<TimelineEntry>) -> ActiveConversation {
         role: Some(Role::Member),
         topic: "Anchor watch from eight. Harnesses on.".to_owned(),
         pins: 2,
-        entries: (1..).zip(lines).map(number).collect(),
+        entries: (1..).zip(entries).map(number).collect(),
         history: HistoryState::Unloaded,
         newer: 0,
         first_unread: None,
@@ -252,8 +252,8 @@ fn ship() -> Snapshot {
 }
 
 /// The example chat with other entries.
-fn ship_with(lines: Vec<TimelineEntry>) -> Snapshot {
-    fixture!(Snapshot { active: Some(deck(lines)), ..ship() })
+fn ship_with(entries: Vec<TimelineEntry>) -> Snapshot {
+    fixture!(Snapshot { active: Some(deck(entries)), ..ship() })
 }
 
 #[test]
@@ -273,11 +273,11 @@ fn all_themes_show_the_same_text() {
 
 #[test]
 fn outage_shows_duration_and_reasons() {
-    let why = vec!["s1: its process has exited".to_owned(), "s2: not responding".to_owned()];
+    let errors = vec!["s1: its process has exited".to_owned(), "s2: not responding".to_owned()];
     let servers = ["s1", "s2", "s3"].map(|name| server(name, false, false)).to_vec();
     let gone = |for_ms| {
         fixture!(Snapshot {
-            connection: ConnectionState::Connecting { elapsed_ms: for_ms, errors: why.clone() },
+            connection: ConnectionState::Connecting { elapsed_ms: for_ms, errors: errors.clone() },
             servers: servers.clone(),
             ..ship()
         })
@@ -289,15 +289,18 @@ fn outage_shows_duration_and_reasons() {
 
 #[test]
 fn delivery_problems_appear_beside_their_message() {
-    let line = |state, words| {
-        fixture!(TimelineEntry { delivery: state, ..message("bosun", (17, 33), vec![text(words)]) })
+    let entry = |state, content| {
+        fixture!(TimelineEntry {
+            delivery: state,
+            ..message("bosun", (17, 33), vec![text(content)])
+        })
     };
-    let here = |kind, words| {
-        fixture!(TimelineEntry { kind, author: None, ..message("", (17, 33), vec![text(words)]) })
+    let here = |kind, query| {
+        fixture!(TimelineEntry { kind, author: None, ..message("", (17, 33), vec![text(query)]) })
     };
-    let lines = vec![
-        line(DeliveryState::Rejected("you are muted here".to_owned()), "Drop the anchor."),
-        line(DeliveryState::Unconfirmed("the server went away".to_owned()), "Drop it now."),
+    let entries = vec![
+        entry(DeliveryState::Rejected("you are muted here".to_owned()), "Drop the anchor."),
+        entry(DeliveryState::Unconfirmed("the server went away".to_owned()), "Drop it now."),
         fixture!(TimelineEntry {
             kind: EntryKind::Emote,
             ..message("cook", (17, 33), vec![text("stirs the soup.")])
@@ -305,9 +308,9 @@ fn delivery_problems_appear_beside_their_message() {
         here(EntryKind::Info, "The topic is: Anchor watch from eight."),
         here(EntryKind::Error, "There is no command /jion. Did you mean /join?"),
     ];
-    let mut screen = ship_with(lines);
-    if let Some(front) = &mut screen.active {
-        front.history = HistoryState::Complete;
+    let mut screen = ship_with(entries);
+    if let Some(active) = &mut screen.active {
+        active.history = HistoryState::Complete;
     }
     snapshot("refused", &drawn((80, 16), &screen, |_| {}).0);
 }
@@ -316,9 +319,9 @@ fn delivery_problems_appear_beside_their_message() {
 fn private_room_has_mark_and_composer_shows_read_only_reason() {
     let mut screen = ship();
     screen.conversations[0].is_private = true;
-    if let Some(front) = &mut screen.active {
-        front.is_private = true;
-        front.read_only_reason = Some("only the founder and ops write in deck".to_owned());
+    if let Some(active) = &mut screen.active {
+        active.is_private = true;
+        active.read_only_reason = Some("only the founder and ops write in deck".to_owned());
     }
     let seen = picture(&drawn((112, 24), &screen, |_| {}).0);
     let box_says = "▏only the founder and ops write in deck ";
@@ -330,8 +333,8 @@ fn private_room_has_mark_and_composer_shows_read_only_reason() {
 #[test]
 fn scrolling_back_shows_link_to_newest() {
     let mut screen = ship_with(ship_lines().into_iter().take(4).collect());
-    if let Some(front) = &mut screen.active {
-        front.newer = 4;
+    if let Some(active) = &mut screen.active {
+        active.newer = 4;
     }
     let (buffer, drawn) = drawn((80, 12), &screen, |own| own.rows_below = 1);
     snapshot("scrolled-back", &buffer);
@@ -341,7 +344,7 @@ fn scrolling_back_shows_link_to_newest() {
 
 #[test]
 fn every_script_keeps_to_its_column() {
-    let lines = vec![
+    let entries = vec![
         message("דוד", (16, 2), vec![text("שלום לכולם, העוגן למטה ב 7")]),
         message("ليلى", (16, 3), vec![text("مرحبا، البحر هادئ اليوم")]),
         message(
@@ -351,19 +354,17 @@ fn every_script_keeps_to_its_column() {
         ),
         message("zoe\u{308}", (16, 5), vec![text("ok 👍🏽👍🏽👍🏽 👩‍👩‍👧‍👦 thanks 🇳🇱")]),
     ];
-    snapshot("scripts", &drawn((80, 16), &ship_with(lines), |_| {}).0);
+    snapshot("scripts", &drawn((80, 16), &ship_with(entries), |_| {}).0);
 }
 
 #[test]
 fn switcher_renders_with_click_targets() {
-    let found = |label: &str, unread, calls| SwitcherMatch {
-        label: label.to_owned(),
-        unread,
-        mentions: calls,
-    };
+    let found =
+        |label: &str, unread, mentions| SwitcherMatch { label: label.to_owned(), unread, mentions };
     let found = vec![found("@cook", 3, 3), found("galley", 12, 0)];
-    let jump = SwitcherView { typed: "co".to_owned(), matches: found, ..SwitcherView::default() };
-    let (buffer, drawn) = drawn((40, 12), &ship(), |own| own.switcher = Some(&jump));
+    let switcher =
+        SwitcherView { typed: "co".to_owned(), matches: found, ..SwitcherView::default() };
+    let (buffer, drawn) = drawn((40, 12), &ship(), |own| own.switcher = Some(&switcher));
     snapshot("jump", &buffer);
     assert_eq!(drawn.cursor, Some(Position::new(4, 1)));
     assert_eq!(hit(&drawn, Position::new(5, 2)), Some(&ClickTarget::SwitcherMatch(0)));
@@ -436,20 +437,20 @@ fn cleared_screen_shows_only_later_messages() {
 
 #[test]
 fn unread_indicator_stays_until_seen() {
-    let line = |minute| {
+    let entry = |minute| {
         let first_unread = minute == 1;
         fixture!(TimelineEntry {
             is_first_unread: first_unread,
             ..message("cook", (16, minute), vec![text("Soup.")])
         })
     };
-    let screen = ship_with((0..20).map(line).collect());
-    let told = |knows_new| {
+    let screen = ship_with((0..20).map(entry).collect());
+    let render = |knows_new| {
         let (buffer, drawn) = drawn((80, 12), &screen, |own| own.has_shown_unread = knows_new);
         (picture(&buffer).contains("unread messages above, Alt-U to jump"), drawn.unread)
     };
     assert_eq!(
-        [false, true].map(told),
+        [false, true].map(render),
         [(true, UnreadPosition::Above), (false, UnreadPosition::Above)]
     );
 }
@@ -494,8 +495,8 @@ fn away_user_sees_back_hint() {
     assert_eq!(help(&ship()).as_deref(), Some(here));
     let away = " You are away: /back   Ctrl-K jump   Alt-A next unread   PgUp scroll   /help";
     let mut screen = ship();
-    let front = screen.active.as_mut().unwrap();
-    let me = front.members.people.iter_mut().find(|person| person.nick == "bosun").unwrap();
+    let active = screen.active.as_mut().unwrap();
+    let me = active.members.people.iter_mut().find(|person| person.nick == "bosun").unwrap();
     me.presence = Presence::Away { since_ms: NOW_MS, reason: String::new() };
     assert_eq!(help(&screen).as_deref(), Some(away));
 }
@@ -510,11 +511,11 @@ fn selected_entry_is_reversed_without_colours() {
 
 #[test]
 fn notice_looks_different_from_emote() {
-    let line = |kind, who, words| {
-        fixture!(TimelineEntry { kind, ..message(who, (17, 33), vec![text(words)]) })
+    let entry = |kind, who, content| {
+        fixture!(TimelineEntry { kind, ..message(who, (17, 33), vec![text(content)]) })
     };
-    let does = line(EntryKind::Emote, "cook", "stirs the soup.");
-    let tells = line(EntryKind::Notice, "backup", "all is stored.");
+    let does = entry(EntryKind::Emote, "cook", "stirs the soup.");
+    let tells = entry(EntryKind::Notice, "backup", "all is stored.");
     let seen = picture(&drawn((80, 24), &ship_with(vec![does, tells]), |_| {}).0);
     assert!(seen.contains("*  cook stirs the soup."), "{seen}");
     assert!(seen.contains("-  backup: all is stored."), "{seen}");

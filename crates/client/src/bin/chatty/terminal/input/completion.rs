@@ -27,7 +27,7 @@ pub struct Completion {
 /// Handles a Tab. Returns the state for the next one.
 pub fn complete(
     last: Option<Completion>,
-    turn: CycleDirection,
+    direction: CycleDirection,
     editor: &mut Editor,
     find: impl FnOnce(&str) -> Vec<String>,
 ) -> Option<Completion> {
@@ -35,7 +35,7 @@ pub fn complete(
         match (last.filter(|last| last.is_in(editor)), paths::complete(editor.before())) {
             // After the only matching folder, Tab continues inside it.
             (Some(last), paths) if last.candidates.len() > 1 || paths.is_none() => {
-                last.advance(turn)
+                last.advance(direction)
             }
             (_, Some((_, candidates))) if candidates.is_empty() => return None,
             (_, Some((from, candidates))) => Completion { candidates, at: 0, from, suffix: "" },
@@ -60,9 +60,9 @@ impl Completion {
         editor.before().get(self.from..) == Some(self.text().as_str())
     }
 
-    fn advance(mut self, turn: CycleDirection) -> Self {
+    fn advance(mut self, direction: CycleDirection) -> Self {
         let last = self.candidates.len().saturating_sub(1);
-        self.at = match turn {
+        self.at = match direction {
             CycleDirection::Next if self.at >= last => 0,
             CycleDirection::Next => self.at + 1,
             CycleDirection::Previous => self.at.checked_sub(1).unwrap_or(last),
@@ -81,21 +81,21 @@ mod tests {
     use super::*;
 
     /// The composer's text after each Tab.
-    fn tabs(typed: &str, found: &[&str], turns: &[CycleDirection]) -> Vec<String> {
+    fn tabs(typed: &str, found: &[&str], directions: &[CycleDirection]) -> Vec<String> {
         let (mut editor, mut last) = (Editor::default(), None);
         editor.insert(typed);
-        let tab = |turn: &CycleDirection| {
+        let tab = |direction: &CycleDirection| {
             let find = |_: &str| found.iter().map(|name| (*name).to_owned()).collect();
-            last = complete(last.take(), *turn, &mut editor, find);
+            last = complete(last.take(), *direction, &mut editor, find);
             editor.text().to_owned()
         };
-        turns.iter().map(tab).collect()
+        directions.iter().map(tab).collect()
     }
 
     #[test]
     fn tab_cycles_forwards_and_shift_tab_backwards() {
         let names = ["Tom", "tea_lady", "Tim"];
-        let turns = [
+        let directions = [
             CycleDirection::Next,
             CycleDirection::Next,
             CycleDirection::Next,
@@ -103,8 +103,8 @@ mod tests {
             CycleDirection::Previous,
         ];
         let texts = ["Tom: ", "tea_lady: ", "Tim: ", "Tom: ", "Tim: "];
-        assert_eq!(tabs("t", &names, &turns), texts);
-        assert_eq!(tabs("hi t", &names, &turns[..2]), ["hi Tom ", "hi tea_lady "]);
+        assert_eq!(tabs("t", &names, &directions), texts);
+        assert_eq!(tabs("hi t", &names, &directions[..2]), ["hi Tom ", "hi tea_lady "]);
     }
 
     #[test]

@@ -88,7 +88,7 @@ impl TerminalApp {
             Sidebars::Shown if self.thread.is_some() => Open::Thread,
             Sidebars::Shown => Open::Nothing,
         };
-        let seen = KeyContext { list: &screen.conversations, open };
+        let context = KeyContext { list: &screen.conversations, open };
         match event {
             Event::Key(key) => {
                 if let Some(id) = self.focus.entry()
@@ -101,13 +101,13 @@ impl TerminalApp {
                         None => (self.focus, self.command_target) = (Focus::Composer, Some(id)),
                     }
                 }
-                keys::on_key(key, &mut self.editor, seen, &mut self.quit_prompt)
+                keys::on_key(key, &mut self.editor, context, &mut self.quit_prompt)
             }
             Event::Paste(text) => {
                 if !self.has_panel() {
                     self.focus = Focus::Composer;
                 }
-                keys::on_paste(text, &mut self.editor, seen)
+                keys::on_paste(text, &mut self.editor, context)
             }
             Event::Mouse(mouse) => mouse::on_mouse(mouse, &self.drawn, &mut self.editor),
             Event::FocusGained | Event::FocusLost | Event::Resize(..) => vec![UiAction::Nothing],
@@ -126,13 +126,13 @@ impl TerminalApp {
         self.marked_read = None;
     }
 
-    fn execute(&mut self, what: UiAction, screen: &Snapshot) -> Result<(), Trouble> {
-        match what {
+    fn execute(&mut self, ui_action: UiAction, screen: &Snapshot) -> Result<(), Trouble> {
+        match ui_action {
             UiAction::Act(Action::Quit) => self.request_quit(),
             UiAction::Act(Action::Submit) => self.submit(screen),
             UiAction::Act(Action::OpenMessage(link)) => self.open_message(link),
             UiAction::Act(act) => self.view.act(act),
-            UiAction::Complete(turn) => self.complete(turn),
+            UiAction::Complete(direction) => self.complete(direction),
             UiAction::Help => self.help = Some(Help::commands(active_role(screen))),
             UiAction::ToggleSidebars => self.toggle_sidebars(screen)?,
             UiAction::Switcher(key) => self.on_panel_key(key, screen),
@@ -155,7 +155,7 @@ impl TerminalApp {
                     Scroll::Down(rows) => now + rows,
                     _ => now,
                 };
-                self.list_from = screen.active.as_ref().map(|front| (front.id, from));
+                self.list_from = screen.active.as_ref().map(|active| (active.id, from));
             }
             UiAction::Redraw => self.force_redraw()?,
             UiAction::Suspend => {
@@ -281,12 +281,13 @@ impl TerminalApp {
         before != self.editor.text()
     }
 
-    fn complete(&mut self, turn: CycleDirection) {
+    fn complete(&mut self, direction: CycleDirection) {
         if self.editor.text().is_empty() {
             return self.start_selection();
         }
         let (last, view) = (self.completion.take(), &self.view);
-        self.completion = complete(last, turn, &mut self.editor, |before| view.complete(before));
+        self.completion =
+            complete(last, direction, &mut self.editor, |before| view.complete(before));
         let text = self.editor.text().to_owned();
         self.view.act(Action::SetDraft(text));
     }
@@ -301,9 +302,9 @@ impl TerminalApp {
                 write_raw(tty::MOUSE_OFF)
             }
             Sidebars::Hidden => {
-                let is_newest = screen.active.as_ref().is_none_or(|front| front.newer == 0);
+                let is_newest = screen.active.as_ref().is_none_or(|active| active.newer == 0);
                 self.scroll_position =
-                    self.scroll_position.filter(|place| !is_newest || place.rows_below > 0);
+                    self.scroll_position.filter(|position| !is_newest || position.rows_below > 0);
                 self.sidebars = Sidebars::Shown;
                 write_raw(tty::MOUSE_ON)
             }
@@ -325,8 +326,8 @@ fn is_editing(screen: &Snapshot) -> bool {
 
 /// The user's role in the active room, or `None` if no room is active.
 fn active_role(screen: &Snapshot) -> Option<Rank> {
-    let front = screen.active.as_ref()?;
+    let active = screen.active.as_ref()?;
     // An older server doesn't report the role, so all commands are offered.
-    matches!(front.id, ConversationId::Room(_))
-        .then(|| front.role.map_or(Rank::Founder, Rank::from))
+    matches!(active.id, ConversationId::Room(_))
+        .then(|| active.role.map_or(Rank::Founder, Rank::from))
 }

@@ -109,8 +109,8 @@ pub struct KeyBinding {
     pub description: &'static str,
 }
 
-const fn key(keys: &'static [&'static str], does: &'static str) -> KeyBinding {
-    KeyBinding { keys, description: does }
+const fn key(keys: &'static [&'static str], description: &'static str) -> KeyBinding {
+    KeyBinding { keys, description }
 }
 
 /// All key bindings.
@@ -154,40 +154,40 @@ const DESKTOP: KeyModifiers =
 pub fn on_key(
     key: KeyEvent,
     editor: &mut Editor,
-    seen: KeyContext<'_>,
-    leaving: &mut QuitPrompt,
+    context: KeyContext<'_>,
+    quit_prompt: &mut QuitPrompt,
 ) -> Vec<UiAction> {
     if key.kind == KeyEventKind::Release || key.modifiers.intersects(DESKTOP) {
         return Vec::new();
     }
     let key = latin(key);
-    let asked = std::mem::take(leaving);
+    let was_prompted = std::mem::take(quit_prompt);
     let control = key.modifiers.contains(KeyModifiers::CONTROL);
     // In every state, or the `fg` that the user types next would end up here.
     if control && key.code == KeyCode::Char('z') {
         return vec![UiAction::Suspend];
     }
-    if seen.open == Open::Switcher {
+    if context.open == Open::Switcher {
         return vec![UiAction::Switcher(SwitcherKey::of(key))];
     }
     let alt = key.modifiers.contains(KeyModifiers::ALT);
     let shift = key.modifiers.contains(KeyModifiers::SHIFT);
     let is_empty = editor.text().is_empty();
-    let is_composing = matches!(seen.open, Open::Edit | Open::Reply);
+    let is_composing = matches!(context.open, Open::Edit | Open::Reply);
     // Without mouse reporting, terminals send arrow keys for the wheel.
-    let is_wheel = seen.open == Open::SelectionMode && is_empty && !control;
+    let is_wheel = context.open == Open::SelectionMode && is_empty && !control;
     let what = match key.code {
         KeyCode::Enter if !alt && !shift => return submit(editor),
         KeyCode::Char('m') if control => return submit(editor),
-        KeyCode::Char('c') if control && seen.open == Open::Edit => {
+        KeyCode::Char('c') if control && context.open == Open::Edit => {
             UiAction::Act(Action::CancelComposerMode)
         }
         KeyCode::Char('c') if control && !is_empty => {
             editor.finish();
             draft(editor)
         }
-        KeyCode::Char('c') if control && asked == QuitPrompt::No => {
-            *leaving = QuitPrompt::Asked;
+        KeyCode::Char('c') if control && was_prompted == QuitPrompt::No => {
+            *quit_prompt = QuitPrompt::Asked;
             UiAction::Nothing
         }
         KeyCode::Char('c' | 'd') if control && is_empty => UiAction::Act(Action::Quit),
@@ -205,11 +205,11 @@ pub fn on_key(
         KeyCode::Char('a') if alt => UiAction::Act(Action::NextUnread),
         KeyCode::Char('u') if alt => UiAction::Scroll(Scroll::FirstUnread),
         KeyCode::Char(digit @ '1'..='9') if alt => {
-            let nth = seen.list.iter().zip('1'..='9').find(|(_, nth)| *nth == digit);
+            let nth = context.list.iter().zip('1'..='9').find(|(_, nth)| *nth == digit);
             go(nth.map(|(entry, _)| entry.id))
         }
-        KeyCode::Up if alt => go(neighbour(seen.list, -1)),
-        KeyCode::Down if alt => go(neighbour(seen.list, 1)),
+        KeyCode::Up if alt => go(neighbour(context.list, -1)),
+        KeyCode::Down if alt => go(neighbour(context.list, 1)),
         KeyCode::Up if shift || is_wheel => UiAction::Scroll(Scroll::Up(1)),
         KeyCode::Down if shift || is_wheel => UiAction::Scroll(Scroll::Down(1)),
         KeyCode::Up if is_empty && !control && !is_composing => {
@@ -220,8 +220,8 @@ pub fn on_key(
         KeyCode::Home if is_empty => UiAction::Scroll(Scroll::Oldest),
         KeyCode::End if is_empty => UiAction::Scroll(Scroll::Newest),
         KeyCode::Esc if is_composing => UiAction::Act(Action::CancelComposerMode),
-        KeyCode::Esc if seen.open == Open::Thread => UiAction::Act(Action::CloseThread),
-        KeyCode::Esc if seen.open == Open::SelectionMode => UiAction::ToggleSidebars,
+        KeyCode::Esc if context.open == Open::Thread => UiAction::Act(Action::CloseThread),
+        KeyCode::Esc if context.open == Open::SelectionMode => UiAction::ToggleSidebars,
         KeyCode::Esc => UiAction::Scroll(Scroll::Newest),
         KeyCode::BackTab => UiAction::Complete(CycleDirection::Previous),
         KeyCode::Tab if shift => UiAction::Complete(CycleDirection::Previous),
@@ -235,7 +235,7 @@ pub fn on_key(
             }
             Edited::Cursor => UiAction::Nothing,
             // The key still cancels the quit prompt.
-            Edited::Nothing if asked == QuitPrompt::Asked => UiAction::Nothing,
+            Edited::Nothing if was_prompted == QuitPrompt::Asked => UiAction::Nothing,
             Edited::Nothing => return Vec::new(),
         },
     };
@@ -243,8 +243,8 @@ pub fn on_key(
 }
 
 /// Sends a paste to the focused input.
-pub fn on_paste(text: String, editor: &mut Editor, seen: KeyContext<'_>) -> Vec<UiAction> {
-    if seen.open == Open::Switcher {
+pub fn on_paste(text: String, editor: &mut Editor, context: KeyContext<'_>) -> Vec<UiAction> {
+    if context.open == Open::Switcher {
         return vec![UiAction::Switcher(SwitcherKey::Paste(text))];
     }
     editor.insert(&text);
@@ -257,9 +257,9 @@ fn draft(editor: &Editor) -> UiAction {
 
 /// Submits the composer's text.
 fn submit(editor: &mut Editor) -> Vec<UiAction> {
-    let said = draft(editor);
+    let draft_text = draft(editor);
     editor.finish();
-    vec![said, UiAction::Act(Action::Submit)]
+    vec![draft_text, UiAction::Act(Action::Submit)]
 }
 
 fn go(conv: Option<ConversationId>) -> UiAction {
@@ -269,7 +269,7 @@ fn go(conv: Option<ConversationId>) -> UiAction {
 /// The conversation at this offset from the active one.
 fn neighbour(list: &[ConversationSummary], by: isize) -> Option<ConversationId> {
     let to = match list.iter().position(|entry| entry.is_active) {
-        Some(front) => front.checked_add_signed(by)?,
+        Some(active) => active.checked_add_signed(by)?,
         None => 0,
     };
     list.get(to).map(|entry| entry.id)
@@ -357,8 +357,8 @@ mod tests {
         let (list, mut leaving) = (list(), QuitPrompt::No);
         let mut editor = Editor::default();
         editor.set(text);
-        let seen = KeyContext { list: &list, open: Open::Nothing };
-        let press = |name: &&str| on_key(event(name), &mut editor, seen, &mut leaving);
+        let context = KeyContext { list: &list, open: Open::Nothing };
+        let press = |name: &&str| on_key(event(name), &mut editor, context, &mut leaving);
         names.iter().flat_map(press).collect()
     }
 
@@ -381,12 +381,12 @@ mod tests {
 
     #[test]
     fn enter_submits_and_clears_composer() {
-        let said = |text: &str| {
+        let submit = |text: &str| {
             let draft = UiAction::Act(Action::SetDraft(text.to_owned()));
             [draft, UiAction::Act(Action::Submit)]
         };
-        assert_eq!(press("hi", &["Enter"]), said("hi"));
-        assert_eq!(press("hi", &["Enter", "Enter"]), [said("hi"), said("")].concat());
+        assert_eq!(press("hi", &["Enter"]), submit("hi"));
+        assert_eq!(press("hi", &["Enter", "Enter"]), [submit("hi"), submit("")].concat());
     }
 
     #[test]
@@ -413,8 +413,8 @@ mod tests {
         assert_eq!(press("", &["Up"]), [UiAction::Act(Action::StartEditLast)]);
         assert_eq!(press("x", &["Up"]), [UiAction::Nothing]);
         let up = |open| {
-            let seen = KeyContext { list: &[], open };
-            on_key(event("Up"), &mut Editor::default(), seen, &mut QuitPrompt::No)
+            let context = KeyContext { list: &[], open };
+            on_key(event("Up"), &mut Editor::default(), context, &mut QuitPrompt::No)
         };
         assert_eq!(up(Open::Edit), [UiAction::Nothing]);
         assert_eq!(up(Open::SelectionMode), [UiAction::Scroll(Scroll::Up(1))]);
@@ -452,8 +452,8 @@ mod tests {
             press("", &["x", "Ctrl-Z", "Alt-Z"]),
             [draft("x"), UiAction::Suspend, draft("")]
         );
-        let seen = KeyContext { list: &[], open: Open::Switcher };
-        let in_jump = on_key(event("Ctrl-Z"), &mut Editor::default(), seen, &mut QuitPrompt::No);
+        let context = KeyContext { list: &[], open: Open::Switcher };
+        let in_jump = on_key(event("Ctrl-Z"), &mut Editor::default(), context, &mut QuitPrompt::No);
         assert_eq!(in_jump, [UiAction::Suspend]);
     }
 
@@ -467,10 +467,10 @@ mod tests {
     #[test]
     fn open_switcher_receives_keys_and_paste() {
         let (mut editor, mut leaving) = (Editor::default(), QuitPrompt::No);
-        let seen = KeyContext { list: &[], open: Open::Switcher };
-        let closed = on_key(event("Esc"), &mut editor, seen, &mut leaving);
+        let context = KeyContext { list: &[], open: Open::Switcher };
+        let closed = on_key(event("Esc"), &mut editor, context, &mut leaving);
         assert_eq!(closed, [UiAction::Switcher(SwitcherKey::Close)]);
-        let pasted = on_paste("tea".to_owned(), &mut editor, seen);
+        let pasted = on_paste("tea".to_owned(), &mut editor, context);
         assert_eq!(pasted, [UiAction::Switcher(SwitcherKey::Paste("tea".to_owned()))]);
         assert_eq!(editor.text(), "");
     }
@@ -499,11 +499,11 @@ mod tests {
     #[test]
     fn keys_of_the_desktop_and_released_keys_type_nothing() {
         let (mut editor, mut leaving) = (Editor::default(), QuitPrompt::No);
-        let seen = KeyContext { list: &[], open: Open::Nothing };
+        let context = KeyContext { list: &[], open: Open::Nothing };
         let desktop = KeyEvent::new(KeyCode::Char('v'), KeyModifiers::SUPER);
         let released = KeyEvent { kind: KeyEventKind::Release, ..event("v") };
         for key in [desktop, released] {
-            assert!(on_key(key, &mut editor, seen, &mut leaving).is_empty());
+            assert!(on_key(key, &mut editor, context, &mut leaving).is_empty());
         }
     }
 }

@@ -30,8 +30,8 @@ pub fn on_mouse(event: MouseEvent, drawn: &FrameLayout, editor: &mut Editor) -> 
         }];
     }
     // A link lies within its entry, so the smallest target wins.
-    let hits = drawn.hits.iter().filter(|(place, _)| within(place, event).is_some());
-    let hit = hits.min_by_key(|(place, _)| u32::from(place.width) * u32::from(place.height));
+    let hits = drawn.hits.iter().filter(|(area, _)| within(area, event).is_some());
+    let hit = hits.min_by_key(|(area, _)| u32::from(area.width) * u32::from(area.height));
     match hit.map(|(_, hit)| hit) {
         Some(ClickTarget::Conversation(conv)) => go(*conv),
         Some(ClickTarget::SwitcherMatch(at)) => vec![UiAction::Switcher(SwitcherKey::Click(*at))],
@@ -39,7 +39,7 @@ pub fn on_mouse(event: MouseEvent, drawn: &FrameLayout, editor: &mut Editor) -> 
         Some(ClickTarget::Link(link)) => vec![UiAction::Open(link.clone())],
         Some(ClickTarget::Newest) => vec![UiAction::Scroll(Scroll::Newest)],
         Some(ClickTarget::FirstUnread) => vec![UiAction::Scroll(Scroll::FirstUnread)],
-        Some(ClickTarget::Line(line)) => vec![UiAction::SelectEntry(*line)],
+        Some(ClickTarget::Line(entry)) => vec![UiAction::SelectEntry(*entry)],
         Some(ClickTarget::Act(action)) => vec![UiAction::Act(action.clone())],
         Some(ClickTarget::Selection(action)) => vec![UiAction::Selection(action.clone())],
         None => match within(&drawn.composer, event) {
@@ -58,9 +58,9 @@ fn go(conv: ConversationId) -> Vec<UiAction> {
 }
 
 /// The mouse position relative to the area, if it is inside.
-fn within(place: &Rect, event: MouseEvent) -> Option<(u16, u16)> {
-    let column = event.column.checked_sub(place.x).filter(|column| *column < place.width)?;
-    let row = event.row.checked_sub(place.y).filter(|row| *row < place.height)?;
+fn within(area: &Rect, event: MouseEvent) -> Option<(u16, u16)> {
+    let column = event.column.checked_sub(area.x).filter(|column| *column < area.width)?;
+    let row = event.row.checked_sub(area.y).filter(|row| *row < area.height)?;
     Some((column, row))
 }
 

@@ -33,8 +33,9 @@ impl TerminalApp {
             Scroll::PageDown => self.down(page),
             Scroll::Oldest => {
                 // Go to the first loaded page. More is loaded once it is visible.
-                let line = self.below(None, usize::from(self.drawn.timeline_rows));
-                self.scroll_position = line.map(|line| ScrollPosition { line, rows_below: 0 });
+                let entry = self.below(None, usize::from(self.drawn.timeline_rows));
+                self.scroll_position =
+                    entry.map(|entry| ScrollPosition { line: entry, rows_below: 0 });
                 self.load_older();
             }
             Scroll::FirstUnread => {
@@ -47,27 +48,30 @@ impl TerminalApp {
 
     /// The snapshot at the scroll position. The position is reset if another conversation became
     /// active or the timeline was reloaded.
-    pub(crate) fn scrolled_snapshot(&mut self, lines: usize) -> Snapshot {
+    pub(crate) fn scrolled_snapshot(&mut self, entries: usize) -> Snapshot {
         if self.seeks_unread
-            && let Some(line) = self.snapshot(1).active.and_then(|front| front.first_unread)
+            && let Some(entry) = self.snapshot(1).active.and_then(|active| active.first_unread)
         {
             self.seeks_unread = false;
-            self.scroll_to_unread(line);
+            self.scroll_to_unread(entry);
         }
-        if self.scroll_position.is_some_and(|place| self.entry(place.line).is_none()) {
+        if self.scroll_position.is_some_and(|position| self.entry(position.line).is_none()) {
             // If only the bottom entry was deleted, stay at the one above it.
-            let mut above = self.drawn.rows.iter().rev().filter(|place| place.rows_below == 0);
-            self.scroll_position = above.find(|place| self.entry(place.line).is_some()).copied();
+            let mut above =
+                self.drawn.rows.iter().rev().filter(|position| position.rows_below == 0);
+            self.scroll_position =
+                above.find(|position| self.entry(position.line).is_some()).copied();
         }
         self.follow_jump();
         match self.focus.entry() {
             Some(id) if self.entry(id).is_some() => self.reveal(id),
             _ => (self.focus, self.picker) = (Focus::Composer, None),
         }
-        let screen = self.snapshot(lines);
+        let screen = self.snapshot(entries);
         // Following the end of an old page would load and skip all the pages after it.
-        if let Some(front) = screen.active.as_ref().filter(|front| front.has_unloaded_newer) {
-            let last = front.entries.last().map(|it| ScrollPosition { line: it.id, rows_below: 0 });
+        if let Some(active) = screen.active.as_ref().filter(|active| active.has_unloaded_newer) {
+            let last =
+                active.entries.last().map(|it| ScrollPosition { line: it.id, rows_below: 0 });
             self.scroll_position = self.scroll_position.or(last);
         }
         screen
@@ -75,7 +79,7 @@ impl TerminalApp {
 
     /// Scrolls to the message that a link, a quote or a search result led to, once it is loaded.
     fn follow_jump(&mut self) {
-        let Some(target) = self.snapshot(0).active.and_then(|front| front.focus) else { return };
+        let Some(target) = self.snapshot(0).active.and_then(|active| active.focus) else { return };
         if self.last_jump.replace(target.serial) == Some(target.serial) {
             return;
         }
@@ -89,9 +93,9 @@ impl TerminalApp {
 
     /// Scrolls as little as possible to show an entry, or its start if it is taller than the screen.
     fn reveal(&mut self, id: EntryId) {
-        let newer = |last| self.snapshot_at(1, last).active.map_or(0, |front| front.newer);
+        let newer = |last| self.snapshot_at(1, last).active.map_or(0, |active| active.newer);
         let end = ScrollPosition { line: id, rows_below: 0 };
-        let (own, bottom) = (newer(Some(id)), self.scroll_position.map(|place| place.line));
+        let (own, bottom) = (newer(Some(id)), self.scroll_position.map(|position| position.line));
         let at_bottom = (own > 0).then_some(end);
         let mut drawn = self.draw_offscreen(self.scroll_position);
         if own <= newer(bottom) && !drawn.rows.contains(&end) && drawn.highest != Some(id) {
@@ -99,7 +103,7 @@ impl TerminalApp {
             drawn = self.draw_offscreen(at_bottom);
         }
         for _ in 0..REVEAL_STEPS_MAX {
-            let step = match drawn.rows.iter().any(|place| place.line == id) {
+            let step = match drawn.rows.iter().any(|position| position.line == id) {
                 true if drawn.highest == Some(id) && drawn.rows_above > 0 => drawn.rows_above,
                 true => return,
                 false => drawn.rows_above.max(1),
@@ -116,47 +120,48 @@ impl TerminalApp {
     }
 
     /// Scrolls so that an entry's first row, or its separator, is near the top.
-    fn scroll_to_unread(&mut self, line: EntryId) {
-        let first_row = ScrollPosition { line, rows_below: u16::MAX };
+    fn scroll_to_unread(&mut self, entry: EntryId) {
+        let first_row = ScrollPosition { line: entry, rows_below: u16::MAX };
         self.scroll_position = self.draw_offscreen(Some(first_row)).rows.last().copied();
         self.down(usize::from(self.drawn.timeline_rows).saturating_sub(OVERLAP));
     }
 
     fn up(&mut self, rows: usize) {
-        let places = &self.drawn.rows;
-        let last = places.len().saturating_sub(1);
-        if let Some(place) = places.get(last.saturating_sub(rows)).or(places.first()) {
-            self.scroll_position = Some(*place);
+        let positions = &self.drawn.rows;
+        let last = positions.len().saturating_sub(1);
+        if let Some(position) = positions.get(last.saturating_sub(rows)).or(positions.first()) {
+            self.scroll_position = Some(*position);
         }
     }
 
     /// Entries vary in height, so this finds the position `rows` below by drawing off screen.
     fn down(&mut self, rows: usize) {
         let Some(now) = self.scroll_position else { return };
-        let mut lines = rows;
+        let mut entries = rows;
         loop {
-            let below = self.below(Some(now.line), lines);
-            let drawn =
-                self.draw_offscreen(below.map(|line| ScrollPosition { line, rows_below: 0 }));
-            if let Some(at) = drawn.rows.iter().position(|place| *place == now) {
+            let below = self.below(Some(now.line), entries);
+            let drawn = self
+                .draw_offscreen(below.map(|entry| ScrollPosition { line: entry, rows_below: 0 }));
+            if let Some(at) = drawn.rows.iter().position(|position| *position == now) {
                 let is_last = at + rows + 1 >= drawn.rows.len();
                 self.scroll_position = match drawn.rows.get(at + rows) {
-                    Some(place) if !(is_last && below.is_none()) => Some(*place),
-                    _ => below.map(|line| ScrollPosition { line, rows_below: 0 }),
+                    Some(position) if !(is_last && below.is_none()) => Some(*position),
+                    _ => below.map(|entry| ScrollPosition { line: entry, rows_below: 0 }),
                 };
                 return;
             }
-            if lines <= 1 {
-                self.scroll_position = below.map(|line| ScrollPosition { line, rows_below: 0 });
+            if entries <= 1 {
+                self.scroll_position =
+                    below.map(|entry| ScrollPosition { line: entry, rows_below: 0 });
                 return;
             }
-            lines /= 2;
+            entries /= 2;
         }
     }
 
     fn draw_offscreen(&self, upto: Option<ScrollPosition>) -> FrameLayout {
         let area = self.area;
-        let screen = self.snapshot_at(area.height.into(), upto.map(|place| place.line));
+        let screen = self.snapshot_at(area.height.into(), upto.map(|position| position.line));
         let own = UiState {
             composer: self.composer_layout(&screen),
             emoji: &[],
@@ -164,7 +169,7 @@ impl TerminalApp {
             search: None,
             focus: self.focus,
             quit_prompt: self.quit_prompt,
-            rows_below: upto.map_or(0, |place| place.rows_below),
+            rows_below: upto.map_or(0, |position| position.rows_below),
             has_shown_unread: true,
             zone: &self.zone,
             sidebars: self.sidebars,

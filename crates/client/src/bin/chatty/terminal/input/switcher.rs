@@ -84,41 +84,43 @@ enum MatchQuality {
 /// Handles a key, whether or not the switcher is open. A choice closes it and returns an action for
 /// the view.
 pub fn on_key(
-    jump: &mut Option<Switcher>,
+    switcher: &mut Option<Switcher>,
     key: SwitcherKey,
     list: &[ConversationSummary],
 ) -> Option<Action> {
     match key {
-        SwitcherKey::Open => *jump = Some(Switcher { list: list.to_vec(), ..Switcher::default() }),
-        SwitcherKey::Close => *jump = None,
+        SwitcherKey::Open => {
+            *switcher = Some(Switcher { list: list.to_vec(), ..Switcher::default() })
+        }
+        SwitcherKey::Close => *switcher = None,
         SwitcherKey::Confirm => {
-            let open = jump.as_mut()?;
+            let open = switcher.as_mut()?;
             // Enter after a half-typed name must not create a room.
             let may_create = matches!(open.rows().get(open.at), Some(SwitcherRow::Room(_)));
             if !may_create || std::mem::replace(&mut open.is_selected, true) {
-                return jump.take()?.choice();
+                return switcher.take()?.choice();
             }
         }
-        SwitcherKey::Click(at) => return Switcher { at, ..jump.take()? }.choice(),
+        SwitcherKey::Click(at) => return Switcher { at, ..switcher.take()? }.choice(),
         SwitcherKey::Up => {
-            let jump = jump.as_mut()?;
-            jump.at = jump.at.saturating_sub(1);
+            let switcher = switcher.as_mut()?;
+            switcher.at = switcher.at.saturating_sub(1);
         }
         SwitcherKey::Down => {
-            let jump = jump.as_mut()?;
-            jump.at = (jump.at + 1).min(jump.rows().len().saturating_sub(1));
-            jump.is_selected = true;
+            let switcher = switcher.as_mut()?;
+            switcher.at = (switcher.at + 1).min(switcher.rows().len().saturating_sub(1));
+            switcher.is_selected = true;
         }
         SwitcherKey::Edit(key) => {
-            let jump = jump.as_mut()?;
-            if jump.query.key(key) == Edited::Text {
-                (jump.at, jump.is_selected, jump.list) = (0, false, list.to_vec());
+            let switcher = switcher.as_mut()?;
+            if switcher.query.key(key) == Edited::Text {
+                (switcher.at, switcher.is_selected, switcher.list) = (0, false, list.to_vec());
             }
         }
         SwitcherKey::Paste(text) => {
-            let jump = jump.as_mut()?;
-            jump.query.insert(text.trim().lines().next().unwrap_or_default());
-            (jump.at, jump.is_selected, jump.list) = (0, false, list.to_vec());
+            let switcher = switcher.as_mut()?;
+            switcher.query.insert(text.trim().lines().next().unwrap_or_default());
+            (switcher.at, switcher.is_selected, switcher.list) = (0, false, list.to_vec());
         }
     }
     None
@@ -131,7 +133,7 @@ impl Switcher {
         if list.len() <= self.list.len() {
             return;
         }
-        self.keeping_selection(|jump| jump.list = list.to_vec());
+        self.keeping_selection(|switcher| switcher.list = list.to_vec());
     }
 
     /// Adds the room directory, which loads after the switcher opens. A row that the user chose
@@ -141,7 +143,7 @@ impl Switcher {
             return;
         }
         if self.is_selected {
-            self.keeping_selection(|jump| jump.directory = rooms.to_vec());
+            self.keeping_selection(|switcher| switcher.directory = rooms.to_vec());
         } else {
             self.directory = rooms.to_vec();
         }
@@ -260,7 +262,7 @@ mod tests {
 
     fn entry(conv: ConversationId, name: &str, unread: u8, calls: u8) -> ConversationSummary {
         let name = name.to_owned();
-        let (is_closed, is_muted, is_front, has_draft) = (false, false, false, false);
+        let (is_closed, is_muted, is_active, has_draft) = (false, false, false, false);
         fixture!(ConversationSummary {
             id: conv,
             name,
@@ -268,7 +270,7 @@ mod tests {
             unread,
             mentions: calls,
             is_muted,
-            is_active: is_front,
+            is_active,
             has_draft
         })
     }
@@ -285,10 +287,10 @@ mod tests {
     }
 
     fn open(letters: &str) -> Option<Switcher> {
-        let mut jump = None;
-        on_key(&mut jump, SwitcherKey::Open, &list());
-        on_key(&mut jump, SwitcherKey::Paste(letters.to_owned()), &list());
-        jump
+        let mut switcher = None;
+        on_key(&mut switcher, SwitcherKey::Open, &list());
+        on_key(&mut switcher, SwitcherKey::Paste(letters.to_owned()), &list());
+        switcher
     }
 
     /// The labels of the rows for this query.
@@ -329,29 +331,29 @@ mod tests {
 
     #[test]
     fn enter_opens_selected_row_and_closes_switcher() {
-        let mut jump = open("de");
-        on_key(&mut jump, SwitcherKey::Down, &list());
-        let act = on_key(&mut jump, SwitcherKey::Confirm, &list());
+        let mut switcher = open("de");
+        on_key(&mut switcher, SwitcherKey::Down, &list());
+        let act = on_key(&mut switcher, SwitcherKey::Confirm, &list());
         assert_eq!(act, Some(Action::Open(ConversationId::Room(RoomId::new(4)))));
-        assert!(jump.is_none());
+        assert!(switcher.is_none());
     }
 
     #[test]
     fn new_mention_does_not_change_selection() {
-        let (mut jump, mut list) = (open(""), list());
-        on_key(&mut jump, SwitcherKey::Down, &list);
+        let (mut switcher, mut list) = (open(""), list());
+        on_key(&mut switcher, SwitcherKey::Down, &list);
         list[0].mentions = 1;
-        let act = on_key(&mut jump, SwitcherKey::Confirm, &list);
+        let act = on_key(&mut switcher, SwitcherKey::Confirm, &list);
         assert_eq!(act, Some(Action::Open(ConversationId::Room(RoomId::new(2)))));
     }
 
     #[test]
     fn late_conversation_list_keeps_selection() {
         for (known, marked) in [(0, 3), (1, 1)] {
-            let mut jump = None;
-            on_key(&mut jump, SwitcherKey::Open, &list()[..known]);
-            jump.as_mut().unwrap().update_conversations(&list());
-            let act = on_key(&mut jump, SwitcherKey::Confirm, &list());
+            let mut switcher = None;
+            on_key(&mut switcher, SwitcherKey::Open, &list()[..known]);
+            switcher.as_mut().unwrap().update_conversations(&list());
+            let act = on_key(&mut switcher, SwitcherKey::Confirm, &list());
             assert_eq!(act, Some(Action::Open(ConversationId::Room(RoomId::new(marked)))));
         }
     }
@@ -368,11 +370,11 @@ mod tests {
     fn a_room_that_is_not_listed_needs_a_second_enter_or_an_arrow_key() {
         let create = Some(Action::OpenByName("Tea".to_owned()));
         for second in [SwitcherKey::Confirm, SwitcherKey::Down] {
-            let mut jump = open("#Te");
-            assert_eq!(on_key(&mut jump, SwitcherKey::Confirm, &list()), None);
-            on_key(&mut jump, SwitcherKey::of(KeyCode::Char('a').into()), &list());
-            assert_eq!(on_key(&mut jump, second, &list()), None, "an edit asks again");
-            assert_eq!(on_key(&mut jump, SwitcherKey::Confirm, &list()), create);
+            let mut switcher = open("#Te");
+            assert_eq!(on_key(&mut switcher, SwitcherKey::Confirm, &list()), None);
+            on_key(&mut switcher, SwitcherKey::of(KeyCode::Char('a').into()), &list());
+            assert_eq!(on_key(&mut switcher, second, &list()), None, "an edit asks again");
+            assert_eq!(on_key(&mut switcher, SwitcherKey::Confirm, &list()), create);
         }
     }
 
@@ -381,9 +383,9 @@ mod tests {
         let directory = [(1, "deck"), (9, "den")]
             .map(|(id, name)| fixture!(DirectoryRoom { id: RoomId::new(id), name: name.into() }));
         let with_directory = |letters| {
-            let mut jump = open(letters);
-            jump.as_mut().unwrap().update_directory(&directory);
-            jump
+            let mut switcher = open(letters);
+            switcher.as_mut().unwrap().update_directory(&directory);
+            switcher
         };
         let some = with_directory("#de").unwrap();
         assert_eq!(
@@ -397,12 +399,12 @@ mod tests {
 
     #[test]
     fn typing_resets_selection_and_selection_stays_in_range() {
-        let mut jump = open("");
+        let mut switcher = open("");
         for _ in 0..9 {
-            on_key(&mut jump, SwitcherKey::Down, &list());
+            on_key(&mut switcher, SwitcherKey::Down, &list());
         }
-        assert_eq!(jump.as_ref().map(Switcher::at), Some(4));
-        on_key(&mut jump, SwitcherKey::of(KeyCode::Char('d').into()), &list());
-        assert_eq!(jump.as_ref().map(Switcher::at), Some(0));
+        assert_eq!(switcher.as_ref().map(Switcher::at), Some(4));
+        on_key(&mut switcher, SwitcherKey::of(KeyCode::Char('d').into()), &list());
+        assert_eq!(switcher.as_ref().map(Switcher::at), Some(0));
     }
 }

@@ -129,7 +129,7 @@ mod tests {
     }
 
     /// Filters the input. Returns the backgrounds and the remaining keys.
-    fn heard(sent: &str) -> (Vec<Background>, Vec<Event>) {
+    fn filtered(sent: &str) -> (Vec<Background>, Vec<Event>) {
         let (mut listener, mut grounds, mut left) = (ResponseFilter::default(), vec![], vec![]);
         for event in keys(sent) {
             match listener.filter(event) {
@@ -142,11 +142,11 @@ mod tests {
 
     #[test]
     fn response_is_extracted_from_key_events() {
-        let dark = heard("hi\x1b]11;rgb:1e1e/1e1e/2e2e\x1b\\ you");
+        let dark = filtered("hi\x1b]11;rgb:1e1e/1e1e/2e2e\x1b\\ you");
         assert_eq!(dark, (vec![Background::Dark], keys("hi you")));
-        let light = heard("\x1b]11;rgba:fd/f6/e3/ff\x07");
+        let light = filtered("\x1b]11;rgba:fd/f6/e3/ff\x07");
         assert_eq!(light, (vec![Background::Light], vec![]));
-        assert_eq!(heard("\x1b]11;nonsense\x07"), (vec![], vec![]));
+        assert_eq!(filtered("\x1b]11;nonsense\x07"), (vec![], vec![]));
     }
 
     #[test]
@@ -154,7 +154,7 @@ mod tests {
         for typed in ["\x1b]1 is one", "\x1b]\x1b]", "]11;rgb:ffff/ffff/ffff", "\x1b\\ \x07"] {
             // The last key could still be the start of a response.
             let typed = format!("{typed}.");
-            assert_eq!(heard(&typed), (vec![], keys(&typed)), "{typed:?}");
+            assert_eq!(filtered(&typed), (vec![], keys(&typed)), "{typed:?}");
         }
     }
 }

@@ -65,22 +65,22 @@ mod tests {
     #[test]
     fn terminal_without_focus_events_goes_idle_until_next_key() {
         let now = Instant::now();
-        let mut attention = FocusTracker::new(now);
-        assert_eq!(attention.on_time(now + IDLE_AFTER / 2), None);
-        assert_eq!(attention.on_time(now + IDLE_AFTER), Some(WindowFocus::Unfocused));
-        assert_eq!(attention.on_time(now + IDLE_AFTER * 2), None, "said once");
-        assert_eq!(attention.on_event(now + IDLE_AFTER * 2, &key()), Some(WindowFocus::Focused));
-        assert_eq!(attention.on_time(now + IDLE_AFTER * 2), None);
+        let mut focus = FocusTracker::new(now);
+        assert_eq!(focus.on_time(now + IDLE_AFTER / 2), None);
+        assert_eq!(focus.on_time(now + IDLE_AFTER), Some(WindowFocus::Unfocused));
+        assert_eq!(focus.on_time(now + IDLE_AFTER * 2), None, "said once");
+        assert_eq!(focus.on_event(now + IDLE_AFTER * 2, &key()), Some(WindowFocus::Focused));
+        assert_eq!(focus.on_time(now + IDLE_AFTER * 2), None);
     }
 
     #[test]
     fn focus_events_override_idle_timeout() {
         let now = Instant::now();
-        let mut attention = FocusTracker::new(now);
-        assert_eq!(attention.on_event(now, &Event::FocusGained), None);
-        assert_eq!(attention.on_time(now + IDLE_AFTER), None);
-        assert_eq!(attention.on_event(now, &Event::FocusLost), Some(WindowFocus::Unfocused));
-        assert_eq!(attention.on_event(now, &Event::Resize(80, 24)), None);
-        assert_eq!(attention.on_event(now, &Event::FocusGained), Some(WindowFocus::Focused));
+        let mut focus = FocusTracker::new(now);
+        assert_eq!(focus.on_event(now, &Event::FocusGained), None);
+        assert_eq!(focus.on_time(now + IDLE_AFTER), None);
+        assert_eq!(focus.on_event(now, &Event::FocusLost), Some(WindowFocus::Unfocused));
+        assert_eq!(focus.on_event(now, &Event::Resize(80, 24)), None);
+        assert_eq!(focus.on_event(now, &Event::FocusGained), Some(WindowFocus::Focused));
     }
 }

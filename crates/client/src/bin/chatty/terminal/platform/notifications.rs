@@ -102,15 +102,15 @@ impl Notifier {
     }
 
     /// Notifies the user, unless they are looking at the conversation or were notified just now.
-    pub fn notify(&mut self, now: Instant, call: &Alert<'_>) -> Option<String> {
-        let is_seen = self.focus == WindowFocus::Focused && call.active == Some(call.conv);
+    pub fn notify(&mut self, now: Instant, alert: &Alert<'_>) -> Option<String> {
+        let is_seen = self.focus == WindowFocus::Focused && alert.active == Some(alert.conv);
         if is_seen || self.last.is_some_and(|last| now.duration_since(last) < MIN_INTERVAL) {
             return None;
         }
         self.last = Some(now);
         // A semicolon would end the title, and after a number would form a different command.
-        let (title, text) = (clean(call.title).replace(';', ","), clean(call.text));
-        let told = match self.protocol {
+        let (title, text) = (clean(alert.title).replace(';', ","), clean(alert.text));
+        let sequence = match self.protocol {
             None => String::new(),
             Some(NotificationProtocol::Osc9) => format!("\x1b]9;{title}: {text}\x07"),
             Some(NotificationProtocol::Osc777) => format!("\x1b]777;notify;{title};{text}\x07"),
@@ -118,11 +118,11 @@ impl Notifier {
                 "\x1b]99;i=chatty:d=0;{title}\x1b\\\x1b]99;i=chatty:d=1:p=body;{text}\x1b\\"
             ),
         };
-        Some(if self.is_in_tmux && !told.is_empty() {
+        Some(if self.is_in_tmux && !sequence.is_empty() {
             // tmux forwards this to its terminal if `allow-passthrough` is on.
-            format!("\x07\x1bPtmux;{}\x1b\\", told.replace('\x1b', "\x1b\x1b"))
+            format!("\x07\x1bPtmux;{}\x1b\\", sequence.replace('\x1b', "\x1b\x1b"))
         } else {
-            format!("\x07{told}")
+            format!("\x07{sequence}")
         })
     }
 
@@ -168,28 +168,28 @@ mod tests {
         Alert { conv, active: Some(DECK), title: "cook;galley", text: "soup\x1b[2J\u{9b}!" }
     }
 
-    fn told(variables: &[(&str, &str)]) -> Option<String> {
+    fn sequence_for(variables: &[(&str, &str)]) -> Option<String> {
         notifier(variables).notify(Instant::now(), &call(GALLEY))
     }
 
     #[test]
     fn each_terminal_gets_its_protocol_with_sanitized_text() {
         let rung = |text: &str| Some(format!("\x07{text}"));
-        assert_eq!(told(&[("TERM", "xterm-256color")]), rung(""));
-        let iterm = told(&[("TERM", "xterm-256color"), ("TERM_PROGRAM", "iTerm.app")]);
+        assert_eq!(sequence_for(&[("TERM", "xterm-256color")]), rung(""));
+        let iterm = sequence_for(&[("TERM", "xterm-256color"), ("TERM_PROGRAM", "iTerm.app")]);
         assert_eq!(iterm, rung("\x1b]9;cook,galley: soup[2J!\x07"));
-        let foot = told(&[("KITTY_WINDOW_ID", "1"), ("TERM", "foot")]);
+        let foot = sequence_for(&[("KITTY_WINDOW_ID", "1"), ("TERM", "foot")]);
         assert_eq!(foot, rung("\x1b]777;notify;cook,galley;soup[2J!\x07"));
         let kitty =
             "\x1b]99;i=chatty:d=0;cook,galley\x1b\\\x1b]99;i=chatty:d=1:p=body;soup[2J!\x1b\\";
-        assert_eq!(told(&[("TERM", "xterm-kitty")]), rung(kitty));
+        assert_eq!(sequence_for(&[("TERM", "xterm-kitty")]), rung(kitty));
     }
 
     #[test]
     fn tmux_gets_passthrough_sequence() {
         let variables = [("TERM", "tmux-256color"), ("TMUX", "/tmp/x"), ("LC_TERMINAL", "iTerm2")];
         let wrapped = "\x07\x1bPtmux;\x1b\x1b]9;cook,galley: soup[2J!\x07\x1b\\";
-        assert_eq!(told(&variables).as_deref(), Some(wrapped));
+        assert_eq!(sequence_for(&variables).as_deref(), Some(wrapped));
     }
 
     #[test]

@@ -102,8 +102,8 @@ fn leave_screen() {
     // The terminal may be gone, in which case there is nothing to restore.
     let _ = write(LEAVE);
     let _ = terminal::disable_raw_mode();
-    let told = panics().take().unwrap_or_default();
-    told.iter().flat_map(|panic| panic.lines()).for_each(printer::note);
+    let messages = panics().take().unwrap_or_default();
+    messages.iter().flat_map(|panic| panic.lines()).for_each(printer::note);
 }
 
 fn write(text: &str) -> io::Result<()> {
@@ -146,11 +146,12 @@ fn hold(panic: String) -> bool {
 
 /// Columns and rows of the terminal.
 pub fn size() -> (u16, u16) {
-    size_or_default(terminal::size().unwrap_or_default())
+    let (columns, rows) = terminal::size().unwrap_or_default();
+    size_or_default(columns, rows)
 }
 
-fn size_or_default((columns, rows): (u16, u16)) -> (u16, u16) {
-    let or = |told, usual| if told == 0 { usual } else { told };
+fn size_or_default(columns: u16, rows: u16) -> (u16, u16) {
+    let or = |reported, usual| if reported == 0 { usual } else { reported };
     (or(columns, DEFAULT_SIZE.0), or(rows, DEFAULT_SIZE.1))
 }
 
@@ -248,9 +249,9 @@ mod tests {
 
     #[test]
     fn missing_size_defaults_to_80_by_24() {
-        assert_eq!(size_or_default((0, 0)), (80, 24));
-        assert_eq!(size_or_default((132, 0)), (132, 24));
-        assert_eq!(size_or_default((8, 3)), (8, 3), "a small one is small");
+        assert_eq!(size_or_default(0, 0), (80, 24));
+        assert_eq!(size_or_default(132, 0), (132, 24));
+        assert_eq!(size_or_default(8, 3), (8, 3), "a small one is small");
     }
 
     #[test]

@@ -22,12 +22,17 @@ const MATCHES_MAX: u16 = 10;
 
 /// Draws the list from a given row, or the page with the active conversation. For a long list, the
 /// first row of the area shows the visible range.
-pub fn draw(sheet: &mut Canvas<'_>, area: Rect, list: &[ConversationSummary], from: Option<usize>) {
+pub fn draw(
+    canvas: &mut Canvas<'_>,
+    area: Rect,
+    list: &[ConversationSummary],
+    from: Option<usize>,
+) {
     let rows = Rows::of(list);
     let page = usize::from(area.height.saturating_sub(1)).max(1);
-    let front = list.iter().position(|entry| entry.is_active).map_or(0, |at| rows.row_of(at));
-    let start = from.unwrap_or(front / page * page).min(rows.count.saturating_sub(page));
-    (sheet.drawn.list, sheet.drawn.list_from) = (area, start);
+    let active_row = list.iter().position(|entry| entry.is_active).map_or(0, |at| rows.row_of(at));
+    let start = from.unwrap_or(active_row / page * page).min(rows.count.saturating_sub(page));
+    (canvas.drawn.list, canvas.drawn.list_from) = (area, start);
     let end = rows.count.min(start + page);
     if rows.count > page {
         let seen =
@@ -38,8 +43,8 @@ pub fn draw(sheet: &mut Canvas<'_>, area: Rect, list: &[ConversationSummary], fr
         let calls = if calls > 0 { format!("@{calls}") } else { String::new() };
         let room = area.width.saturating_sub(2);
         let taken = text_width(&calls) + u16::from(!calls.is_empty());
-        sheet.text(area.x + 1, area.y, room.saturating_sub(taken), &seen, sheet.theme.dim);
-        sheet.text_right(area.x + 1, area.y, room, &calls, sheet.theme.alert);
+        canvas.text(area.x + 1, area.y, room.saturating_sub(taken), &seen, canvas.theme.dim);
+        canvas.text_right(area.x + 1, area.y, room, &calls, canvas.theme.alert);
     }
     for (row, y) in (start..end).zip(area.y + 1..area.bottom()) {
         if rows.blank == Some(row) {
@@ -47,7 +52,7 @@ pub fn draw(sheet: &mut Canvas<'_>, area: Rect, list: &[ConversationSummary], fr
         }
         let at = rows.entry_at(row);
         if let Some(entry) = list.get(at) {
-            draw_entry(sheet, Rect::new(area.x, y, area.width, 1), at, entry);
+            draw_entry(canvas, Rect::new(area.x, y, area.width, 1), at, entry);
         }
     }
 }
@@ -75,8 +80,8 @@ impl Rows {
     }
 }
 
-fn draw_entry(sheet: &mut Canvas<'_>, row: Rect, at: usize, entry: &ConversationSummary) {
-    let theme = sheet.theme;
+fn draw_entry(canvas: &mut Canvas<'_>, row: Rect, at: usize, entry: &ConversationSummary) {
+    let theme = canvas.theme;
     let has_news = entry.unread > 0 || entry.mentions > 0;
     let style = if entry.is_active {
         theme.selected
@@ -85,9 +90,9 @@ fn draw_entry(sheet: &mut Canvas<'_>, row: Rect, at: usize, entry: &Conversation
     } else {
         theme.dim
     };
-    sheet.drawn.hits.push((row, ClickTarget::Conversation(entry.id)));
+    canvas.drawn.hits.push((row, ClickTarget::Conversation(entry.id)));
     if at < SHORTCUTS {
-        sheet.text(row.x + 1, row.y, 1, &(at + 1).to_string(), theme.dim);
+        canvas.text(row.x + 1, row.y, 1, &(at + 1).to_string(), theme.dim);
     }
     let mut news: Row<'_> = Vec::new();
     if entry.has_draft && !entry.is_active {
@@ -101,13 +106,13 @@ fn draw_entry(sheet: &mut Canvas<'_>, row: Rect, at: usize, entry: &Conversation
     // One column is free on the right. Three are used on the left: space, shortcut, space.
     let room = row.width.saturating_sub(4);
     let taken = row_width(&news);
-    sheet.put(row.x + 3 + room.saturating_sub(taken), row.y, taken, &news);
+    canvas.put(row.x + 3 + room.saturating_sub(taken), row.y, taken, &news);
     let gap = u16::from(taken > 0);
     let sign = if entry.is_private { text_width(PRIVATE_MARK) + 1 } else { 0 };
     let room = room.saturating_sub(taken + gap + sign);
-    let named = sheet.text(row.x + 3, row.y, room, &entry.name, style);
+    let named = canvas.text(row.x + 3, row.y, room, &entry.name, style);
     if entry.is_private {
-        sheet.text(row.x + 4 + named, row.y, text_width(PRIVATE_MARK), PRIVATE_MARK, theme.dim);
+        canvas.text(row.x + 4 + named, row.y, text_width(PRIVATE_MARK), PRIVATE_MARK, theme.dim);
     }
 }
 
@@ -120,49 +125,49 @@ fn unread_badge(unread: u8, calls: u8, theme: &Theme) -> StyledSpan<'static> {
 }
 
 /// 100 stands for 100 or more.
-fn count(lines: u8) -> String {
-    if lines < 100 { lines.to_string() } else { "99+".to_owned() }
+fn count(unread: u8) -> String {
+    if unread < 100 { unread.to_string() } else { "99+".to_owned() }
 }
 
 /// Draws the quick switcher or the emoji picker over the timeline.
-pub fn draw_switcher(sheet: &mut Canvas<'_>, area: Rect, jump: &SwitcherView) {
-    let theme = sheet.theme;
+pub fn draw_switcher(canvas: &mut Canvas<'_>, area: Rect, switcher: &SwitcherView) {
+    let theme = canvas.theme;
     let most = area.height.saturating_sub(2).min(MATCHES_MAX);
-    let shown = u16::try_from(jump.matches.len()).unwrap_or(u16::MAX).min(most);
-    sheet.clear(Rect { height: area.height.min(shown + 2), ..area });
+    let shown = u16::try_from(switcher.matches.len()).unwrap_or(u16::MAX).min(most);
+    canvas.clear(Rect { height: area.height.min(shown + 2), ..area });
 
     let room = area.width.saturating_sub(2);
-    sheet.text(area.x, area.y, 1, "▏", theme.accent);
-    let (text, style) = match jump.typed.as_str() {
-        "" => (jump.placeholder, theme.dim),
+    canvas.text(area.x, area.y, 1, "▏", theme.accent);
+    let (text, style) = match switcher.typed.as_str() {
+        "" => (switcher.placeholder, theme.dim),
         typed => (typed, Style::new()),
     };
-    sheet.text(area.x + 1, area.y, room, text, style);
-    let cursor = area.x + 1 + text_width(&jump.typed).min(room);
-    sheet.drawn.cursor = Some(Position::new(cursor, area.y));
+    canvas.text(area.x + 1, area.y, room, text, style);
+    let cursor = area.x + 1 + text_width(&switcher.typed).min(room);
+    canvas.drawn.cursor = Some(Position::new(cursor, area.y));
 
     let page = usize::from(shown).max(1);
-    let start = jump.at / page * page;
-    let found = jump.matches.iter().enumerate().skip(start).take(page);
+    let start = switcher.at / page * page;
+    let found = switcher.matches.iter().enumerate().skip(start).take(page);
     for ((at, found), y) in found.zip(area.y + 1..area.bottom()) {
         let (sign, style) =
-            if at == jump.at { ("›", theme.selected) } else { (" ", Style::new()) };
-        sheet
+            if at == switcher.at { ("›", theme.selected) } else { (" ", Style::new()) };
+        canvas
             .drawn
             .hits
             .push((Rect::new(area.x, y, area.width, 1), ClickTarget::SwitcherMatch(at)));
-        sheet.text(area.x, y, 1, sign, theme.accent);
+        canvas.text(area.x, y, 1, sign, theme.accent);
         let mut left = room;
         if found.unread > 0 || found.mentions > 0 {
             let news = [unread_badge(found.unread, found.mentions, theme)];
             let taken = row_width(&news);
             left = room.saturating_sub(taken + 1);
-            sheet.put(area.x + 3 + left, y, taken, &news);
+            canvas.put(area.x + 3 + left, y, taken, &news);
         }
-        sheet.text(area.x + 2, y, left, &found.label, style);
+        canvas.text(area.x + 2, y, left, &found.label, style);
     }
     let below = "─".repeat(area.width.into());
     if area.height > shown + 1 {
-        sheet.text(area.x, area.y + shown + 1, area.width, &below, theme.dim);
+        canvas.text(area.x, area.y + shown + 1, area.width, &below, theme.dim);
     }
 }

@@ -21,60 +21,60 @@ const ROWS_MAX: u16 = 8;
 const GAP: &str = "   ";
 
 /// The composer's height in a window of this height.
-pub fn rows(boxed: &ComposerLayout, height: u16) -> u16 {
-    let written = u16::try_from(boxed.rows.len()).unwrap_or(u16::MAX);
+pub fn rows(composer: &ComposerLayout, height: u16) -> u16 {
+    let written = u16::try_from(composer.rows.len()).unwrap_or(u16::MAX);
     written.clamp(1, ROWS_MAX.min(height / 3).max(1))
 }
 
 /// Draws the composer. If not all its rows fit, the cursor's row is centred.
 pub fn draw_composer(
-    sheet: &mut Canvas<'_>,
+    canvas: &mut Canvas<'_>,
     area: Rect,
-    front: Option<&ActiveConversation>,
-    boxed: &ComposerLayout,
+    active: Option<&ActiveConversation>,
+    composer: &ComposerLayout,
 ) {
-    let theme = sheet.theme;
-    let (column, row) = boxed.cursor;
-    let written = u16::try_from(boxed.rows.len()).unwrap_or(u16::MAX);
+    let theme = canvas.theme;
+    let (column, row) = composer.cursor;
+    let written = u16::try_from(composer.rows.len()).unwrap_or(u16::MAX);
     let first = row.saturating_sub(area.height / 2).min(written.saturating_sub(area.height));
-    let room = area.width.saturating_sub(1).max(1);
+    let width = area.width.saturating_sub(1).max(1);
     for y in area.top()..area.bottom() {
-        sheet.text(area.x, y, 1, "▏", theme.accent);
+        canvas.text(area.x, y, 1, "▏", theme.accent);
     }
-    if written <= 1 && boxed.rows.iter().all(String::is_empty) {
-        let hint = match front {
-            Some(ActiveConversation { read_only_reason: Some(why), .. }) => why.clone(),
+    if written <= 1 && composer.rows.iter().all(String::is_empty) {
+        let hint = match active {
+            Some(ActiveConversation { read_only_reason: Some(reason), .. }) => reason.clone(),
             Some(ActiveConversation { thread: Some(_), .. }) => "Reply in thread".to_owned(),
-            Some(front) => format!("Message {}", front.name),
+            Some(active) => format!("Message {}", active.name),
             None => "Type /join ROOM to join a room".to_owned(),
         };
-        sheet.text(area.x + 1, area.y, room, &hint, theme.dim);
+        canvas.text(area.x + 1, area.y, width, &hint, theme.dim);
     }
-    for (text, y) in boxed.rows.iter().skip(first.into()).zip(area.top()..area.bottom()) {
-        sheet.text(area.x + 1, y, room, text, Style::new());
+    for (text, y) in composer.rows.iter().skip(first.into()).zip(area.top()..area.bottom()) {
+        canvas.text(area.x + 1, y, width, text, Style::new());
     }
-    sheet.drawn.composer = Rect { x: area.x + 1, width: room, ..area };
+    canvas.drawn.composer = Rect { x: area.x + 1, width, ..area };
     let below = row.saturating_sub(first).min(area.height.saturating_sub(1));
-    sheet.drawn.cursor = Some(Position::new(area.x + 1 + column.min(room - 1), area.y + below));
+    canvas.drawn.cursor = Some(Position::new(area.x + 1 + column.min(width - 1), area.y + below));
 }
 
 /// Draws as many key hints as fit, the most useful first.
-pub fn draw_hints(sheet: &mut Canvas<'_>, row: Rect, screen: &Snapshot, own: &UiState<'_>) {
-    let mut entries = screen.active.iter().flat_map(|front| &front.entries);
+pub fn draw_hints(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot, own: &UiState<'_>) {
+    let mut entries = screen.active.iter().flat_map(|active| &active.entries);
     if let Some(selected) = entries.find(|entry| own.focus.entry() == Some(entry.id))
         && own.switcher.is_none()
     {
-        return draw_selection_hints(sheet, row, &selection_hints(selected, own.focus));
+        return draw_selection_hints(canvas, row, &selection_hints(selected, own.focus));
     }
     let mut line = String::new();
-    for key in hints(screen, own, sheet.drawn.unread) {
+    for key in hints(screen, own, canvas.drawn.unread) {
         let gap = if line.is_empty() { "" } else { GAP };
         if text_width(&line) + text_width(gap) + text_width(key) <= row.width {
             line.push_str(gap);
             line.push_str(key);
         }
     }
-    sheet.text(row.x, row.y, row.width, &line, sheet.theme.dim);
+    canvas.text(row.x, row.y, row.width, &line, canvas.theme.dim);
 }
 
 /// A key for the selected message, its label, and what a click on it does.
@@ -100,8 +100,8 @@ fn selection_hints(entry: &TimelineEntry, focus: Focus) -> Vec<SelectionHint> {
 }
 
 /// Moves the hints closer together if that makes more of them fit.
-fn draw_selection_hints(sheet: &mut Canvas<'_>, row: Rect, hints: &[SelectionHint]) {
-    let theme = sheet.theme;
+fn draw_selection_hints(canvas: &mut Canvas<'_>, row: Rect, hints: &[SelectionHint]) {
+    let theme = canvas.theme;
     let line = |gap: &'static str| {
         let mut line: Row<'_> = Vec::new();
         for (key, label, action) in hints {
@@ -121,7 +121,7 @@ fn draw_selection_hints(sheet: &mut Canvas<'_>, row: Rect, hints: &[SelectionHin
     };
     // Of equally long lines, the last wins.
     let longest = [" ", "  ", GAP].map(line).into_iter().max_by_key(Vec::len);
-    sheet.put(row.x, row.y, row.width, &longest.unwrap_or_default());
+    canvas.put(row.x, row.y, row.width, &longest.unwrap_or_default());
 }
 
 fn hints(screen: &Snapshot, own: &UiState<'_>, new: UnreadPosition) -> Vec<&'static str> {
@@ -142,8 +142,8 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, new: UnreadPosition) -> Vec<&'sta
     if !own.emoji.is_empty() {
         return vec!["Tab insert emoji", "Tab again: the next one"];
     }
-    let front = screen.active.as_ref();
-    match front.and_then(|front| front.composer_mode.as_ref()) {
+    let active = screen.active.as_ref();
+    match active.and_then(|active| active.composer_mode.as_ref()) {
         Some(ComposerMode::Edit(_)) => return vec!["Enter save", "Esc cancel"],
         Some(_) => return vec!["Enter send reply", "Esc cancel"],
         None => {}
@@ -153,16 +153,16 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, new: UnreadPosition) -> Vec<&'sta
     }
     let is_empty = own.composer.rows.iter().all(String::is_empty);
     let select = if is_empty { "Tab select" } else { "Alt-S select" };
-    if front.is_some_and(|front| front.thread.is_some()) {
+    if active.is_some_and(|active| active.thread.is_some()) {
         return vec!["Esc close thread", select, "PgUp scroll"];
     }
-    let is_back = front.is_some_and(|front| is_scrolled_back(front, own));
+    let is_back = active.is_some_and(|active| is_scrolled_back(active, own));
     let has_news = screen
         .conversations
         .iter()
         .any(|entry| !entry.is_active && (entry.unread > 0 || entry.mentions > 0));
     let mut keys = vec!["Ctrl-K jump"];
-    if front.is_some_and(|front| is_away(front, &screen.me)) {
+    if active.is_some_and(|active| is_away(active, &screen.me)) {
         // Without a reminder, a user could stay marked as away forever.
         keys.insert(0, "You are away: /back");
     }
@@ -186,8 +186,8 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, new: UnreadPosition) -> Vec<&'sta
 }
 
 /// Whether the user has set themselves away, according to the room's member list.
-fn is_away(front: &ActiveConversation, me: &str) -> bool {
+fn is_away(active: &ActiveConversation, me: &str) -> bool {
     let is_me = |person: &&Member| person.nick == me;
-    let found = front.members.people.iter().find(is_me);
+    let found = active.members.people.iter().find(is_me);
     found.is_some_and(|person| matches!(person.presence, Presence::Away { .. }))
 }

@@ -16,8 +16,8 @@ use crate::terminal::wrap::{Row, StyledSpan, row_width, rule, text_width, wrap};
 const OUTAGE_NOTICE_MS: u64 = 2000;
 
 /// Draws the user's name, the current server and the cluster's status, as far as they fit.
-pub fn draw_cluster(sheet: &mut Canvas<'_>, row: Rect, screen: &Snapshot) {
-    let theme = sheet.theme;
+pub fn draw_cluster(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot) {
+    let theme = canvas.theme;
     let mut signs = server_indicators(&screen.servers, theme);
     if let Some(mine) = screen.servers.iter().find(|server| server.is_current) {
         signs.insert(0, StyledSpan::new(format!("{} ", mine.name), theme.dim));
@@ -26,9 +26,9 @@ pub fn draw_cluster(sheet: &mut Canvas<'_>, row: Rect, screen: &Snapshot) {
     let gap = 2;
     let mut x = row.x;
     if taken + gap + text_width(&screen.me) <= row.width {
-        x += sheet.text(x, row.y, row.width, &screen.me, theme.unread) + gap;
+        x += canvas.text(x, row.y, row.width, &screen.me, theme.unread) + gap;
     }
-    sheet.put(x, row.y, row.right().saturating_sub(x), &signs);
+    canvas.put(x, row.y, row.right().saturating_sub(x), &signs);
 }
 
 /// An indicator for each server, with the current one first, next to its name. Too many to fit are
@@ -67,19 +67,19 @@ pub enum ListVisibility {
 
 /// Draws the active conversation's name and topic, with status notes on the right.
 pub fn draw_conversation(
-    sheet: &mut Canvas<'_>,
+    canvas: &mut Canvas<'_>,
     row: Rect,
     screen: &Snapshot,
-    front: &ActiveConversation,
+    active: &ActiveConversation,
     list: ListVisibility,
 ) {
-    let theme = sheet.theme;
+    let theme = canvas.theme;
     let mut notes: Vec<Row<'_>> = Vec::new();
-    if front.is_private && list == ListVisibility::Visible {
+    if active.is_private && list == ListVisibility::Visible {
         notes.push(vec![StyledSpan::new("private", theme.dim)]);
     }
-    if front.pins > 0 {
-        let pins = count(front.pins.into(), "pin", "pins");
+    if active.pins > 0 {
+        let pins = count(active.pins.into(), "pin", "pins");
         notes.push(vec![StyledSpan::new(pins, theme.accent)]);
     }
     if list == ListVisibility::Hidden {
@@ -94,62 +94,60 @@ pub fn draw_conversation(
     for note in notes.iter().rev() {
         let taken = row_width(note);
         // The name takes priority over the notes.
-        if end.saturating_sub(row.x) < taken + 2 + text_width(&front.name).min(row.width / 2) {
+        if end.saturating_sub(row.x) < taken + 2 + text_width(&active.name).min(row.width / 2) {
             break;
         }
         end -= taken;
-        sheet.put(end, row.y, taken, note);
+        canvas.put(end, row.y, taken, note);
         end -= 2;
     }
     let room = end.saturating_sub(row.x);
     let name = theme.unread.patch(theme.accent);
-    let mut taken = sheet.text(row.x, row.y, room, &front.name, name) + 1;
-    if front.is_private {
+    let mut taken = canvas.text(row.x, row.y, room, &active.name, name) + 1;
+    if active.is_private {
         let left = room.saturating_sub(taken);
-        taken += sheet.text(row.x + taken, row.y, left, PRIVATE_MARK, theme.dim) + 1;
+        taken += canvas.text(row.x + taken, row.y, left, PRIVATE_MARK, theme.dim) + 1;
     }
     taken += 1;
     let (x, room) = (row.x + taken, room.saturating_sub(taken));
-    if front.thread.is_some() {
+    if active.thread.is_some() {
         let close =
             StyledSpan::new(" ×", theme.dim).clickable(ClickTarget::Act(Action::CloseThread));
-        sheet.put(x, row.y, room, &[StyledSpan::new("Thread", theme.unread), close]);
+        canvas.put(x, row.y, room, &[StyledSpan::new("Thread", theme.unread), close]);
     } else {
-        sheet.text(x, row.y, room, &front.topic, theme.dim);
+        canvas.text(x, row.y, room, &active.topic, theme.dim);
     }
 }
 
 /// Draws the clickable indicator that there are unread messages above.
-pub fn draw_unread_above(sheet: &mut Canvas<'_>, row: Rect) {
+pub fn draw_unread_above(canvas: &mut Canvas<'_>, row: Rect) {
     let line = rule("unread messages above, Alt-U to jump", row.width);
-    sheet.text(row.x, row.y, row.width, &line, sheet.theme.alert);
-    sheet.drawn.hits.push((row, ClickTarget::FirstUnread));
+    canvas.text(row.x, row.y, row.width, &line, canvas.theme.alert);
+    canvas.drawn.hits.push((row, ClickTarget::FirstUnread));
 }
 
 /// The notice shown while no server answers: for how long, which servers are tried, and why they
 /// fail.
 pub fn connection_notice(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Row<'static>> {
-    let told = match &screen.connection {
-        ConnectionState::Connecting { elapsed_ms: for_ms, errors: why }
-            if *for_ms >= OUTAGE_NOTICE_MS =>
-        {
+    let status = match &screen.connection {
+        ConnectionState::Connecting { elapsed_ms, errors } if *elapsed_ms >= OUTAGE_NOTICE_MS => {
             let since = format!(
                 "No server has answered for {}. Messages are queued.",
-                format_duration(*for_ms)
+                format_duration(*elapsed_ms)
             );
-            let mut told = vec![StyledSpan::new(since, theme.unread)];
-            if why.is_empty() && !screen.servers.is_empty() {
+            let mut status = vec![StyledSpan::new(since, theme.unread)];
+            if errors.is_empty() && !screen.servers.is_empty() {
                 let names: Vec<_> =
                     screen.servers.iter().map(|server| server.name.as_str()).collect();
-                told.push(StyledSpan::new(format!("Trying {}", names.join(", ")), theme.dim));
+                status.push(StyledSpan::new(format!("Trying {}", names.join(", ")), theme.dim));
             }
-            told.extend(why.iter().map(|why| StyledSpan::new(why.clone(), theme.dim)));
-            told
+            status.extend(errors.iter().map(|errors| StyledSpan::new(errors.clone(), theme.dim)));
+            status
         }
-        ConnectionState::Closed(why) if !why.is_empty() => {
-            vec![StyledSpan::new(format!("Session ended: {why}"), theme.alert)]
+        ConnectionState::Closed(errors) if !errors.is_empty() => {
+            vec![StyledSpan::new(format!("Session ended: {errors}"), theme.alert)]
         }
         _ => Vec::new(),
     };
-    told.iter().flat_map(|piece| wrap(std::slice::from_ref(piece), width)).collect()
+    status.iter().flat_map(|piece| wrap(std::slice::from_ref(piece), width)).collect()
 }

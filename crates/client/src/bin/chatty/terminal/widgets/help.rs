@@ -69,13 +69,13 @@ impl Help {
 
     /// The commands available in the active conversation.
     pub fn commands(rank: Option<Rank>) -> Self {
-        let mut told = for_rank(rank);
-        told.push(HelpRow {
+        let mut entries = for_rank(rank);
+        entries.push(HelpRow {
             heading: "",
             typed: "/help keys".to_owned(),
             does: "keyboard shortcuts",
         });
-        Self { entries: told, at: 0 }
+        Self { entries, at: 0 }
     }
 
     /// The key bindings.
@@ -85,8 +85,8 @@ impl Help {
             MESSAGE_KEYS.iter().map(|key| (format!("Tab, then {}", key.key), key.description));
         let keys =
             keys.chain(message).chain(EXTRA_KEYS.map(|(typed, does)| (typed.to_owned(), does)));
-        let told = keys.map(|(typed, does)| HelpRow { heading: "", typed, does });
-        Self { entries: told.collect(), at: 0 }
+        let entries = keys.map(|(typed, does)| HelpRow { heading: "", typed, does });
+        Self { entries: entries.collect(), at: 0 }
     }
 
     /// Handles an event while the help is open.
@@ -128,17 +128,17 @@ impl Help {
 
     /// Lays the help out for this width. Each row has spans with their start columns.
     fn rows(&self, width: u16, theme: &Theme) -> Vec<Vec<(u16, Row<'_>)>> {
-        let headings = self.entries.iter().map(|told| text_width(told.heading)).max();
+        let headings = self.entries.iter().map(|entry| text_width(entry.heading)).max();
         let headings = headings.filter(|widest| *widest > 0).map_or(0, |widest| widest + GAP);
         let typed =
-            self.entries.iter().map(|told| text_width(&told.typed)).max().unwrap_or_default();
+            self.entries.iter().map(|entry| text_width(&entry.typed)).max().unwrap_or_default();
         let beside = headings.saturating_add(typed).saturating_add(GAP);
         let is_beside = width >= beside.saturating_add(DESCRIPTION_MIN_WIDTH);
         let mut rows = Vec::new();
-        for told in &self.entries {
-            let heading = vec![StyledSpan::new(told.heading, theme.accent)];
-            let typed = StyledSpan::new(told.typed.as_str(), theme.unread);
-            let does = [StyledSpan::new(told.does, Style::new())];
+        for entry in &self.entries {
+            let heading = vec![StyledSpan::new(entry.heading, theme.accent)];
+            let typed = StyledSpan::new(entry.typed.as_str(), theme.unread);
+            let does = [StyledSpan::new(entry.does, Style::new())];
             if is_beside {
                 let mut row = vec![(0, heading), (headings, vec![typed])];
                 for does in wrap(&does, width - beside) {
@@ -147,7 +147,7 @@ impl Help {
                 }
                 continue;
             }
-            if !told.heading.is_empty() {
+            if !entry.heading.is_empty() {
                 rows.push(vec![(0, heading)]);
             }
             rows.extend(wrap(&[typed], width).into_iter().map(|row| vec![(0, row)]));
@@ -159,23 +159,23 @@ impl Help {
 }
 
 /// Draws the help over everything else.
-pub fn draw(sheet: &mut Canvas<'_>, area: Rect, help: &Help) {
-    sheet.clear(area);
+pub fn draw(canvas: &mut Canvas<'_>, area: Rect, help: &Help) {
+    canvas.clear(area);
     let width = area.width.saturating_sub(2);
-    let rows = help.rows(width, sheet.theme);
+    let rows = help.rows(width, canvas.theme);
     let fits = usize::from(area.height.saturating_sub(1));
     let at = help.at.min(rows.len().saturating_sub(fits));
     let last = area.bottom().saturating_sub(1);
     for (row, y) in rows.iter().skip(at).zip(area.top()..last) {
         for (column, pieces) in row {
-            sheet.put(area.x + 1 + column, y, width.saturating_sub(*column), pieces);
+            canvas.put(area.x + 1 + column, y, width.saturating_sub(*column), pieces);
         }
     }
     let keys = if rows.len() > fits { "Up, Down, PgUp, PgDn more   Esc back" } else { "Esc back" };
-    sheet.text(area.x + 1, last, width, keys, sheet.theme.dim);
-    sheet.drawn.help_at = at;
+    canvas.text(area.x + 1, last, width, keys, canvas.theme.dim);
+    canvas.drawn.help_at = at;
     // No messages are visible, and there is no cursor.
-    (sheet.drawn.cursor, sheet.drawn.lowest, sheet.drawn.highest) = (None, None, None);
+    (canvas.drawn.cursor, canvas.drawn.lowest, canvas.drawn.highest) = (None, None, None);
 }
 
 #[cfg(test)]
@@ -185,8 +185,8 @@ mod tests {
 
     /// The first word of each entry.
     fn words(help: Option<Help>) -> Vec<String> {
-        let told = help.unwrap().entries.into_iter();
-        told.map(|told| told.typed.split([' ', ',']).next().unwrap().to_owned()).collect()
+        let entries = help.unwrap().entries.into_iter();
+        entries.map(|entries| entries.typed.split([' ', ',']).next().unwrap().to_owned()).collect()
     }
 
     #[test]

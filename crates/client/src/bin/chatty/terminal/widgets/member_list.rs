@@ -11,38 +11,38 @@ use crate::terminal::wrap::text_width;
 const MINUTE_MS: u64 = 60_000;
 
 /// Draws as many members as fit, and the number of the rest.
-pub fn draw(sheet: &mut Canvas<'_>, area: Rect, crowd: &MemberList, me: &str, clock_ms: u64) {
-    let soft = sheet.theme.dim;
+pub fn draw(canvas: &mut Canvas<'_>, area: Rect, members: &MemberList, me: &str, clock_ms: u64) {
+    let soft = canvas.theme.dim;
     let (mut y, mut above) = (area.y, None);
-    for (at, person) in crowd.people.iter().enumerate() {
+    for (at, person) in members.people.iter().enumerate() {
         let part = if person.presence == Presence::Online { "online" } else { "away" };
         let heading = match above {
             Some(above) if above == part => 0,
             Some(_) => 2,
             None => 1,
         };
-        let others = crowd.total.saturating_sub(u32::try_from(at).unwrap_or(u32::MAX));
+        let others = members.total.saturating_sub(u32::try_from(at).unwrap_or(u32::MAX));
         let more = u16::from(others > 1);
         if y + heading + 1 + more > area.bottom() {
-            sheet.text(area.x, y, area.width, &format!("and {others} more"), soft);
+            canvas.text(area.x, y, area.width, &format!("and {others} more"), soft);
             return;
         }
         y += heading;
         if heading > 0 {
-            sheet.text(area.x, y - 1, area.width, part, soft);
+            canvas.text(area.x, y - 1, area.width, part, soft);
             above = Some(part);
         }
-        draw_member(sheet, Rect { y, height: 1, ..area }, person, me, clock_ms);
+        draw_member(canvas, Rect { y, height: 1, ..area }, person, me, clock_ms);
         y += 1;
     }
-    let told = u32::try_from(crowd.people.len()).unwrap_or(u32::MAX);
-    if crowd.total > told && y < area.bottom() {
-        sheet.text(area.x, y, area.width, &format!("and {} more", crowd.total - told), soft);
+    let listed = u32::try_from(members.people.len()).unwrap_or(u32::MAX);
+    if members.total > listed && y < area.bottom() {
+        canvas.text(area.x, y, area.width, &format!("and {} more", members.total - listed), soft);
     }
 }
 
-fn draw_member(sheet: &mut Canvas<'_>, row: Rect, person: &Member, me: &str, clock_ms: u64) {
-    let theme = sheet.theme;
+fn draw_member(canvas: &mut Canvas<'_>, row: Rect, person: &Member, me: &str, clock_ms: u64) {
+    let theme = canvas.theme;
     let (style, note) = match person.presence {
         Presence::Online if person.nick == me => (theme.name(&person.nick), "you".to_owned()),
         Presence::Online if person.role != Role::Member => {
@@ -56,8 +56,8 @@ fn draw_member(sheet: &mut Canvas<'_>, row: Rect, person: &Member, me: &str, clo
         }
         _ => (theme.dim, String::new()),
     };
-    sheet.drawn.hits.push((row, ClickTarget::Person(person.account)));
+    canvas.drawn.hits.push((row, ClickTarget::Person(person.account)));
     let taken = if note.is_empty() { 0 } else { text_width(&note) + 1 };
-    sheet.text(row.x, row.y, row.width.saturating_sub(taken), &person.nick, style);
-    sheet.text_right(row.x, row.y, row.width, &note, theme.dim);
+    canvas.text(row.x, row.y, row.width.saturating_sub(taken), &person.nick, style);
+    canvas.text_right(row.x, row.y, row.width, &note, theme.dim);
 }

@@ -20,28 +20,28 @@ const SYNTAX: &str = "Type words or a \"phrase\". Filters: in:ROOM, in:@NICK, fr
 
 /// Draws the panel.
 pub fn draw(
-    sheet: &mut Canvas<'_>,
+    canvas: &mut Canvas<'_>,
     area: Rect,
     panel: &SearchPanel,
     screen: &Snapshot,
     zone: &LocalZone,
 ) {
-    let theme = sheet.theme;
+    let theme = canvas.theme;
     let width = area.width.saturating_sub(1);
     let (rows, (column, _)) = panel.query().view(width.into(), 1);
     let (text, style) = match rows.first() {
         Some(row) if !panel.query().text().is_empty() => (row.as_str(), Style::new()),
         _ => ("Search messages", theme.dim),
     };
-    sheet.text(area.x, area.y, 1, "▏", theme.accent);
-    sheet.text(area.x + 1, area.y, width, text, style);
+    canvas.text(area.x, area.y, 1, "▏", theme.accent);
+    canvas.text(area.x + 1, area.y, width, text, style);
     let column = u16::try_from(column).unwrap_or(u16::MAX).min(width);
-    sheet.drawn.cursor = Some(Position::new(area.x + 1 + column, area.y));
+    canvas.drawn.cursor = Some(Position::new(area.x + 1 + column, area.y));
 
     let mut top = area.y + 1;
     let status = wrap(&[status(screen.search.as_ref(), theme)], area.width);
     for row in status.iter().take(usize::from(area.height.saturating_sub(1))) {
-        sheet.put(area.x, top, area.width, row);
+        canvas.put(area.x, top, area.width, row);
         top += 1;
     }
     let Some(search) = &screen.search else { return };
@@ -49,16 +49,16 @@ pub fn draw(
     let selected = panel.selected(&search.hits);
     let results = search.hits.iter().enumerate().skip(selected / page * page).take(page);
     for ((index, hit), y) in results.zip((top..area.bottom()).step_by(RESULT_ROWS.into())) {
-        let place = Rect { y, height: RESULT_ROWS, ..area }.intersection(area);
-        sheet.drawn.hits.push((place, ClickTarget::SwitcherMatch(index)));
+        let rect = Rect { y, height: RESULT_ROWS, ..area }.intersection(area);
+        canvas.drawn.hits.push((rect, ClickTarget::SwitcherMatch(index)));
         if index == selected {
-            sheet.text(area.x, y, 1, "›", theme.accent);
+            canvas.text(area.x, y, 1, "›", theme.accent);
         }
         let width = area.width.saturating_sub(INDENT);
         let heading = heading(hit, index == selected, theme, zone);
         let rows = std::iter::once(heading).chain(excerpt(hit, theme, width));
-        for (row, y) in rows.zip(y..place.bottom()) {
-            sheet.put(area.x + INDENT, y, width, &row);
+        for (row, y) in rows.zip(y..rect.bottom()) {
+            canvas.put(area.x + INDENT, y, width, &row);
         }
     }
 }
@@ -91,10 +91,10 @@ fn heading<'h>(
 ) -> Row<'h> {
     let mark = if matches!(hit.conversation, ConversationId::Person(_)) { '@' } else { '#' };
     let time = format!("  {} {}", zone.day(hit.time_ms), zone.minute(hit.time_ms));
-    let place = if is_selected { theme.selected } else { theme.dim };
+    let location_style = if is_selected { theme.selected } else { theme.dim };
     vec![
         StyledSpan::new(hit.author.label(), theme.author(&hit.author.nick)),
-        StyledSpan::new(format!(" in {mark}{}", hit.name), place),
+        StyledSpan::new(format!(" in {mark}{}", hit.name), location_style),
         StyledSpan::new(time, theme.dim),
     ]
 }

@@ -41,22 +41,22 @@ const STORED_MS: u64 = 5000;
 
 /// Draws a conversation's entries from the bottom row upwards.
 pub fn draw(
-    sheet: &mut Canvas<'_>,
+    canvas: &mut Canvas<'_>,
     area: Rect,
-    front: &ActiveConversation,
+    active: &ActiveConversation,
     clock_ms: u64,
     own: &UiState<'_>,
 ) {
     // One row is reserved for the date.
     let fits = if area.height > 3 { area.height - 1 } else { area.height };
-    sheet.drawn.timeline_rows = fits;
-    let look = TimelineLayout {
-        theme: sheet.theme,
+    canvas.drawn.timeline_rows = fits;
+    let layout = TimelineLayout {
+        theme: canvas.theme,
         zone: own.zone,
         clock_ms,
         width: area.width,
         names: match own.sidebars {
-            Sidebars::Shown => NamePlacement::of(front, area.width),
+            Sidebars::Shown => NamePlacement::of(active, area.width),
             // In selection mode, a message's rows hold only its text.
             Sidebars::Hidden => NamePlacement::Above,
         },
@@ -64,74 +64,74 @@ pub fn draw(
 
     let mut strips: Vec<(ScrollPosition, ScreenRow<'_>)> = Vec::new();
     let mut highest = None;
-    let mut lift = usize::from(own.rows_below);
-    'lines: for (at, line) in front.entries.iter().enumerate().rev() {
-        let before = at.checked_sub(1).and_then(|at| front.entries.get(at));
-        let all = look.entry_rows(line, before);
-        let hidden = std::mem::take(&mut lift).min(all.len().saturating_sub(1));
+    let mut rows_below = usize::from(own.rows_below);
+    'lines: for (at, entry) in active.entries.iter().enumerate().rev() {
+        let before = at.checked_sub(1).and_then(|at| active.entries.get(at));
+        let all = layout.entry_rows(entry, before);
+        let hidden = std::mem::take(&mut rows_below).min(all.len().saturating_sub(1));
         let count = all.len();
         for (below, strip) in all.into_iter().rev().enumerate().skip(hidden) {
             if strips.len() >= usize::from(fits) {
                 break 'lines;
             }
-            let lift = u16::try_from(below).unwrap_or(u16::MAX);
-            strips.push((ScrollPosition { line: line.id, rows_below: lift }, strip));
-            highest = Some(line);
-            sheet.drawn.rows_above = count - below - 1;
+            let rows_below = u16::try_from(below).unwrap_or(u16::MAX);
+            strips.push((ScrollPosition { line: entry.id, rows_below }, strip));
+            highest = Some(entry);
+            canvas.drawn.rows_above = count - below - 1;
         }
     }
     // The date is shown there anyway.
     strips.pop_if(|(_, strip)| strip.part == RowKind::Day);
     if let Some((_, strip)) = strips.last_mut()
-        && let Some(line) = highest
+        && let Some(entry) = highest
         && strip.part == RowKind::Continuation
     {
-        strip.parts.extend(look.top_gutter(line));
+        strip.parts.extend(layout.top_gutter(entry));
     }
 
-    let marked = match front.composer_mode {
+    let marked = match active.composer_mode {
         Some(ComposerMode::Edit(edited)) => Some(edited),
-        _ => front.focus.map(|focus| focus.entry),
+        _ => active.focus.map(|focus| focus.entry),
     };
     let mut y = area.bottom();
-    for (place, strip) in &strips {
+    for (position, strip) in &strips {
         y -= 1;
         let whole = Rect::new(area.x, y, area.width, 1);
-        sheet.drawn.hits.push((whole, ClickTarget::Line(place.line)));
+        canvas.drawn.hits.push((whole, ClickTarget::Line(position.line)));
         for (column, row) in &strip.parts {
-            sheet.put(area.x + column, y, area.width.saturating_sub(*column), row);
+            canvas.put(area.x + column, y, area.width.saturating_sub(*column), row);
         }
         if matches!(strip.part, RowKind::Day | RowKind::Unread) {
             continue;
         }
-        if marked == Some(place.line) {
-            sheet.text(area.x.saturating_sub(1), y, 1, "▌", sheet.theme.accent);
+        if marked == Some(position.line) {
+            canvas.text(area.x.saturating_sub(1), y, 1, "▌", canvas.theme.accent);
         }
-        if own.focus.entry() == Some(place.line) {
-            sheet.tint(whole, Style::new().add_modifier(Modifier::REVERSED));
+        if own.focus.entry() == Some(position.line) {
+            canvas.tint(whole, Style::new().add_modifier(Modifier::REVERSED));
         }
     }
     if y > area.y
-        && let Some(above) = look.above(front, highest)
+        && let Some(above) = layout.above(active, highest)
     {
         let free = area.width.saturating_sub(text_width(&above)) / 2;
-        sheet.text(area.x + free, y - 1, area.width - free, &above, sheet.theme.dim);
+        canvas.text(area.x + free, y - 1, area.width - free, &above, canvas.theme.dim);
     }
 
-    let whole = strips.iter().find(|(place, _)| place.rows_below == 0);
-    sheet.drawn.lowest = whole.map(|(place, _)| place.line);
-    sheet.drawn.highest = highest.map(|line| line.id);
-    sheet.drawn.unread = unread_position(front, highest);
-    sheet.drawn.rows = strips.iter().rev().map(|(place, _)| *place).collect();
+    let whole = strips.iter().find(|(position, _)| position.rows_below == 0);
+    canvas.drawn.lowest = whole.map(|(position, _)| position.line);
+    canvas.drawn.highest = highest.map(|entry| entry.id);
+    canvas.drawn.unread = unread_position(active, highest);
+    canvas.drawn.rows = strips.iter().rev().map(|(position, _)| *position).collect();
 }
 
 /// Where the unread entries start, relative to the top entry on the screen.
-fn unread_position(front: &ActiveConversation, highest: Option<&TimelineEntry>) -> UnreadPosition {
-    if front.has_unread_above {
+fn unread_position(active: &ActiveConversation, highest: Option<&TimelineEntry>) -> UnreadPosition {
+    if active.has_unread_above {
         return UnreadPosition::Above;
     }
-    let at = |line: &TimelineEntry| front.entries.iter().position(|other| other.id == line.id);
-    let first = front.entries.iter().find(|line| line.is_first_unread);
+    let at = |entry: &TimelineEntry| active.entries.iter().position(|other| other.id == entry.id);
+    let first = active.entries.iter().find(|entry| entry.is_first_unread);
     match (first, highest) {
         (Some(first), Some(highest)) if at(first) < at(highest) => UnreadPosition::Above,
         (Some(first), Some(_)) => UnreadPosition::Here(first.id),
@@ -150,11 +150,11 @@ enum NamePlacement {
 impl NamePlacement {
     /// The column fits the longest name, rounded up to a multiple of four, so that the text rarely
     /// shifts during scrolling.
-    fn of(front: &ActiveConversation, width: u16) -> Self {
+    fn of(active: &ActiveConversation, width: u16) -> Self {
         if width < NAME_COLUMN_MIN_WIDTH {
             return Self::Above;
         }
-        let names = front.entries.iter().filter_map(|line| line.author.as_ref());
+        let names = active.entries.iter().filter_map(|entry| entry.author.as_ref());
         let widths = names.map(|who| text_width(&who.nick).max(who.tag.map_or(0, text_width)));
         let longest = widths.max().unwrap_or_default().min(width);
         let most = (width / 20 * 4).min(16);
@@ -194,11 +194,11 @@ impl TimelineLayout<'_> {
     /// The rows of an entry, including any separators above it.
     fn entry_rows<'l>(
         &self,
-        line: &'l TimelineEntry,
+        entry: &'l TimelineEntry,
         before: Option<&TimelineEntry>,
     ) -> Vec<ScreenRow<'l>> {
         let mut strips = Vec::new();
-        let days = (before.and_then(|before| self.day(before)), self.day(line));
+        let days = (before.and_then(|before| self.day(before)), self.day(entry));
         let mut before = before;
         if let (Some(last), Some(day)) = days
             && last != day
@@ -206,14 +206,14 @@ impl TimelineLayout<'_> {
             strips.push(self.day_separator(day));
             before = None;
         }
-        if line.is_first_unread {
+        if entry.is_first_unread {
             strips.push(self.unread_separator());
             before = None;
         }
-        match line.kind {
-            EntryKind::Event => strips.extend(self.event_rows(line)),
+        match entry.kind {
+            EntryKind::Event => strips.extend(self.event_rows(entry)),
             _ => strips
-                .extend(self.message_rows(line, before.filter(|before| continues(before, line)))),
+                .extend(self.message_rows(entry, before.filter(|before| continues(before, entry)))),
         }
         strips
     }
@@ -222,17 +222,17 @@ impl TimelineLayout<'_> {
     /// message by the same author.
     fn message_rows<'l>(
         &self,
-        line: &'l TimelineEntry,
+        entry: &'l TimelineEntry,
         before: Option<&TimelineEntry>,
     ) -> Vec<ScreenRow<'l>> {
         let soft = self.theme.dim;
-        let who = line.author.as_ref();
+        let who = entry.author.as_ref();
         let time = self
-            .time(line)
-            .filter(|time| before.and_then(|line| self.time(line)).as_ref() != Some(time));
-        let (sign, lead) = match line.kind {
+            .time(entry)
+            .filter(|time| before.and_then(|entry| self.time(entry)).as_ref() != Some(time));
+        let (sign, lead) = match entry.kind {
             EntryKind::Emote | EntryKind::Notice => {
-                let sign = if line.kind == EntryKind::Emote { "*" } else { "-" };
+                let sign = if entry.kind == EntryKind::Emote { "*" } else { "-" };
                 (
                     Some(StyledSpan::new(sign, soft)),
                     who.map(|who| self.author_span(who, self.width)),
@@ -242,8 +242,8 @@ impl TimelineLayout<'_> {
             EntryKind::Error => (Some(StyledSpan::new("!", self.theme.alert)), None),
             _ => (None, None),
         };
-        let between = if line.kind == EntryKind::Notice { ": " } else { " " };
-        let is_named = line.kind == EntryKind::Message && before.is_none();
+        let between = if entry.kind == EntryKind::Notice { ": " } else { " " };
+        let is_named = entry.kind == EntryKind::Message && before.is_none();
         let tag = who.and_then(|who| who.tag).map(|tag| StyledSpan::new(format!("({tag})"), soft));
         let space = || StyledSpan::new(" ", Style::new());
         let mut lead: Row<'l> = Vec::from_iter(lead);
@@ -254,13 +254,13 @@ impl TimelineLayout<'_> {
             // The name column is too narrow for a tag, so it starts the text.
             lead.extend(tag.iter().flat_map(|tag| [tag.clone(), space()]));
         }
-        if let Some(file) = &line.file {
+        if let Some(file) = &entry.file {
             lead.push(attachment::label(file, self.theme));
-            lead.extend((!line.text.is_empty()).then(space));
+            lead.extend((!entry.text.is_empty()).then(space));
         }
-        let edited = line.is_edited.then(|| StyledSpan::new("(edited)", soft));
-        let notes = edited.into_iter().chain(self.delivery_note(line));
-        let part = if line.kind == EntryKind::Message && !is_named {
+        let edited = entry.is_edited.then(|| StyledSpan::new("(edited)", soft));
+        let notes = edited.into_iter().chain(self.delivery_note(entry));
+        let part = if entry.kind == EntryKind::Message && !is_named {
             RowKind::Continuation
         } else {
             RowKind::First
@@ -269,9 +269,9 @@ impl TimelineLayout<'_> {
             NamePlacement::Beside(names) => {
                 let name = who.filter(|_| is_named).map(|who| self.author_span(who, names));
                 let column = TIME_WIDTH + names + GAP;
-                let rows = self.text(lead, line, notes.collect(), self.width - column);
+                let rows = self.text(lead, entry, notes.collect(), self.width - column);
                 let rows = stacked(part, self.gutter(names, time, sign.or(name)), column, rows);
-                self.quote(line, column).into_iter().chain(rows).collect()
+                self.quote(entry, column).into_iter().chain(rows).collect()
             }
             NamePlacement::Above => {
                 let mut time: Row<'l> =
@@ -284,9 +284,9 @@ impl TimelineLayout<'_> {
                     above.append(&mut time);
                     strips.push(ScreenRow { part: RowKind::First, parts: vec![(0, above)] });
                 }
-                strips.extend(self.quote(line, INDENT));
+                strips.extend(self.quote(entry, INDENT));
                 time.extend(notes);
-                let rows = self.text(lead, line, time, self.width.saturating_sub(INDENT));
+                let rows = self.text(lead, entry, time, self.width.saturating_sub(INDENT));
                 let sign = sign.map(|sign| (0, vec![sign])).into_iter().collect();
                 strips.extend(stacked(part, sign, INDENT, rows));
                 strips
@@ -296,16 +296,16 @@ impl TimelineLayout<'_> {
 
     /// The rows of an event. The actor's name goes in the name column, and the text continues from
     /// there.
-    fn event_rows<'l>(&self, line: &'l TimelineEntry) -> Vec<ScreenRow<'l>> {
+    fn event_rows<'l>(&self, entry: &'l TimelineEntry) -> Vec<ScreenRow<'l>> {
         let soft = self.theme.dim;
         let mut text: Row<'l> =
-            line.text.iter().flat_map(|span| inline(self.theme, span, soft)).collect();
+            entry.text.iter().flat_map(|span| inline(self.theme, span, soft)).collect();
         let NamePlacement::Beside(names) = self.names else {
             let rows = wrap(&text, self.width.saturating_sub(INDENT));
             return stacked(RowKind::First, Vec::new(), INDENT, rows);
         };
         let mut beside = Vec::new();
-        if let Some(who) = &line.author
+        if let Some(who) = &entry.author
             && let Some(first) = text.first_mut()
             && let Some(rest) = first.text.strip_prefix(who.nick.as_str())
             && rest.starts_with(' ')
@@ -323,36 +323,36 @@ impl TimelineLayout<'_> {
     fn text<'l>(
         &self,
         lead: Row<'l>,
-        line: &'l TimelineEntry,
+        entry: &'l TimelineEntry,
         notes: Row<'l>,
         width: u16,
     ) -> Vec<Row<'l>> {
         let theme = self.theme;
-        let style = if line.delivery == DeliveryState::Sending { theme.dim } else { Style::new() };
-        let mut rows = TextLayout { theme, style, width }.rows(lead, &line.text, notes);
-        rows.extend(reaction_rows(line, theme, width));
+        let style = if entry.delivery == DeliveryState::Sending { theme.dim } else { Style::new() };
+        let mut rows = TextLayout { theme, style, width }.rows(lead, &entry.text, notes);
+        rows.extend(reaction_rows(entry, theme, width));
         rows
     }
 
     /// The row that quotes the message that this one replies to.
-    fn quote(&self, line: &TimelineEntry, column: u16) -> Option<ScreenRow<'static>> {
-        let row = quote_row(line.quote.as_ref()?, self.theme, self.width.saturating_sub(column));
+    fn quote(&self, entry: &TimelineEntry, column: u16) -> Option<ScreenRow<'static>> {
+        let row = quote_row(entry.quote.as_ref()?, self.theme, self.width.saturating_sub(column));
         Some(ScreenRow { part: RowKind::First, parts: vec![(column, row)] })
     }
 
     /// The status note of a message that is not replicated yet.
-    fn delivery_note(&self, line: &TimelineEntry) -> Option<StyledSpan<'static>> {
-        let is_due = |patience: u64| {
-            let is_known = line.time_ms > 0 && self.clock_ms > 0;
-            !is_known || self.clock_ms.saturating_sub(line.time_ms) >= patience
+    fn delivery_note(&self, entry: &TimelineEntry) -> Option<StyledSpan<'static>> {
+        let is_due = |timeout: u64| {
+            let is_known = entry.time_ms > 0 && self.clock_ms > 0;
+            !is_known || self.clock_ms.saturating_sub(entry.time_ms) >= timeout
         };
-        let because = |what: &str, why: &str| {
-            if why.is_empty() { what.to_owned() } else { format!("{what}: {why}") }
+        let because = |what: &str, reason: &str| {
+            if reason.is_empty() { what.to_owned() } else { format!("{what}: {reason}") }
         };
         let (soft, call) = (self.theme.dim, self.theme.alert);
         let is_stored = |state| matches!(state, FileStatus::Stored | FileStatus::Replicated);
-        let file = line.file.as_ref().filter(|file| !is_stored(file.state));
-        match &line.delivery {
+        let file = entry.file.as_ref().filter(|file| !is_stored(file.state));
+        match &entry.delivery {
             DeliveryState::Stored | DeliveryState::Replicated if let Some(file) = file => {
                 attachment::state_note(file, self.theme)
             }
@@ -360,9 +360,11 @@ impl TimelineLayout<'_> {
             DeliveryState::Stored => {
                 is_due(STORED_MS).then(|| StyledSpan::new("on one server only", soft))
             }
-            DeliveryState::Rejected(why) => Some(StyledSpan::new(because("not sent", why), call)),
-            DeliveryState::Unconfirmed(why) => {
-                Some(StyledSpan::new(because("possibly not sent", why), call))
+            DeliveryState::Rejected(reason) => {
+                Some(StyledSpan::new(because("not sent", reason), call))
+            }
+            DeliveryState::Unconfirmed(reason) => {
+                Some(StyledSpan::new(because("possibly not sent", reason), call))
             }
             _ => None,
         }
@@ -388,31 +390,31 @@ impl TimelineLayout<'_> {
     }
 
     /// The time and name for the top row, whose entry may start off screen.
-    fn top_gutter(&self, line: &TimelineEntry) -> Vec<(u16, Row<'static>)> {
-        match (self.names, &line.author, line.kind) {
+    fn top_gutter(&self, entry: &TimelineEntry) -> Vec<(u16, Row<'static>)> {
+        match (self.names, &entry.author, entry.kind) {
             (NamePlacement::Beside(names), Some(who), EntryKind::Message) => {
                 // Without the tag, which is off screen, the name would pass for a real user's.
                 let name = match who.tag {
                     Some(tag) => StyledSpan::new(truncate(tag, names), self.theme.dim),
                     None => self.author_span(who, names),
                 };
-                self.gutter(names, self.time(line), Some(name))
+                self.gutter(names, self.time(entry), Some(name))
             }
             _ => Vec::new(),
         }
     }
 
     /// The entry's time, if it is known and relevant.
-    fn time(&self, line: &TimelineEntry) -> Option<String> {
+    fn time(&self, entry: &TimelineEntry) -> Option<String> {
         let matters =
-            matches!(line.kind, EntryKind::Message | EntryKind::Emote | EntryKind::Notice)
-                && line.time_ms > 0;
-        matters.then(|| self.zone.minute(line.time_ms))
+            matches!(entry.kind, EntryKind::Message | EntryKind::Emote | EntryKind::Notice)
+                && entry.time_ms > 0;
+        matters.then(|| self.zone.minute(entry.time_ms))
     }
 
     /// The entry's date, or today if its time is not known yet.
-    fn day(&self, line: &TimelineEntry) -> Option<Date> {
-        let known = if line.time_ms > 0 { line.time_ms } else { self.clock_ms };
+    fn day(&self, entry: &TimelineEntry) -> Option<Date> {
+        let known = if entry.time_ms > 0 { entry.time_ms } else { self.clock_ms };
         (known > 0).then(|| self.zone.day(known))
     }
 
@@ -435,12 +437,17 @@ impl TimelineLayout<'_> {
     }
 
     /// The caption above the top entry: its date, and the state of the older history.
-    fn above(&self, front: &ActiveConversation, highest: Option<&TimelineEntry>) -> Option<String> {
-        let is_first = highest.map(|line| line.id) == front.entries.first().map(|line| line.id);
-        let day = highest.and_then(|line| self.day(line)).map(|day| self.day_name(day));
-        let before = match front.history {
+    fn above(
+        &self,
+        active: &ActiveConversation,
+        highest: Option<&TimelineEntry>,
+    ) -> Option<String> {
+        let is_first =
+            highest.map(|entry| entry.id) == active.entries.first().map(|entry| entry.id);
+        let day = highest.and_then(|entry| self.day(entry)).map(|day| self.day_name(day));
+        let before = match active.history {
             HistoryState::Loading if is_first => Some("loading older messages"),
-            HistoryState::Complete if is_first && let Some(thread) = &front.thread => {
+            HistoryState::Complete if is_first && let Some(thread) = &active.thread => {
                 Some(match thread.root_status {
                     MessageStatus::Loaded => "start of thread",
                     MessageStatus::Loading => "loading",
@@ -482,13 +489,13 @@ fn stacked<'l>(
 }
 
 /// Whether a message is grouped with the one before it, without repeating the name.
-fn continues(before: &TimelineEntry, line: &TimelineEntry) -> bool {
+fn continues(before: &TimelineEntry, entry: &TimelineEntry) -> bool {
     // One bot can post under several names.
-    let who = |line: &TimelineEntry| {
-        line.author.as_ref().map(|who| (who.account, who.tag.map(|_| who.nick.clone())))
+    let who = |entry: &TimelineEntry| {
+        entry.author.as_ref().map(|who| (who.account, who.tag.map(|_| who.nick.clone())))
     };
     before.kind == EntryKind::Message
-        && line.kind == EntryKind::Message
-        && who(before) == who(line)
-        && line.quote.is_none()
+        && entry.kind == EntryKind::Message
+        && who(before) == who(entry)
+        && entry.quote.is_none()
 }

@@ -159,20 +159,20 @@ fn composer_says_what_it_edits_or_replies_to() {
 #[test]
 fn thread_replaces_the_timeline_and_keeps_new_errors_visible() {
     let mut screen = discussion();
-    let front = active(&mut screen);
+    let conversation = active(&mut screen);
     let reply =
-        fixture!(TimelineEntry { id: EntryId(12), quote: None, ..front.entries[1].clone() });
-    front.thread = Some(fixture!(Thread {
-        root: Some(fixture!(TimelineEntry { id: EntryId(11), ..front.entries[0].clone() })),
+        fixture!(TimelineEntry { id: EntryId(12), quote: None, ..conversation.entries[1].clone() });
+    conversation.thread = Some(fixture!(Thread {
+        root: Some(fixture!(TimelineEntry { id: EntryId(11), ..conversation.entries[0].clone() })),
         root_status: MessageStatus::Loaded,
         replies: vec![reply],
     }));
     let error = message("", (17, 0), vec![text("Unknown command /jion.")]);
     let error =
         fixture!(TimelineEntry { id: EntryId(13), kind: EntryKind::Error, author: None, ..error });
-    front.entries.push(error);
+    conversation.entries.push(error);
 
-    let mut scrolled = front.clone();
+    let mut scrolled = conversation.clone();
     ThreadView::default().show(&mut scrolled, &Viewport::new(1, Some(EntryId(12))));
     let ids: Vec<_> = scrolled.entries.iter().map(|entry| entry.id).collect();
     assert_eq!(
@@ -180,7 +180,7 @@ fn thread_replaces_the_timeline_and_keeps_new_errors_visible() {
         (vec![EntryId(12)], HistoryState::Loaded, 1)
     );
 
-    ThreadView::default().show(front, &Viewport::new(20, None));
+    ThreadView::default().show(conversation, &Viewport::new(20, None));
     snapshot("thread", &drawn((80, 16), &screen, |_| {}).0);
 }
 

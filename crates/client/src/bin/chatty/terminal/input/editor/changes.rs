@@ -63,11 +63,11 @@ impl Editor {
 
     /// Replaces a range and records an undo step.
     pub(super) fn replace(&mut self, from: usize, to: usize, with: &str) {
-        let out = self.slice(from, to).to_owned();
-        if out.is_empty() && with.is_empty() {
+        let removed = self.slice(from, to).to_owned();
+        if removed.is_empty() && with.is_empty() {
             return;
         }
-        self.changes.push_back(Change { at: from, removed: out, inserted_len: with.len() });
+        self.changes.push_back(Change { at: from, removed, inserted_len: with.len() });
         bound(&mut self.changes, CHANGES_MAX, |change| change.removed.len());
         self.swap(from, to, with);
     }
@@ -85,8 +85,8 @@ impl Editor {
     }
 
     pub(super) fn undo(&mut self) {
-        if let Some(Change { at, removed: out, inserted_len: put }) = self.changes.pop_back() {
-            self.swap(at, at + put, &out);
+        if let Some(Change { at, removed, inserted_len }) = self.changes.pop_back() {
+            self.swap(at, at + inserted_len, &removed);
             self.at = self.history.len();
         }
     }
