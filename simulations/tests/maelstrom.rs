@@ -1,7 +1,9 @@
 //! The broadcast behind Maelstrom's protocol: its cost, its latency, and its behaviour under
 //! partitions.
 
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use chatty_core::time::{Now, Time};
@@ -68,13 +70,32 @@ fn lost_messages_lose_no_value() {
 }
 
 #[test]
-fn node_processes_work_over_pipes() {
-    let program = Path::new(env!("CARGO_BIN_EXE_chatty-maelstrom"));
-    let length = Duration::from_secs(2);
-    let scenario = Scenario { nodes: 3, rate: 50, length, ..Scenario::default() };
-    let report = processes::run(&scenario, program).unwrap();
-    assert!(report.is_correct(), "{report}");
-    assert!(report.broadcasts > 0 && report.traffic.servers > 0, "{report}");
+fn node_process_answers_and_forwards_over_pipes() {
+    let mut node = Command::new(env!("CARGO_BIN_EXE_chatty-maelstrom"))
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut stdin = node.stdin.take().unwrap();
+    for body in [
+        r#""type":"init","node_id":"n0","node_ids":["n0","n1"]"#,
+        r#""type":"broadcast","message":5"#,
+        r#""type":"read""#,
+    ] {
+        writeln!(stdin, "{}", request(body)).unwrap();
+    }
+    let mut lines = BufReader::new(node.stdout.take().unwrap()).lines();
+    let mut missing = vec!["init_ok", "broadcast_ok", "read_ok", r#""dest":"n1""#];
+    while !missing.is_empty() {
+        let line = lines.next().expect("the node keeps running").unwrap();
+        missing.retain(|text| !line.contains(text));
+    }
+    node.kill().unwrap();
+    node.wait().unwrap();
+}
+
+fn request(body: &str) -> String {
+    format!(r#"{{"src":"c1","dest":"n0","body":{{"msg_id":7,{body}}}}}"#)
 }
 
 fn feed_line(node: &mut Node, line: &str) -> Vec<NodeOutput> {
@@ -87,8 +108,6 @@ fn feed_line(node: &mut Node, line: &str) -> Vec<NodeOutput> {
 #[test]
 fn malformed_input_is_rejected_and_changes_nothing() {
     let mut node = Node::new(Options::default(), 1);
-    let request =
-        |body: &str| format!(r#"{{"src":"c1","dest":"n0","body":{{"msg_id":7,{body}}}}}"#);
     let before = feed_line(&mut node, &request(r#""type":"read""#));
     assert!(
         matches!(&before[..], [NodeOutput::Line(line)] if line.contains(r#""code":11"#)),
@@ -154,6 +173,21 @@ mod long {
             assert!(report.traffic.lost > 0, "{cut:?}: it was in the way of something");
             let slowest = report.slowest_heal(Duration::from_secs(1));
             assert!(slowest.is_some_and(|slowest| slowest <= ms(1000)), "{cut:?}: {report}");
+        }
+    }
+
+    mod timing {
+        use super::*;
+
+        /// Every request must be answered within five seconds.
+        #[test]
+        fn node_processes_work_over_pipes() {
+            let program = Path::new(env!("CARGO_BIN_EXE_chatty-maelstrom"));
+            let length = Duration::from_secs(2);
+            let scenario = Scenario { nodes: 3, rate: 50, length, ..Scenario::default() };
+            let report = processes::run(&scenario, program).unwrap();
+            assert!(report.is_correct(), "{report}");
+            assert!(report.broadcasts > 0 && report.traffic.servers > 0, "{report}");
         }
     }
 }

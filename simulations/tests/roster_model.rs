@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use chatty_simulations::roster_model::{SCOPES, Scope, check};
 
-const LIMIT: Duration = Duration::from_secs(120);
+/// The scopes are finite, so they need no time limit.
+const LIMIT: Duration = Duration::MAX;
 
 /// Explores the small scopes that `is_wanted` selects by name.
 fn explore(is_wanted: fn(&str) -> bool) {
@@ -13,7 +14,7 @@ fn explore(is_wanted: fn(&str) -> bool) {
     assert!(!scopes.is_empty());
     for scope in scopes {
         let (report, _) = check(&scope, LIMIT);
-        let error = report.broken.as_deref().unwrap_or("out of time or memory");
+        let error = report.broken.as_deref().unwrap_or("out of memory");
         assert!(report.is_exhaustive, "{}: {error}", scope.name);
     }
 }

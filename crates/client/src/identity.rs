@@ -405,7 +405,7 @@ mod tests {
         assert!(matches!(busy, Err(IdentityError::Busy { .. })), "{busy:?}");
         let waiting = tokio::spawn({
             let file = file.clone();
-            async move { file.find(Duration::from_secs(5)).await }
+            async move { file.find(Duration::from_secs(60)).await }
         });
         tokio::task::yield_now().await;
         file.save(&Kept::new(AccountId::new(5), b"first")).unwrap();

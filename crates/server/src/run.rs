@@ -210,13 +210,14 @@ impl RunningServer {
     /// Opens everything and starts a new run.
     fn start(config: Config) -> Result<Self, RunError> {
         let origin = Origin::at(Clock::start().now().wall_ms, random::bits128()?);
-        Self::start_as(config, origin, |store| store)
+        Self::start_as(config, origin, Timing::default(), |store| store)
     }
 
-    /// Starts a run with this origin. `disk` can wrap the store.
+    /// Starts a run with this origin and these timeouts. `disk` can wrap the store.
     fn start_as<S: Store + Send + 'static>(
         config: Config,
         origin: Origin,
+        timing: Timing,
         disk: impl FnOnce(FjallStore) -> S,
     ) -> Result<Self, RunError> {
         let credentials = credentials::load(&config).map_err(CheckError::from)?;
@@ -242,7 +243,7 @@ impl RunningServer {
         let socket = Socket::bind(&config.data)
             .map_err(|source| RunError::Control { data: config.data.clone(), source })?;
         let identity = Arc::new(credentials.identity.clone());
-        let core = core_config(&config, &credentials, origin, prev);
+        let core = core_config(&config, &credentials, origin, prev, timing);
         let mut rng = Rng::new(seed);
         let mut replica =
             Replica::new(core, &loaded, rng.bits(), clock.now()).with_salt_key(random::bytes()?);
@@ -436,6 +437,7 @@ fn core_config(
     credentials: &credentials::ServerCredentials,
     origin: Origin,
     prev: Option<(Origin, u64)>,
+    timing: Timing,
 ) -> CoreConfig {
     let Identity { cluster, slot, generation, server } = credentials.identity.clone();
     let addr = config.address().to_owned();
@@ -446,11 +448,7 @@ fn core_config(
         feeds: config.feeds,
         // All servers of the configuration link to each other.
         mesh: Mesh { start: InitialPush::Pruned, ..Mesh::default() },
-        timing: Timing {
-            floor_period: config.retention_period,
-            settled: config.settled,
-            ..Timing::default()
-        },
+        timing: Timing { floor_period: config.retention_period, settled: config.settled, ..timing },
         limits: config.limits.clone(),
         retention: config.retention,
     }

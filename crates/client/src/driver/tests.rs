@@ -26,7 +26,7 @@ use super::*;
 use chatty_core::client::ClientEvent;
 
 /// The timeout for things that should happen promptly. Only a failing test waits this long.
-const TIMEOUT: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 async fn soon<T>(future: impl Future<Output = T>) -> T {
     tokio::time::timeout(TIMEOUT, future).await.expect("it did not happen")
@@ -76,7 +76,10 @@ impl Server {
     /// A client that knows the server by another address.
     fn client_of(&self, addr: SocketAddr) -> Driver {
         let trust = Trust::pinned(self.authority.fingerprint()).unwrap();
-        let config = Config { seeds: vec![addr.to_string()], ..Config::default() };
+        let mut config = Config { seeds: vec![addr.to_string()], ..Config::default() };
+        // The client must not give up on a server that is merely slow.
+        let timing = &mut config.timing;
+        (timing.dial, timing.attach, timing.silence) = (TIMEOUT, TIMEOUT, TIMEOUT);
         Driver::new(Sockets::Own, trust, config, 1)
     }
 
@@ -177,17 +180,22 @@ async fn falls_back_to_tcp_and_reconnects_after_cut() {
     }
 }
 
-#[tokio::test]
-async fn prefers_quic_when_both_transports_answer() {
+async fn check_quic_is_preferred(head_start: Duration) {
     let mut server = Server::over_tcp_alone().await;
     let endpoint = server.let_udp_through();
     let mut driver = server.client();
+    driver.head_start = head_start;
     let attached = async { tokio::join!(accept_quic(&endpoint), attached(&mut driver)) };
     tokio::select! {
         _ = soon(attached) => {}
         _ = server.accept_tcp() => panic!("it came over TCP"),
     }
     soon(round_trip(&mut driver)).await;
+}
+
+#[tokio::test]
+async fn prefers_quic_when_both_transports_answer() {
+    check_quic_is_preferred(TIMEOUT).await;
 }
 
 #[tokio::test]
@@ -243,4 +251,15 @@ async fn custom_transport_replaces_built_in_ones() {
         _ = server.accept_tcp() => panic!("it came over TCP"),
     }
     soon(round_trip(&mut driver)).await;
+}
+
+mod long {
+    mod timing {
+        use super::super::*;
+
+        #[tokio::test]
+        async fn quic_connects_within_its_head_start() {
+            check_quic_is_preferred(HEAD_START).await;
+        }
+    }
 }

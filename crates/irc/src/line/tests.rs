@@ -1,5 +1,4 @@
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 use super::*;
 
@@ -62,8 +61,6 @@ fn long_text_is_cut_between_characters() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
-
     #[test]
     fn any_parts_render_as_one_line(parts in prop::array::uniform4("[a: ;=@\\\\\r\n\0ä]{0,8}")) {
         let [source, value, param, text] = &parts;

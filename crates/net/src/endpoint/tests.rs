@@ -10,7 +10,7 @@ use super::*;
 use crate::pki::{Authority, Fingerprint, SERVER_VALIDITY};
 
 /// Time limit for what should happen at once: only a failing test waits this long.
-const TIMEOUT: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 async fn soon<T>(future: impl Future<Output = T>) -> T {
     tokio::time::timeout(TIMEOUT, future).await.expect("it did not happen")

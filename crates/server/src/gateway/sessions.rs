@@ -281,3 +281,32 @@ enum AttachState {
     Long(#[expect(dead_code, reason = "held until it came")] OwnedSemaphorePermit),
     Received,
 }
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::AsyncWriteExt as _;
+    use tokio::task::JoinSet;
+
+    use super::*;
+    use crate::runtime::inbox::inbox;
+
+    #[tokio::test]
+    async fn large_attach_beyond_the_limit_is_refused() {
+        let (sender, _inbox) = inbox();
+        let sessions = Sessions::new(sender, 1000, 1000, GuestPolicy::Allowed);
+        let options = SessionOptions::default();
+        let length = u32::try_from(ATTACH_BYTES_MAX).unwrap().to_be_bytes();
+        let (mut clients, mut reads) = (Vec::new(), JoinSet::new());
+        for _ in 0..=LONG_ATTACHES_MAX {
+            let (mut client, stream) = tokio::io::duplex(1024);
+            client.write_all(&[&length[..], &[1; 100]].concat()).await.unwrap();
+            clients.push(client);
+            let session: Session = sessions.open(options).await.unwrap();
+            reads.spawn(async move { session.read(stream, options).await });
+        }
+        let refused = reads.join_next().await.unwrap().unwrap();
+        assert!(refused.reason.contains("too many large attach requests"), "{refused:?}");
+        drop(clients);
+        assert!(!reads.join_all().await.contains(&refused), "only one is refused");
+    }
+}

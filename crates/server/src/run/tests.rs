@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use chatty_core::chat::features::Open;
 use chatty_core::id::{Mid, RequestId, Slot};
 use chatty_core::session::{
-    Attach, CLIENT_MINOR, Code, Direct, Item, Level, Mode, Refused, Request, Send, Target,
+    Attach, CLIENT_MINOR, Code, Direct, Item, Level, LinkState, Mode, Plain, Refused, Request,
+    Send, Status, Target,
 };
 use chatty_core::time::Key;
 use chatty_core::vector::Vector;
@@ -18,12 +19,14 @@ use crate::init::{self, Cluster, ClusterSpec};
 use crate::transport::close;
 use ports::Ports;
 
-const LIMIT: Duration = Duration::from_secs(20);
+/// Only a failing test waits this long.
+const LIMIT: Duration = Duration::from_secs(60);
 
 struct TestCluster {
     _dir: TempDir,
     ports: Ports,
     cluster: Cluster,
+    timing: Timing,
 }
 
 /// Creates a cluster whose ports stay reserved while its servers are down. An ephemeral port could
@@ -34,10 +37,21 @@ fn create_cluster(count: u16) -> TestCluster {
     let named = (0..count).map(|n| (format!("s{}", n + 1), address(n))).collect();
     let spec = ClusterSpec { named, ..ClusterSpec::default() };
     let cluster = init::init(dir.path(), &spec).unwrap();
-    TestCluster { _dir: dir, ports, cluster }
+    TestCluster { _dir: dir, ports, cluster, timing: Timing::default() }
 }
 
 impl TestCluster {
+    /// Makes the servers wait for slow peers, so that every send is acknowledged as replicated.
+    fn with_long_timeouts(self) -> Self {
+        let timing = Timing {
+            ack_timeout: LIMIT,
+            suspect_after: LIMIT,
+            down_after: 2 * LIMIT,
+            ..self.timing
+        };
+        Self { timing, ..self }
+    }
+
     fn config(&self, name: &str) -> PathBuf {
         self.cluster.layout.server(&Slot::new(name).unwrap()).config()
     }
@@ -45,7 +59,10 @@ impl TestCluster {
     /// Starts a server once the port of its last run is free. Closed connections hold the port
     /// while they drain.
     async fn start(&self, name: &str) -> RunningServer {
-        let start = || RunningServer::start(config::load(&self.config(name)).unwrap());
+        let config = config::load(&self.config(name)).unwrap();
+        let start = || {
+            RunningServer::start_as(config.clone(), origin(), self.timing.clone(), |store| store)
+        };
         tokio::time::timeout(LIMIT, async {
             loop {
                 match start() {
@@ -85,6 +102,19 @@ impl TestCluster {
         })
         .await
         .expect("attached in time")
+    }
+
+    /// Attaches to a server, and waits until it is linked to all others. A server may accept clients
+    /// before that.
+    async fn attach_linked(&self, name: &str) -> Client {
+        let mut client = self.attach(name).await;
+        let linked = async {
+            while status(&mut client).await.links.iter().any(|link| link.state != LinkState::Up) {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+        };
+        tokio::time::timeout(LIMIT, linked).await.expect("linked in time");
+        client
     }
 
     async fn connect(&self, name: &str) -> Client {
@@ -185,6 +215,15 @@ impl Client {
     }
 }
 
+fn origin() -> Origin {
+    Origin::at(Clock::start().now().wall_ms, random::bits128().unwrap())
+}
+
+async fn status(client: &mut Client) -> Status {
+    client.request(Request::Status(Plain { request: RequestId(77) })).await;
+    client.find(|item| if let Item::Status(status) = item { Some(status) } else { None }).await
+}
+
 fn text_of(item: Item) -> Option<String> {
     let Item::Event(shown) = item else { return None };
     match shown.line.event.body() {
@@ -195,23 +234,28 @@ fn text_of(item: Item) -> Option<String> {
 
 async fn stop(server: RunningServer) {
     server.inbox.send(InboxEvent::Stop);
-    tokio::time::timeout(Duration::from_secs(2), server.finish()).await.expect("quickly").unwrap();
+    tokio::time::timeout(LIMIT, server.finish()).await.expect("it stops").unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn message_replicates_and_survives_a_restart() {
-    let cluster = create_cluster(3);
+    let cluster = create_cluster(3).with_long_timeouts();
     let servers = cluster.start_all().await;
-    let (mut ann, mut bob) = (cluster.attach("s1").await, cluster.attach("s2").await);
-    bob.open("lobby").await;
-    bob.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
+    let mut ann = cluster.attach_linked("s1").await;
+    let mut readers = [cluster.attach("s2").await, cluster.attach("s3").await];
+    for reader in &mut readers {
+        reader.open("lobby").await;
+        reader.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
+    }
 
     ann.post("lobby", "good morning").await;
 
     let sent = ann.find(|item| if let Item::Sent(sent) = item { Some(sent) } else { None }).await;
     assert_eq!(sent.level, Level::Replicated);
     assert!(sent.replicas >= 2);
-    assert_eq!(bob.find(text_of).await, "good morning");
+    for reader in &mut readers {
+        assert_eq!(reader.find(text_of).await, "good morning");
+    }
 
     for server in servers {
         stop(server).await;
@@ -233,7 +277,7 @@ async fn message_replicates_and_survives_a_restart() {
 async fn stopping_server_redirects_its_clients() {
     let cluster = create_cluster(2);
     let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
-    let mut ann = cluster.attach("s1").await;
+    let mut ann = cluster.attach_linked("s1").await;
     s1.inbox.send(InboxEvent::Stop);
     let moving = ann.find(|item| if let Item::Leaving(to) = item { Some(to) } else { None }).await;
     assert_eq!(moving.servers.len(), 1);
@@ -261,39 +305,6 @@ async fn protocol_violation_closes_the_session_with_a_reason() {
     modern.to.push(200, |to| to.extend_from_slice(b"of a newer version")).unwrap();
     modern.post("lobby", "still here").await;
     modern.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
-    stop(server).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_message_refused_as_busy_is_not_overtaken_by_those_behind_it() {
-    let cluster = create_cluster(1);
-    let text = std::fs::read_to_string(cluster.config("s1")).unwrap();
-    let slow = text.replace("# session_rate = 1000", "session_rate = 5");
-    assert_ne!(slow, text);
-    std::fs::write(cluster.config("s1"), slow).unwrap();
-    let server = cluster.start("s1").await;
-    let mut ann = cluster.attach("s1").await;
-    let began = Clock::start().now().wall_ms;
-    let mid = |n: u64| Mid::at(began, 1 + u128::from(n));
-
-    let mut n = 1;
-    let refused = loop {
-        ann.post_as("lobby", &format!("text {n}"), mid(n), n).await;
-        match ann.answer_to(n).await {
-            Ok(_) => n += 1,
-            Err(refused) => break refused,
-        }
-    };
-    assert_eq!(refused.code, Code::Busy);
-    // After the retry delay there is capacity again, but the refused message must go first.
-    tokio::time::sleep(Duration::from_millis(refused.retry_ms.into())).await;
-    ann.post_as("lobby", "behind it", mid(n + 1), 100).await;
-    let behind = ann.answer_to(100).await.unwrap_err();
-    assert_eq!(behind.code, Code::Busy, "{behind:?}");
-    assert!(behind.reason.contains("an earlier message of yours"), "{behind:?}");
-    let first = post_until_accepted(&mut ann, &format!("text {n}"), mid(n), 1000).await;
-    let second = post_until_accepted(&mut ann, "behind it", mid(n + 1), 2000).await;
-    assert!(first < second);
     stop(server).await;
 }
 
@@ -360,3 +371,55 @@ mod newer_peer;
 mod ports;
 mod slow_disk;
 mod web;
+
+mod long {
+    mod timing {
+        use super::super::*;
+
+        #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        async fn servers_with_clients_stop_within_two_seconds() {
+            let cluster = create_cluster(3);
+            let servers = cluster.start_all().await;
+            let (mut ann, _bob) = (cluster.attach_linked("s1").await, cluster.attach("s2").await);
+            slow_disk::post_replicated(&mut ann, "good morning").await;
+            for server in servers {
+                tokio::time::timeout(Duration::from_secs(2), stop(server)).await.expect("quickly");
+            }
+        }
+
+        /// A refused message keeps its position for three seconds. The core's tests check this in
+        /// simulated time.
+        #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        async fn a_message_refused_as_busy_is_not_overtaken_by_those_behind_it() {
+            let cluster = create_cluster(1);
+            let text = std::fs::read_to_string(cluster.config("s1")).unwrap();
+            let slow = text.replace("# session_rate = 1000", "session_rate = 5");
+            assert_ne!(slow, text);
+            std::fs::write(cluster.config("s1"), slow).unwrap();
+            let server = cluster.start("s1").await;
+            let mut ann = cluster.attach("s1").await;
+            let began = Clock::start().now().wall_ms;
+            let mid = |n: u64| Mid::at(began, 1 + u128::from(n));
+
+            let mut n = 1;
+            let refused = loop {
+                ann.post_as("lobby", &format!("text {n}"), mid(n), n).await;
+                match ann.answer_to(n).await {
+                    Ok(_) => n += 1,
+                    Err(refused) => break refused,
+                }
+            };
+            assert_eq!(refused.code, Code::Busy);
+            // After the retry delay there is capacity again, but the refused message must go first.
+            tokio::time::sleep(Duration::from_millis(refused.retry_ms.into())).await;
+            ann.post_as("lobby", "behind it", mid(n + 1), 100).await;
+            let behind = ann.answer_to(100).await.unwrap_err();
+            assert_eq!(behind.code, Code::Busy, "{behind:?}");
+            assert!(behind.reason.contains("an earlier message of yours"), "{behind:?}");
+            let first = post_until_accepted(&mut ann, &format!("text {n}"), mid(n), 1000).await;
+            let second = post_until_accepted(&mut ann, "behind it", mid(n + 1), 2000).await;
+            assert!(first < second);
+            stop(server).await;
+        }
+    }
+}

@@ -107,6 +107,8 @@ fn execute(work: &PasswordWork) -> Result<PasswordDone, String> {
 fn hash(password: &Secret) -> Result<String, String> {
     let params = Params::new(MEMORY_KIB, PASSES, LANES, None).map_err(|error| error.to_string())?;
     let salt = random::bits128().map_err(|error| error.to_string())?.to_be_bytes();
+    #[cfg(test)]
+    tests::count_hash();
     let argon2 = Argon2::new(Algorithm::Argon2id, Version::V0x13, params);
     let hash: Result<PasswordHash, Error> =
         argon2.hash_password_with_salt(password.reveal().as_bytes(), &salt);
@@ -116,6 +118,8 @@ fn hash(password: &Secret) -> Result<String, String> {
 /// Whether a password matches a hash.
 fn verify(password: &Secret, hash: &str) -> Result<bool, String> {
     for spelling in spellings(password) {
+        #[cfg(test)]
+        tests::count_hash();
         match Argon2::default().verify_password(spelling.reveal().as_bytes(), hash) {
             Ok(()) => return Ok(true),
             Err(Error::PasswordInvalid) => {}
@@ -127,8 +131,19 @@ fn verify(password: &Secret, hash: &str) -> Result<bool, String> {
 
 #[cfg(test)]
 mod tests {
+    use std::cell::Cell;
+
     use super::*;
     use crate::runtime::inbox::{Inbox, inbox};
+
+    thread_local! {
+        /// How many hashes this thread has computed.
+        static HASHES: Cell<usize> = const { Cell::new(0) };
+    }
+
+    pub(super) fn count_hash() {
+        HASHES.set(HASHES.get() + 1);
+    }
 
     async fn done(inbox: &mut Inbox) -> (u64, PasswordDone) {
         match inbox.next().await {
@@ -179,19 +194,18 @@ mod tests {
     }
 
     #[test]
-    fn unknown_user_takes_as_long_as_a_wrong_password() {
+    fn unknown_user_costs_as_many_hashes_as_a_wrong_password() {
         let stored = hash(&Secret::new("correct horse")).unwrap();
-        let takes = |hashes: Vec<String>| {
-            let work = PasswordWork::Check { given: Secret::new("wrong horse"), hashes };
-            let took = (0..3).map(|_| {
-                let began = Instant::now();
+        for password in ["wrong horse", "caf\u{e9} horse"] {
+            let [unknown, wrong] = [Vec::new(), vec![stored.clone()]].map(|hashes| {
+                HASHES.set(0);
+                let work = PasswordWork::Check { given: Secret::new(password), hashes };
                 assert_eq!(execute(&work), Ok(PasswordDone::Wrong));
-                began.elapsed()
+                HASHES.get()
             });
-            took.min().unwrap()
-        };
-        let (nobody, wrong) = (takes(Vec::new()), takes(vec![stored]));
-        assert!(nobody * 2 > wrong, "{nobody:?}, and {wrong:?} for a wrong one");
+            assert!(wrong > 0);
+            assert_eq!(unknown, wrong, "{password}");
+        }
     }
 
     #[tokio::test]
@@ -215,5 +229,27 @@ mod tests {
         drop(jobs);
         run(&to_do, &sender);
         assert_eq!(done(&mut inbox).await, (1, PasswordDone::Busy));
+    }
+
+    mod long {
+        mod timing {
+            use super::super::*;
+
+            #[test]
+            fn unknown_user_takes_as_long_as_a_wrong_password() {
+                let stored = hash(&Secret::new("correct horse")).unwrap();
+                let takes = |hashes: Vec<String>| {
+                    let work = PasswordWork::Check { given: Secret::new("wrong horse"), hashes };
+                    let took = (0..3).map(|_| {
+                        let began = Instant::now();
+                        assert_eq!(execute(&work), Ok(PasswordDone::Wrong));
+                        began.elapsed()
+                    });
+                    took.min().unwrap()
+                };
+                let (nobody, wrong) = (takes(Vec::new()), takes(vec![stored]));
+                assert!(nobody * 2 > wrong, "{nobody:?}, and {wrong:?} for a wrong one");
+            }
+        }
     }
 }

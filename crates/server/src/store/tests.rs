@@ -544,6 +544,7 @@ fn replicas_flush_their_memtables_at_different_times() {
 #[cfg(target_os = "linux")]
 #[test]
 fn compaction_runs_at_a_lower_priority() {
+    let own = rustix::process::getpriority_process(None).unwrap();
     let folder = TempDir::new().unwrap();
     let _store = FjallStore::open(&folder.path().join("db")).unwrap();
     let mut found = Vec::new();
@@ -560,8 +561,8 @@ fn compaction_runs_at_a_lower_priority() {
             }
         }
     }
-    assert!(found.iter().all(|nice| *nice == 10), "{found:?}");
-    assert_eq!(rustix::process::getpriority_process(None).unwrap(), 0, "the rest is as it was");
+    assert!(found.iter().all(|nice| *nice == (own + 10).min(19)), "{found:?}");
+    assert_eq!(rustix::process::getpriority_process(None).unwrap(), own, "the rest is as it was");
 }
 
 /// An empty failed write.

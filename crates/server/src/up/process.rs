@@ -159,7 +159,7 @@ mod tests {
         assert!(!process.has_ended());
         assert!(Process { started: 0, ..process }.has_ended(), "another had the number before");
         process.signal("s1", Signal::KILL).unwrap();
-        assert!(process.ends_within(Duration::from_secs(10)));
+        assert!(process.ends_within(Duration::from_secs(60)));
         child.wait().unwrap();
         process.signal("s1", Signal::TERM).unwrap();
     }

@@ -171,8 +171,12 @@ async fn an_expired_certificate_is_refused_with_the_reason_on_both_sides() {
     let ((good, good_address), (late, late_address)) =
         (server(&authority, 1), server(&authority, 2));
     let identity = identity(authority.cluster(), 2);
-    let short = Duration::from_secs(2);
-    late.reload(&authority.issue_server(&identity, short).unwrap(), authority.cert_pem()).unwrap();
+    // On a slow machine, a certificate may expire before it is loaded.
+    let is_loaded = [2, 8, 32].into_iter().any(|seconds| {
+        let short = authority.issue_server(&identity, Duration::from_secs(seconds)).unwrap();
+        late.reload(&short, authority.cert_pem()).is_ok()
+    });
+    assert!(is_loaded);
     // Validity has a resolution of one second, and dials succeed until it ends.
     let refused = soon(async {
         loop {

@@ -156,9 +156,9 @@ async fn dial_to_a_closed_port_fails_quickly() {
 }
 
 #[tokio::test]
-async fn a_forged_hint_does_not_end_a_handshake_that_completes() {
+async fn completed_handshake_overrides_a_forged_hint() {
     let authority = authority(1);
-    let (_endpoint, address) = server(&authority, 1);
+    let (endpoint, address) = server(&authority, 1);
     let client = Endpoint::client().unwrap();
     let pinned = trust(authority.fingerprint());
     let mut dial = std::pin::pin!(client.dial_server(address, &pinned, TIMEOUT));
@@ -166,6 +166,8 @@ async fn a_forged_hint_does_not_end_a_handshake_that_completes() {
 
     client.0.socket.forge_hint(address);
 
+    assert!(!is_ready(dial.as_mut()), "the hint only starts the grace period");
+    let _accepted = soon(endpoint.accept()).await;
     dial.await.unwrap();
 }
 
@@ -221,5 +223,28 @@ async fn recent_probe_of_the_same_address_is_not_repeated() {
         (0..probes).for_each(|_| assert_eq!(socket.recv(&mut [0; 8]).unwrap(), 1));
         socket.set_nonblocking(true).unwrap();
         assert!(socket.recv(&mut [0; 8]).is_err(), "there are more than {probes}");
+    }
+}
+
+mod long {
+    mod timing {
+        use super::super::*;
+
+        #[tokio::test]
+        async fn a_forged_hint_does_not_end_a_handshake_that_completes() {
+            let authority = authority(1);
+            let (_endpoint, address) = server(&authority, 1);
+            let client = Endpoint::client().unwrap();
+            let pinned = trust(authority.fingerprint());
+            let mut dial = std::pin::pin!(client.dial_server(address, &pinned, TIMEOUT));
+            assert!(
+                !is_ready(dial.as_mut()),
+                "it has sent its first packet, and nothing has come back"
+            );
+
+            client.0.socket.forge_hint(address);
+
+            dial.await.unwrap();
+        }
     }
 }

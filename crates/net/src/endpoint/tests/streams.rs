@@ -198,8 +198,8 @@ async fn reordering_relay(server: SocketAddr) -> SocketAddr {
     here
 }
 
-#[tokio::test]
-async fn reordering_on_a_long_path_does_not_shrink_the_window() {
+/// Sends data through the relay, and returns the statistics of the sender's path.
+async fn send_with_reordering() -> quinn::PathStats {
     let authority = authority(1);
     let (endpoint, address) = server(&authority, 1);
     let client = Endpoint::client().unwrap();
@@ -215,7 +215,24 @@ async fn reordering_on_a_long_path_does_not_shrink_the_window() {
 
     written.unwrap();
     read.unwrap();
-    let path = dialled.stats().path;
-    let packets = path.cwnd / u64::from(path.current_mtu);
-    assert!(packets >= 6, "the least are 2, it began with 10: {path:?}");
+    dialled.stats().path
+}
+
+#[tokio::test]
+async fn transfer_completes_on_a_long_path_with_reordering() {
+    send_with_reordering().await;
+}
+
+mod long {
+    mod timing {
+        use super::super::*;
+
+        /// A packet that the scheduler delays further counts as lost.
+        #[tokio::test]
+        async fn reordering_on_a_long_path_does_not_shrink_the_window() {
+            let path = send_with_reordering().await;
+            let packets = path.cwnd / u64::from(path.current_mtu);
+            assert!(packets >= 6, "the least are 2, it began with 10: {path:?}");
+        }
+    }
 }

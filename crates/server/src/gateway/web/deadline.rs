@@ -72,13 +72,12 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn renewed_connection_outlives_the_limit() {
-        let limit = Duration::from_millis(200);
-        let (deadline, (finish, finished)) = (Deadline::after(limit), oneshot::channel());
-        let progress = deadline.clone();
+    async fn passed_deadline_ends_a_connection_unless_it_was_renewed() {
+        let (deadline, (finish, finished)) = (Deadline::after(Duration::ZERO), oneshot::channel());
+        deadline.clone().run(future::pending::<()>(), &Handle::current()).await;
+        deadline.renew();
         let stream = async move {
-            progress.renew();
-            tokio::time::sleep(2 * limit).await;
+            tokio::task::yield_now().await;
             finish.send(())
         };
         deadline.run(stream, &Handle::current()).await;
@@ -86,21 +85,60 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_a_transfer_outlives_the_limit_and_it_changes_threads() {
-        let limit = Duration::from_millis(200);
-        Deadline::after(limit).run(future::pending::<()>(), &Handle::current()).await;
-
+    async fn transfer_extends_the_deadline_and_changes_threads() {
         let mut transfers = tokio::runtime::Builder::new_multi_thread();
         let transfers = transfers.worker_threads(1).enable_time().build().unwrap();
-        let (deadline, (finish, finished)) = (Deadline::after(limit), oneshot::channel());
-        let progress = deadline.clone();
+        let (began, deadline) = (Instant::now(), Deadline::after(CONNECTION_LIMIT));
+        let (progress, first_thread) = (deadline.clone(), thread::current().id());
+        let (finish, finished) = oneshot::channel();
         let transfer = async move {
             progress.extend();
-            tokio::time::sleep(2 * limit).await;
-            finish.send(thread::current().id())
+            while thread::current().id() == first_thread {
+                tokio::task::yield_now().await;
+            }
+            finish.send(*progress.0.borrow())
         };
         deadline.run(transfer, transfers.handle()).await;
         transfers.shutdown_background();
-        assert_ne!(finished.await.unwrap(), thread::current().id());
+        assert!(finished.await.unwrap() >= began + PIECE_LIMIT);
+    }
+
+    mod long {
+        mod timing {
+            use super::super::*;
+
+            #[tokio::test]
+            async fn renewed_connection_outlives_the_limit() {
+                let limit = Duration::from_millis(200);
+                let (deadline, (finish, finished)) = (Deadline::after(limit), oneshot::channel());
+                let progress = deadline.clone();
+                let stream = async move {
+                    progress.renew();
+                    tokio::time::sleep(2 * limit).await;
+                    finish.send(())
+                };
+                deadline.run(stream, &Handle::current()).await;
+                assert_eq!(finished.await, Ok(()));
+            }
+
+            #[tokio::test]
+            async fn only_a_transfer_outlives_the_limit_and_it_changes_threads() {
+                let limit = Duration::from_millis(200);
+                Deadline::after(limit).run(future::pending::<()>(), &Handle::current()).await;
+
+                let mut transfers = tokio::runtime::Builder::new_multi_thread();
+                let transfers = transfers.worker_threads(1).enable_time().build().unwrap();
+                let (deadline, (finish, finished)) = (Deadline::after(limit), oneshot::channel());
+                let progress = deadline.clone();
+                let transfer = async move {
+                    progress.extend();
+                    tokio::time::sleep(2 * limit).await;
+                    finish.send(thread::current().id())
+                };
+                deadline.run(transfer, transfers.handle()).await;
+                transfers.shutdown_background();
+                assert_ne!(finished.await.unwrap(), thread::current().id());
+            }
+        }
     }
 }

@@ -28,16 +28,29 @@ pub(super) fn raise(clients: usize) {
 
 #[cfg(test)]
 mod tests {
+    use std::process::Command;
+
     use super::*;
+
+    const IS_CHILD: &str = "CHATTY_TEST_FILE_LIMIT";
 
     #[test]
     fn limit_is_raised_as_far_as_the_system_allows() {
-        let before = getrlimit(Resource::Nofile);
-        let maximum = before.maximum;
+        // The limit applies to a whole process, so the test runs in one of its own.
+        if std::env::var_os(IS_CHILD).is_none() {
+            let child = Command::new(std::env::current_exe().unwrap())
+                .arg("limit_is_raised_as_far_as_the_system_allows")
+                .env(IS_CHILD, "yes")
+                .output()
+                .unwrap();
+            let stdout = String::from_utf8_lossy(&child.stdout);
+            assert!(stdout.contains(" 1 passed"), "{stdout}");
+            return;
+        }
+        let maximum = getrlimit(Resource::Nofile).maximum;
         setrlimit(Resource::Nofile, Rlimit { current: Some(900), maximum }).unwrap();
         raise(1000);
         let allowed = getrlimit(Resource::Nofile).current;
-        setrlimit(Resource::Nofile, before).unwrap();
         let wanted = 1000 + OTHERS;
         assert_eq!(allowed, Some(maximum.map_or(wanted, |maximum| maximum.min(wanted))));
     }

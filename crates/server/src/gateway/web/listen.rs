@@ -167,6 +167,7 @@ mod tests {
         let (stream, _) = listener.accept().await.unwrap();
         tune(&stream).unwrap();
         limit_send_buffer(&SockRef::from(&stream));
+        stream.writable().await.unwrap();
         let mut taken = 0;
         // By default it would buffer 4 MB.
         while timeout(Duration::from_millis(200), stream.writable()).await.is_ok() {

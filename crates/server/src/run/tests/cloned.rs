@@ -5,7 +5,7 @@ use std::sync::{Mutex, OnceLock};
 
 use chatty_core::event::Event as LogEvent;
 use chatty_core::id::Log;
-use chatty_core::session::{Plain, ServerState, Status};
+use chatty_core::session::ServerState;
 use chatty_core::store::{Query, Reader, Rows};
 
 use super::*;
@@ -23,10 +23,6 @@ impl TestCluster {
         std::fs::create_dir(&clone.data).unwrap();
         (original, clone)
     }
-}
-
-fn origin() -> Origin {
-    Origin::at(Clock::start().now().wall_ms, random::bits128().unwrap())
 }
 
 /// What all servers of this process have logged.
@@ -76,7 +72,7 @@ impl std::io::Write for CapturedLog {
 }
 
 fn run(config: &Config, origin: Origin) -> RunningServer {
-    RunningServer::start_as(config.clone(), origin, |store| store).unwrap()
+    RunningServer::start_as(config.clone(), origin, Timing::default(), |store| store).unwrap()
 }
 
 /// Attaches to the server with this configuration, retrying until it is ready.
@@ -113,11 +109,6 @@ async fn refused(client: &mut Client) -> Refused {
     panic!("it takes writes for ever");
 }
 
-async fn status(client: &mut Client) -> Status {
-    client.request(Request::Status(Plain { request: RequestId(77) })).await;
-    client.find(|item| if let Item::Status(status) = item { Some(status) } else { None }).await
-}
-
 fn events(data: &Path, origin: Origin) -> Vec<Arc<LogEvent>> {
     let store = FjallStore::open(&data.join("db")).unwrap();
     let query = Query::Events { log: Log::of(origin), from: 1, to: 5000, bytes_max: usize::MAX };
@@ -125,8 +116,8 @@ fn events(data: &Path, origin: Origin) -> Vec<Arc<LogEvent>> {
     entries.into_iter().map(|entry| entry.event).collect()
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffected() {
+/// Clones a running server. A client tries the clone at once, or after it has detected the fork.
+async fn check_clone_of_running_server(waits_for_detection: bool) {
     let (log, cluster, origin) = (CapturedLog::gather(), create_cluster(3), origin());
     let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
     let (config, clone_config) = cluster.clones();
@@ -136,6 +127,9 @@ async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffec
     ann.answer_to(1).await.unwrap();
 
     let clone = run(&clone_config, origin);
+    if waits_for_detection {
+        log.wait_for_fork(origin, "as if the machine had been cloned").await;
+    }
     // A guest's account would be an event already.
     let rejected = async {
         loop {
@@ -169,6 +163,11 @@ async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffec
         let held = events(&config::load(&cluster.config(name)).unwrap().data, origin);
         assert!(whole.starts_with(&held), "{name} has something else");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn detected_clone_accepts_no_writes_and_the_original_is_unaffected() {
+    check_clone_of_running_server(true).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -240,4 +239,16 @@ async fn forked_logs_of_equal_length_are_detected_when_servers_link() {
     }
     stop(s1).await;
     stop(s2).await;
+}
+
+mod long {
+    mod timing {
+        use super::super::*;
+
+        /// The clone must detect its original before it accepts clients, a second after it starts.
+        #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffected() {
+            check_clone_of_running_server(false).await;
+        }
+    }
 }

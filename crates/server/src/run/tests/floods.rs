@@ -17,11 +17,14 @@ fn start_with(
     disk: &Arc<DiskControl>,
     set: impl FnOnce(&mut Limits),
 ) -> RunningServer {
-    let origin = Origin::at(Clock::start().now().wall_ms, random::bits128().unwrap());
     let mut config = config::load(&cluster.config(name)).unwrap();
     set(&mut config.limits);
     let disk = disk.clone();
-    RunningServer::start_as(config, origin, |inner| SlowStore { inner, disk }).unwrap()
+    RunningServer::start_as(config, origin(), cluster.timing.clone(), |inner| SlowStore {
+        inner,
+        disk,
+    })
+    .unwrap()
 }
 
 /// The texts of a room as a server has it; none is there twice.
@@ -57,7 +60,7 @@ fn long(nth: u64) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn flood_is_refused_with_a_retry_delay() {
     let cluster = create_cluster(1);
-    let server = start_with(&cluster, "s1", &Arc::default(), |limits| limits.session_rate = 50);
+    let server = start_with(&cluster, "s1", &Arc::default(), |limits| limits.session_rate = 5);
     let mut ann = cluster.attach("s1").await;
     let (since, began) = (Instant::now(), Clock::start().now().wall_ms);
     let mid = |n: u64| Mid::at(began, u128::from(n));
@@ -78,8 +81,8 @@ async fn flood_is_refused_with_a_retry_delay() {
             refused.insert(refusal.request.0, refusal.retry_ms);
         }
     }
-    // Fifty at once, and fifty a second.
-    let (taken, most) = (400 - refused.len(), 50 * (2 + since.elapsed().as_secs()));
+    // Five at once, and five a second: a slow machine only raises the bound.
+    let (taken, most) = (400 - refused.len(), 5 * (2 + since.elapsed().as_secs()));
     assert!(taken as u64 <= most, "{taken} of 400 were taken, {most} may be");
     let (first, wait) = refused.pop_first().unwrap();
     tokio::time::sleep(Duration::from_millis(wait.into())).await;
@@ -123,14 +126,15 @@ async fn stalled_client_gets_a_gap_and_finds_everything_in_the_history() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn server_with_a_hung_disk_refuses_writes_and_catches_up_later() {
-    let cluster = create_cluster(3);
+    let cluster = create_cluster(3).with_long_timeouts();
     let disk = Arc::new(DiskControl::default());
     let servers = vec![
         cluster.start("s1").await,
         cluster.start("s2").await,
         start_with(&cluster, "s3", &disk, |limits| limits.unsaved_bytes = 256 * 1024),
     ];
-    let (mut ann, mut carl) = (cluster.attach("s1").await, cluster.attach("s3").await);
+    let (mut ann, mut carl) =
+        (cluster.attach_linked("s1").await, cluster.attach_linked("s3").await);
     post_replicated(&mut ann, "before").await;
     post_replicated(&mut carl, "here").await;
 
@@ -226,21 +230,6 @@ async fn oversized_frames_are_refused_before_and_after_attach() {
     ann.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
     let long = close_reason(ann, 65_537).await;
     assert!(long.contains("exceeds the limit of 65536"), "{long}");
-
-    // Only a limited number of these are allowed at once, from any clients and in any order. An
-    // ordinary attach does not count.
-    let (mut held, mut closed) = (Vec::new(), JoinSet::new());
-    for _ in 0..257 {
-        let announced = cluster.connect("s1").await.announce(524_288).await;
-        let connection = announced.1.clone();
-        closed.spawn(async move { connection.closed().await });
-        held.push(announced);
-    }
-    let full = tokio::time::timeout(LIMIT, closed.join_next()).await.expect("in time");
-    let full = close::reason(&full.unwrap().unwrap());
-    assert!(full.contains("too many large attach requests at once; try again"), "{full}");
-    cluster.attach("s1").await;
-    drop(held);
     stop(server).await;
 }
 
@@ -274,4 +263,33 @@ async fn clients_per_address_are_limited() {
     };
     tokio::time::timeout(LIMIT, again).await.expect("a place is free");
     stop(server).await;
+}
+
+mod long {
+    mod timing {
+        use super::super::*;
+
+        /// All clients must connect before the first one times out, after ten seconds.
+        #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        async fn concurrent_large_attaches_are_limited() {
+            let cluster = create_cluster(1);
+            let server = cluster.start("s1").await;
+            cluster.attach("s1").await;
+            // Only a limited number are allowed at once, from any clients and in any order. An
+            // ordinary attach does not count.
+            let (mut held, mut closed) = (Vec::new(), JoinSet::new());
+            for _ in 0..257 {
+                let announced = cluster.connect("s1").await.announce(524_288).await;
+                let connection = announced.1.clone();
+                closed.spawn(async move { connection.closed().await });
+                held.push(announced);
+            }
+            let full = tokio::time::timeout(LIMIT, closed.join_next()).await.expect("in time");
+            let full = close::reason(&full.unwrap().unwrap());
+            assert!(full.contains("too many large attach requests at once; try again"), "{full}");
+            cluster.attach("s1").await;
+            drop(held);
+            stop(server).await;
+        }
+    }
 }

@@ -78,10 +78,9 @@ impl Store for SlowStore {
 /// Starts three servers, the third on a slow disk.
 async fn start(cluster: &TestCluster, disk: &Arc<DiskControl>) -> Vec<RunningServer> {
     let mut servers = vec![cluster.start("s1").await, cluster.start("s2").await];
-    let origin = Origin::at(Clock::start().now().wall_ms, random::bits128().unwrap());
     let slow = |inner| SlowStore { inner, disk: disk.clone() };
     let config = config::load(&cluster.config("s3")).unwrap();
-    servers.push(RunningServer::start_as(config, origin, slow).unwrap());
+    servers.push(RunningServer::start_as(config, origin(), cluster.timing.clone(), slow).unwrap());
     servers
 }
 
@@ -100,11 +99,13 @@ pub(super) async fn post_replicated(client: &mut Client, text: &str) -> Sent {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_served() {
-    let (cluster, disk) = (create_cluster(3), Arc::new(DiskControl::default()));
+    let (cluster, disk) =
+        (create_cluster(3).with_long_timeouts(), Arc::new(DiskControl::default()));
     let servers = start(&cluster, &disk).await;
-    let mut ann = cluster.attach("s1").await;
-    let mut bob = cluster.attach("s2").await;
-    let (mut carl, mut dave) = (cluster.attach("s3").await, cluster.attach("s3").await);
+    let mut ann = cluster.attach_linked("s1").await;
+    let mut bob = cluster.attach_linked("s2").await;
+    let (mut carl, mut dave) =
+        (cluster.attach_linked("s3").await, cluster.attach_linked("s3").await);
     for client in [&mut ann, &mut bob, &mut carl, &mut dave] {
         client.open("lobby").await;
         client.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
@@ -171,36 +172,12 @@ async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_serve
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_fsync_of_500_ms_on_one_server_does_not_slow_the_clients_of_the_others() {
-    let (cluster, disk) = (create_cluster(3), Arc::new(DiskControl::default()));
-    let servers = start(&cluster, &disk).await;
-    let (mut ann, mut carl) = (cluster.attach("s1").await, cluster.attach("s3").await);
-    post_replicated(&mut ann, "before").await;
-
-    disk.set(|state| (state.delay, state.done) = (Duration::from_millis(500), 0));
-    let sends = 50;
-    for n in 0..sends {
-        post_replicated(&mut ann, &format!("text {n}")).await;
-    }
-    // The sends were sequential, so if each had waited for that disk, it would have as many writes.
-    let writes = disk.get(|state| state.done);
-    assert!(writes < sends / 2, "{sends} sends in the time of {writes} writes of the slow disk");
-
-    for n in 0..3 {
-        assert!(post_replicated(&mut carl, &format!("slowly {n}")).await.replicas >= 2);
-    }
-    assert!(disk.get(|state| state.done) >= 3, "each waited for it");
-    disk.set(|state| state.delay = Duration::ZERO);
-    for server in servers {
-        stop(server).await;
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn server_with_a_failed_disk_exits_with_the_reason() {
-    let (cluster, disk) = (create_cluster(3), Arc::new(DiskControl::default()));
+    let (cluster, disk) =
+        (create_cluster(3).with_long_timeouts(), Arc::new(DiskControl::default()));
     let mut servers = start(&cluster, &disk).await;
-    let (mut ann, mut carl) = (cluster.attach("s1").await, cluster.attach("s3").await);
+    let (mut ann, mut carl) =
+        (cluster.attach_linked("s1").await, cluster.attach_linked("s3").await);
     post_replicated(&mut carl, "before").await;
 
     disk.set(|state| state.dead = true);
@@ -210,5 +187,40 @@ async fn server_with_a_failed_disk_exits_with_the_reason() {
     assert_eq!(ended.unwrap_err().to_string(), "stopped: no write is confirmed");
     for server in servers {
         stop(server).await;
+    }
+}
+
+mod long {
+    mod timing {
+        use super::super::*;
+
+        #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        async fn an_fsync_of_500_ms_on_one_server_does_not_slow_the_clients_of_the_others() {
+            let (cluster, disk) = (create_cluster(3), Arc::new(DiskControl::default()));
+            let servers = start(&cluster, &disk).await;
+            let (mut ann, mut carl) = (cluster.attach("s1").await, cluster.attach("s3").await);
+            post_replicated(&mut ann, "before").await;
+
+            disk.set(|state| (state.delay, state.done) = (Duration::from_millis(500), 0));
+            let sends = 50;
+            for n in 0..sends {
+                post_replicated(&mut ann, &format!("text {n}")).await;
+            }
+            // The sends were sequential, so if each had waited for that disk, it would have as many writes.
+            let writes = disk.get(|state| state.done);
+            assert!(
+                writes < sends / 2,
+                "{sends} sends in the time of {writes} writes of the slow disk"
+            );
+
+            for n in 0..3 {
+                assert!(post_replicated(&mut carl, &format!("slowly {n}")).await.replicas >= 2);
+            }
+            assert!(disk.get(|state| state.done) >= 3, "each waited for it");
+            disk.set(|state| state.delay = Duration::ZERO);
+            for server in servers {
+                stop(server).await;
+            }
+        }
     }
 }
