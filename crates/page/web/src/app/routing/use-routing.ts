@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Action, Snapshot, TimelineEntry } from "../../types";
 import { type ChatSession, conversationKey } from "../chat-session";
 import type { DialogState } from "../dialogs/active-dialog";
+import { isMedia } from "../files/viewer";
 import { editedEntry, isInThread, threadEntries } from "../messages/message-actions";
 import { searchActions } from "../search/search-query";
 import { type Panel, type Route, dialogNamed } from "./route";
@@ -94,6 +95,8 @@ function* restore({ conversation, panel, dialog, viewer }: Route, app: () => App
   yield* restorePanel(panel, app);
   if (viewer) {
     const { id } = yield* loadMessage(viewer, app, app().snapshot);
+    // The file's ticket arrives after its message.
+    while (!entriesOf(app().snapshot.active).some((entry) => entry.id === id && isMedia(entry))) yield;
     app().setDialog({ kind: "viewer", entry: id });
   } else if (dialog) {
     if (app().dialog?.kind !== dialog) app().setDialog({ kind: dialog });

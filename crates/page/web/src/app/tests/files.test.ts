@@ -326,6 +326,22 @@ test("the viewer follows the arrow keys, zooms, and closes with Escape, Back or 
   await viewer("two.jpg").waitFor({ state: "detached" });
 });
 
+test("the viewer's route waits for the file's ticket", async () => {
+  const page = await open();
+  await receivePhotos(page, "one.jpg");
+  await page.evaluate(async () => {
+    const { file, link } = window.fake.conversation({ room: "room-deck" })?.entries.at(-1) ?? {};
+    if (!file || !link) return;
+    const { ticket } = file;
+    file.ticket = null;
+    location.hash += `?viewer=${link}`;
+    await new Promise((resolve) => addEventListener("hashchange", resolve));
+    file.ticket = ticket;
+    window.fake.changed();
+  });
+  await page.getByRole("dialog", { name: "one.jpg" }).waitFor();
+});
+
 test("a phone offers the camera, and swipes through the viewer", async () => {
   const page = await open(PHONE);
   const choosing = page.waitForEvent("filechooser");
