@@ -4,6 +4,7 @@ mod annotations;
 mod load_balancing;
 mod clock_reset;
 mod cost;
+mod deadlines;
 mod files;
 mod imports;
 mod retention;

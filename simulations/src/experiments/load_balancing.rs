@@ -41,7 +41,9 @@ pub(crate) struct ConnectionHistory {
 impl ConnectionHistory {
     pub(crate) fn note(&mut self, now: Time, event: &ClientEvent) {
         match event {
-            ClientEvent::Lost { why, .. } => self.lost = !matches!(why, LostWhy::Leaving),
+            ClientEvent::Lost { why: reason, .. } => {
+                self.lost = !matches!(reason, LostWhy::Leaving)
+            }
             ClientEvent::Attached(attached) => {
                 let left = if std::mem::take(&mut self.lost) {
                     LeaveReason::Lost
@@ -133,7 +135,7 @@ pub fn repeated_crashes(
     Ok((going, after))
 }
 
-fn attached_world(seed: u64, clients: usize) -> Result<World, Failure> {
+pub(super) fn attached_world(seed: u64, clients: usize) -> Result<World, Failure> {
     let mut world = World::with(Swarm::calm(SERVERS, clients), Rng::new(seed));
     world.wait_for_clients()?;
     Ok(world)
@@ -141,7 +143,7 @@ fn attached_world(seed: u64, clients: usize) -> Result<World, Failure> {
 
 impl World {
     /// Restarts a server as an operator would: drain, stop, start and wait.
-    fn restart_gracefully(&mut self, n: usize) -> Result<(), Failure> {
+    pub(super) fn restart_gracefully(&mut self, n: usize) -> Result<(), Failure> {
         let limit = Duration::from_secs(60);
         self.send_input(n, Input::Drain);
         let drained = move |world: &Self| {
@@ -173,8 +175,8 @@ impl World {
     /// The clients' current distribution, and their moves since this time.
     fn distribution(&self, since: Time) -> ClientDistribution {
         let at = |n: usize| {
-            let here = |person: &&crate::user::SimUser| {
-                person.client().server() == Some(&self.servers[n].slot)
+            let here = |user: &&crate::user::SimUser| {
+                user.client().server() == Some(&self.servers[n].slot)
             };
             self.users.iter().filter(here).count()
         };
@@ -184,8 +186,8 @@ impl World {
             outage: Duration::ZERO,
             stay: Duration::MAX,
         };
-        for person in &self.users {
-            let arrivals = &person.connection_history.arrivals;
+        for user in &self.users {
+            let arrivals = &user.connection_history.arrivals;
             for two in arrivals.windows(2) {
                 let Some((outage, LeaveReason::Asked)) = two[1].after else { continue };
                 if two[1].at < since {

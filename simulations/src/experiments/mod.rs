@@ -2,6 +2,7 @@
 
 pub mod clock_reset;
 pub mod data_loss;
+pub mod deadlines;
 pub mod feed_costs;
 pub mod load_balancing;
 pub mod overload;

@@ -114,7 +114,9 @@ mod long {
     fn each_package_starts_cluster_with_one_command_and_deb_has_unit() {
         let made = run_script("package", &[]);
         let files = String::from_utf8_lossy(&made.stdout);
-        let file = |end: &str| files.lines().find(|file| file.ends_with(end)).expect("its path is printed");
+        let file = |end: &str| {
+            files.lines().find(|file| file.ends_with(end)).expect("its path is printed")
+        };
         let (archive, deb) = (file(".tar.gz"), file(".deb"));
 
         let unpack = ["tar", "--extract", "--strip-components=1", "--file", archive, "--directory"];

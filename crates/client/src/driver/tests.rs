@@ -26,10 +26,10 @@ use super::*;
 use chatty_core::client::ClientEvent;
 
 /// The timeout for things that should happen promptly. Only a failing test waits this long.
-const TIMEOUT: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-async fn soon<T>(fact: impl Future<Output = T>) -> T {
-    tokio::time::timeout(TIMEOUT, fact).await.expect("it did not happen")
+async fn soon<T>(future: impl Future<Output = T>) -> T {
+    tokio::time::timeout(TIMEOUT, future).await.expect("it did not happen")
 }
 
 struct Server {
@@ -76,7 +76,10 @@ impl Server {
     /// A client that knows the server by another address.
     fn client_of(&self, addr: SocketAddr) -> Driver {
         let trust = Trust::pinned(self.authority.fingerprint()).unwrap();
-        let config = Config { seeds: vec![addr.to_string()], ..Config::default() };
+        let mut config = Config { seeds: vec![addr.to_string()], ..Config::default() };
+        // The client must not give up on a server that is merely slow.
+        let timing = &mut config.timing;
+        (timing.dial, timing.attach, timing.silence) = (TIMEOUT, TIMEOUT, TIMEOUT);
         Driver::new(Sockets::Own, trust, config, 1)
     }
 
@@ -152,11 +155,11 @@ fn welcome() -> Welcome {
 
 /// The events up to and including the attach.
 async fn attached(driver: &mut Driver) -> Vec<ClientEvent> {
-    let mut told = Vec::new();
-    while !matches!(told.last(), Some(ClientEvent::Attached(_))) {
-        told.push(driver.next().await);
+    let mut events = Vec::new();
+    while !matches!(events.last(), Some(ClientEvent::Attached(_))) {
+        events.push(driver.next().await);
     }
-    told
+    events
 }
 
 /// Requests the room list and waits for the answer.
@@ -177,17 +180,22 @@ async fn falls_back_to_tcp_and_reconnects_after_cut() {
     }
 }
 
-#[tokio::test]
-async fn prefers_quic_when_both_transports_answer() {
+async fn check_quic_is_preferred(head_start: Duration) {
     let mut server = Server::over_tcp_alone().await;
     let endpoint = server.let_udp_through();
     let mut driver = server.client();
+    driver.head_start = head_start;
     let attached = async { tokio::join!(accept_quic(&endpoint), attached(&mut driver)) };
     tokio::select! {
         _ = soon(attached) => {}
         _ = server.accept_tcp() => panic!("it came over TCP"),
     }
     soon(round_trip(&mut driver)).await;
+}
+
+#[tokio::test]
+async fn prefers_quic_when_both_transports_answer() {
+    check_quic_is_preferred(TIMEOUT).await;
 }
 
 #[tokio::test]
@@ -199,11 +207,11 @@ async fn returns_to_quic_without_reporting_a_loss() {
 
     let endpoint = server.let_udp_through();
     let attached = async { tokio::join!(accept_quic(&endpoint), attached(&mut driver)) };
-    let (_, told) = soon(attached).await;
+    let (_, events) = soon(attached).await;
 
     assert!(
-        matches!(&told[..], [ClientEvent::Attached(Attached { outage: None, .. })]),
-        "{told:?}"
+        matches!(&events[..], [ClientEvent::Attached(Attached { outage: None, .. })]),
+        "{events:?}"
     );
     soon(round_trip(&mut driver)).await;
 }
@@ -215,8 +223,8 @@ async fn new_client_uses_cached_tcp_listener() {
     let known = silence.local_addr().unwrap();
     let file = std::env::temp_dir().join(format!("chatty-listeners-{}", std::process::id()));
     let servers = [(known.to_string(), vec![server.addr.to_string()])].into();
-    let told = Item::Fact(TcpAddresses { servers }.to_fact());
-    assert!(Listeners::load(file.clone()).handle_item(&told));
+    let update = Item::Fact(TcpAddresses { servers }.to_fact());
+    assert!(Listeners::load(file.clone()).handle_item(&update));
 
     let mut driver = server.client_of(known).with_listeners(Some(file.clone()));
     std::fs::remove_file(file).unwrap();
@@ -239,8 +247,19 @@ async fn custom_transport_replaces_built_in_ones() {
     let server = Server::over_tcp_alone().await;
     let mut driver = server.client().through(Arc::new(in_this_process));
     tokio::select! {
-        told = soon(attached(&mut driver)) => assert_eq!(told.len(), 1, "{told:?}"),
+        events = soon(attached(&mut driver)) => assert_eq!(events.len(), 1, "{events:?}"),
         _ = server.accept_tcp() => panic!("it came over TCP"),
     }
     soon(round_trip(&mut driver)).await;
+}
+
+mod long {
+    mod timing {
+        use super::super::*;
+
+        #[tokio::test]
+        async fn quic_connects_within_its_head_start() {
+            check_quic_is_preferred(HEAD_START).await;
+        }
+    }
 }

@@ -5,7 +5,6 @@ use std::cmp::Reverse;
 use chatty_core::event::Rank;
 use chatty_core::id::Slot;
 use chatty_core::session::{Participant, RoomInfo, Status};
-use chatty_core::types::sort;
 
 use crate::conversations::timeline::RawEntry;
 
@@ -24,7 +23,7 @@ pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> Strin
 /// A room's participants: online first, then by rank and name. In a large room the first get a line
 /// each, and the rest are only named.
 pub(crate) fn people(mut people: Vec<Participant>) -> String {
-    sort::by_key(&mut people, |one| {
+    people.sort_by_cached_key(|one| {
         (one.servers.is_empty(), Reverse(one.rank), one.nick.to_lowercase())
     });
     let (first, others) = people.split_at(people.len().min(LISTED_MAX));
@@ -42,13 +41,13 @@ fn person(person: &Participant) -> String {
         Rank::Op => " (moderator)",
         Rank::Member => "",
     };
-    let place = match person.servers.as_slice() {
+    let position = match person.servers.as_slice() {
         [] => "away".to_owned(),
         servers => {
             format!("at {}", servers.iter().map(Slot::as_str).collect::<Vec<_>>().join(", "))
         }
     };
-    format!("  {}{rank}, {place}", person.nick)
+    format!("  {}{rank}, {position}", person.nick)
 }
 
 /// Reports the user's current nickname. `taken` is the requested one, if someone else holds it.
@@ -130,9 +129,9 @@ mod tests {
             participant("Bob", Rank::Member, &["s1", "s2"]),
             participant("dan", Rank::Op, &["s2"]),
         ];
-        let told =
+        let text =
             "  dan (moderator), at s2\n  Bob, at s1, s2\n  cid, at s1\n  ann (founder), away";
-        assert_eq!(people(all), told);
+        assert_eq!(people(all), text);
     }
 
     #[test]
@@ -154,8 +153,8 @@ mod tests {
     #[test]
     fn large_room_names_everyone() {
         let name = |nth| participant(&format!("p{nth:04}"), Rank::Member, &[]);
-        let told = people((1..=2000).map(name).collect());
-        assert_eq!(told.lines().count(), LISTED_MAX + 1);
-        assert!(told.contains("\n  and 1800 more: p0201, p0202, ") && told.ends_with(", p2000"));
+        let text = people((1..=2000).map(name).collect());
+        assert_eq!(text.lines().count(), LISTED_MAX + 1);
+        assert!(text.contains("\n  and 1800 more: p0201, p0202, ") && text.ends_with(", p2000"));
     }
 }

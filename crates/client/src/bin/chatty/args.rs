@@ -274,8 +274,8 @@ pub enum Command {
     },
     /// Set how long a room's messages are kept.
     ///
-    /// For moderators. Older messages can no longer be read. This is not secure erasure: their text can remain in the
-    /// servers' database files and in backups.
+    /// For moderators. Expired messages are hidden at once, and erased from running servers' files within a day.
+    /// Earlier backups still contain them.
     #[command(name = "retention", alias = "keep")]
     Keep {
         /// The room's name.
@@ -446,8 +446,8 @@ pub enum Office {
 }
 
 impl From<Office> for Rank {
-    fn from(office: Office) -> Self {
-        match office {
+    fn from(role: Office) -> Self {
+        match role {
             Office::Owner => Self::Founder,
             Office::Inviter => Self::Op,
             Office::Member => Self::Member,
@@ -511,7 +511,7 @@ impl Args {
         Ok(cluster)
     }
 
-    pub fn options(&self, answers: Answers, patience: Duration) -> Result<Options, Trouble> {
+    pub fn options(&self, answers: Answers, timeout: Duration) -> Result<Options, Trouble> {
         if let Some(nick) = &self.nick {
             chatty_core::session::check_nick(nick).map_err(Trouble::Usage)?;
         }
@@ -531,7 +531,7 @@ impl Args {
         }
         let outbox = self.outbox()?;
         let nick = self.nick.clone();
-        Ok(Options { nick, identity, start, outbox, direct: Direct::Ignore, patience })
+        Ok(Options { nick, identity, start, outbox, direct: Direct::Ignore, patience: timeout })
     }
 
     /// Where messages are stored until they are replicated.
@@ -544,8 +544,8 @@ impl Args {
                 Ok(OutboxAt::File(file.clone()))
             }
             (Some(_), Some(_)) => {
-                let why = "--outbox (--state) works only with send, dm and interactive chat";
-                Err(Trouble::Usage(why.into()))
+                let reason = "--outbox (--state) works only with send, dm and interactive chat";
+                Err(Trouble::Usage(reason.into()))
             }
             (None, None) => Ok(OutboxAt::BesideIdentity),
             (None, Some(_)) => Ok(OutboxAt::Nowhere),

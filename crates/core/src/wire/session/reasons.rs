@@ -8,26 +8,26 @@ use serde::{Deserialize, Serialize};
 
 use super::Code;
 
-macro_rules! whys {
-    ($($number:literal $why:ident $word:literal => $code:ident, $meaning:literal;)+) => {
+macro_rules! reasons {
+    ($($number:literal $reason:ident $keyword:literal => $code:ident, $meaning:literal;)+) => {
         /// Why a request was rejected.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(from = "u16", into = "u16")]
         #[non_exhaustive]
         pub enum Why {
-            $(#[doc = $meaning] $why,)+
+            $(#[doc = $meaning] $reason,)+
             /// A reason that this version does not know.
             Other,
         }
 
         impl Why {
             /// All reasons that this version knows.
-            pub const ALL: &[Self] = &[$(Self::$why,)+];
+            pub const ALL: &[Self] = &[$(Self::$reason,)+];
 
             /// Its number on the wire, which is never reused.
             pub const fn number(self) -> u16 {
                 match self {
-                    $(Self::$why => $number,)+
+                    $(Self::$reason => $number,)+
                     Self::Other => 0,
                 }
             }
@@ -35,14 +35,14 @@ macro_rules! whys {
             /// Its keyword, for scripts.
             pub const fn word(self) -> &'static str {
                 match self {
-                    $(Self::$why => $word,)+
+                    $(Self::$reason => $keyword,)+
                     Self::Other => "other",
                 }
             }
 
             const fn meaning(self) -> &'static str {
                 match self {
-                    $(Self::$why => $meaning,)+
+                    $(Self::$reason => $meaning,)+
                     Self::Other => "",
                 }
             }
@@ -51,7 +51,7 @@ macro_rules! whys {
         impl From<u16> for Why {
             fn from(number: u16) -> Self {
                 match number {
-                    $($number => Self::$why,)+
+                    $($number => Self::$reason,)+
                     _ => Self::Other,
                 }
             }
@@ -60,7 +60,7 @@ macro_rules! whys {
         impl From<Why> for Code {
             fn from(why: Why) -> Self {
                 match why {
-                    $(Why::$why => Self::$code,)+
+                    $(Why::$reason => Self::$code,)+
                     Why::Other => Self::Forbidden,
                 }
             }
@@ -68,7 +68,7 @@ macro_rules! whys {
     };
 }
 
-whys! {
+reasons! {
     // The codes themselves.
     1 Invalid "invalid" => Invalid, "The request is invalid.";
     2 Unknown "unknown" => Unknown, "The requested item does not exist.";
@@ -115,9 +115,9 @@ impl Why {
 
     /// The table of `docs/scripts.md`.
     pub fn table() -> String {
-        let row = |why: &Self| {
-            let (word, code) = (why.word(), Code::from(*why));
-            format!("| `{word}` | {} | {} | `{code:?}` |", why.meaning(), why.number())
+        let row = |reason: &Self| {
+            let (keyword, code) = (reason.word(), Code::from(*reason));
+            format!("| `{keyword}` | {} | {} | `{code:?}` |", reason.meaning(), reason.number())
         };
         let head = ["| `why` | meaning | number | code |", "|---|---|---|---|"];
         let rows = Self::ALL.iter().map(row);
@@ -126,8 +126,8 @@ impl Why {
 }
 
 impl From<Why> for u16 {
-    fn from(why: Why) -> Self {
-        why.number()
+    fn from(code: Why) -> Self {
+        code.number()
     }
 }
 
@@ -135,7 +135,7 @@ impl From<Why> for u16 {
 impl From<Code> for Why {
     fn from(code: Code) -> Self {
         // The codes come first in the list.
-        let nearest = Self::ALL.iter().find(|why| Code::from(**why) == code);
+        let nearest = Self::ALL.iter().find(|reason| Code::from(**reason) == code);
         nearest.copied().unwrap_or(Self::Other)
     }
 }
@@ -147,10 +147,10 @@ mod tests {
     #[test]
     fn reasons_have_unique_wire_numbers() {
         assert!(Why::ALL.is_sorted_by(|one, other| one.number() < other.number()));
-        for why in Why::ALL {
-            let bytes = postcard::to_allocvec(why).unwrap();
-            assert_eq!(bytes, postcard::to_allocvec(&why.number()).unwrap());
-            assert_eq!(postcard::from_bytes(&bytes), Ok(*why));
+        for reason in Why::ALL {
+            let bytes = postcard::to_allocvec(reason).unwrap();
+            assert_eq!(bytes, postcard::to_allocvec(&reason.number()).unwrap());
+            assert_eq!(postcard::from_bytes(&bytes), Ok(*reason));
         }
     }
 
@@ -170,9 +170,13 @@ mod tests {
 
     #[test]
     fn every_code_is_a_reason_of_the_same_name() {
-        let plain = Why::ALL.iter().filter(|why| !why.is_finer());
-        let names = plain.map(|why| (format!("{why:?}"), format!("{:?}", Code::from(*why))));
+        let plain = Why::ALL.iter().filter(|reason| !reason.is_finer());
+        let names =
+            plain.map(|reason| (format!("{reason:?}"), format!("{:?}", Code::from(*reason))));
         let names: Vec<(String, String)> = names.collect();
-        assert!(names.len() == 13 && names.iter().all(|(why, code)| why == code), "{names:?}");
+        assert!(
+            names.len() == 13 && names.iter().all(|(reason, code)| reason == code),
+            "{names:?}"
+        );
     }
 }

@@ -2,8 +2,9 @@
 // holds only view state.
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
-import type { Action, ActiveConversation, Snapshot } from "../types";
-import { useBack } from "./input/back-button";
+import type { Action, ActiveConversation, Request, Snapshot } from "../types";
+import { router } from "./routing/router";
+import { useRouting } from "./routing/use-routing";
 import { Composer } from "./composer/composer";
 import { showMentionCount } from "./notifications";
 import { useNotifications } from "./use-notifications";
@@ -36,7 +37,8 @@ import { SearchPanel } from "./search/search-panel";
 import { ThreadComposer } from "./thread/thread-composer";
 import { ThreadPanel } from "./thread/thread-panel";
 import { clickedMessage } from "./util/links";
-import { FilesContext, useFiles } from "./files/slot";
+import { FileLayer } from "./files/file-layer";
+import { Files, FilesContext } from "./files/files";
 import type { ChatSession } from "./chat-session";
 
 interface Props {
@@ -60,7 +62,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const searchField = useRef<HTMLInputElement>(null);
   /** Whether the search is shown. While it is hidden, the session keeps its results. */
   const [isSearching, setSearching] = useState(false);
-  const [open, setOpen] = useState<DialogState | null>(null);
+  const [requestedDialog, setOpen] = useState<DialogState | null>(null);
   const hasSidebar = useMedia("(min-width: 641px)");
   const isWide = useMedia("(min-width: 1001px)");
   const hasKeys = useMedia("(hover: hover)");
@@ -76,11 +78,18 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const thread = conversation?.thread ?? null;
   const hasPanel = isSearching || thread !== null;
   const hasMemberPanel = isWide && !hasPanel;
+  const isRoom = conversation !== null && "room" in conversation.id;
+  // A drawer is hidden while there is space for its content.
+  const isHidden = ({ kind }: DialogState) =>
+    kind === "members"
+      ? hasMemberPanel || !isRoom
+      : hasSidebar && (kind === "conversations" || kind === "home");
+  const open = requestedDialog && !isHidden(requestedDialog) ? requestedDialog : null;
   const isCovered = hasPanel && !isWide;
   const isEditingInThread =
     conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
-  const selected = open !== null && typeof open === "object" && "entry" in open ? open.entry : null;
-  const files = useFiles(session, connectionState === "connected");
+  const selected = open && open.kind !== "viewer" && "entry" in open ? open.entry : null;
+  const files = useMemo(() => new Files(session), [session]);
   const outage = useOutage(connectionState);
   useTick(connectionState === "connected" ? 60_000 : 1000, draw);
 
@@ -105,12 +114,12 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     act(to);
     afterRender(focusComposer);
   };
-  const run = (text: string) => {
-    act({ run_command: text });
+  const send = (request: Request) => {
+    act({ request });
     timeline.current?.toEnd();
   };
   const openUserCard = ({ account, nick }: { account: string; nick: string }, beside: Element) =>
-    setOpen({ what: "person", beside: beside.getBoundingClientRect(), account, nick });
+    setOpen({ kind: "person", beside: beside.getBoundingClientRect(), account, nick });
   const { actions, toast, threadParent, clearThreadParent } = useMessageActions({
     conversation,
     act,
@@ -132,6 +141,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     });
   };
   const closePanel = () => {
+    router.dismissPanel();
     if (isEditingInThread) act("cancel_composer_mode");
     act(isSearching ? "close_search" : "close_thread");
     setSearching(false);
@@ -149,8 +159,6 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   };
 
   useOnScreenKeyboard();
-  // On a phone, Back leads from a conversation to the list, and only from there out of the app.
-  useBack(hasSidebar || open === "home" ? null : () => setOpen("home"), "bottom");
   useEffect(() => {
     localSettings.name = me;
   }, [me]);
@@ -163,7 +171,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     [mentions, conversation?.name, chatName],
   );
   useEffect(() => {
-    if (isNewOwner && isOwner && chatName === null) setOpen("chat_name");
+    if (isNewOwner && isOwner && chatName === null) setOpen({ kind: "chat_name" });
   }, [isNewOwner, isOwner]);
   const hasOffer = useNotifications(session, snapshot, go);
   // A slash command can start a search or open a thread, too.
@@ -178,20 +186,33 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     if (wasEditingInThread.current && !isEditingInThread && hasKeys) threadField.current?.focus();
     wasEditingInThread.current = isEditingInThread;
   }, [isEditingInThread]);
-  useShortcuts((what) => runShortcut(what, snapshot));
+  useRouting({
+    session,
+    snapshot,
+    dialog: open,
+    isSearching,
+    hasSidebar,
+    act,
+    setDialog: setOpen,
+    setSearching,
+    redraw: draw,
+    onSwitched: () => afterRender(focusComposer),
+  });
+  useShortcuts((shortcut) => runShortcut(shortcut, snapshot));
 
-  function runShortcut(what: Shortcut, { conversations: list }: Snapshot) {
-    if (what === "jump") setOpen("jump");
-    else if (what === "next_unread") act("next_unread");
-    else if (what === "first_unread") timeline.current?.toFirstUnread();
-    else if (what === "newest") timeline.current?.toNewest();
-    else if (what === "search") openSearch();
-    else if (what === "select_message") selectMessage();
-    else if (what === "escape") escape();
-    else if (what === "write") focusField(isCovered || isEditingInThread);
-    else if ("scroll" in what) timeline.current?.scroll(what.scroll);
+  function runShortcut(shortcut: Shortcut, { conversations: list }: Snapshot) {
+    if (shortcut === "jump") setOpen({ kind: "switcher" });
+    else if (shortcut === "next_unread") act("next_unread");
+    else if (shortcut === "first_unread") timeline.current?.toFirstUnread();
+    else if (shortcut === "newest") timeline.current?.toNewest();
+    else if (shortcut === "search") openSearch();
+    else if (shortcut === "select_message") selectMessage();
+    else if (shortcut === "escape") escape();
+    else if (shortcut === "write") focusField(isCovered || isEditingInThread);
+    else if ("scroll" in shortcut) timeline.current?.scroll(shortcut.scroll);
     else {
-      const to = "nth" in what ? what.nth - 1 : list.findIndex((entry) => entry.is_active) + what.by;
+      const to =
+        "nth" in shortcut ? shortcut.nth - 1 : list.findIndex((entry) => entry.is_active) + shortcut.by;
       const conversationId = list[to]?.id;
       if (conversationId) act({ open: conversationId });
     }
@@ -227,24 +248,24 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       {...{ handle, id, conversation, session, onMount }}
       redraw={draw}
       onSent={() => timeline.current?.toEnd()}
-      onKeys={() => setOpen("keys")}
-      onAttach={(source) => files?.pick(source, false)}
-      onPassword={(intent) => setOpen({ what: "account", intent })}
-      onEmptyEdit={(entry) => setOpen({ what: "delete_message", entry, beside: new DOMRect() })}
+      onKeys={() => setOpen({ kind: "shortcuts" })}
+      onAttach={(source) => files.pick(source, false)}
+      onPassword={(intent) => setOpen({ kind: "account", intent })}
+      onEmptyEdit={(entry) => setOpen({ kind: "delete_message", entry, beside: new DOMRect() })}
     />
   );
   const rooms = (
     <Sidebar
       snapshot={snapshot}
       go={(conversationId) => go({ open: conversationId })}
-      jump={() => setOpen("jump")}
-      browse={() => setOpen({ what: "browse", name: "" })}
-      invite={() => setOpen("invite_all")}
-      rename={() => setOpen("chat_name")}
-      me={(beside) => setOpen({ what: "me", beside: beside.getBoundingClientRect() })}
+      jump={() => setOpen({ kind: "switcher" })}
+      browse={() => setOpen({ kind: "browse" })}
+      invite={() => setOpen({ kind: "invite" })}
+      rename={() => setOpen({ kind: "chat_name" })}
+      me={(beside) => setOpen({ kind: "profile", beside: beside.getBoundingClientRect() })}
     />
   );
-  const memberList = conversation && "room" in conversation.id && (
+  const memberList = isRoom && (
     <MemberPanel
       memberList={conversation.members}
       me={me}
@@ -262,20 +283,24 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             conversation={conversation}
             isMuted={list.some((entry) => entry.is_active && entry.is_muted)}
             list={list}
-            openSidebar={() => setOpen("list")}
-            openMembers={hasMemberPanel ? null : () => setOpen("members")}
+            openSidebar={() => setOpen({ kind: "conversations" })}
+            openMembers={hasMemberPanel ? null : () => setOpen({ kind: "members" })}
             openSearch={openSearch}
-            openRoom={(beside) => setOpen({ what: "room", beside: beside.getBoundingClientRect() })}
-            pins={() => run("/pins")}
+            openRoom={(beside) => setOpen({ kind: "room", beside: beside.getBoundingClientRect() })}
+            pins={() => send("list_pins")}
           />
         )}
         <ConnectionBanner connectionState={connectionState} sinceMs={outage} />
         <HealthBanner problems={snapshot.problems} />
         {snapshot.offers_password && !(connectionState !== "connected" && "closed" in connectionState) && (
-          <PasswordReminder isOwner={isOwner} onAccept={() => setOpen({ what: "account" })} />
+          <PasswordReminder isOwner={isOwner} onAccept={() => setOpen({ kind: "account" })} />
         )}
         {hasOffer && (
-          <NotificationBanner session={session} explain={() => setOpen("home_screen")} onDone={draw} />
+          <NotificationBanner
+            session={session}
+            explain={() => setOpen({ kind: "home_screen" })}
+            onDone={draw}
+          />
         )}
         {conversation && (
           <Timeline
@@ -323,25 +348,28 @@ export function App({ session, leave, isNewOwner = false }: Props) {
               handle={threadField}
               {...{ conversation, session, actions, parent }}
               clearParent={clearThreadParent}
-              onAttach={(source) => files?.pick(source, true)}
+              onAttach={(source) => files.pick(source, true)}
             />
           </div>
         </ThreadPanel>
       )}
-      {files && conversation && (
-        <files.Layer {...{ conversation, threadField, act }} onSent={() => timeline.current?.toEnd()} />
+      {conversation && (
+        <FileLayer
+          {...{ files, conversation, threadField, act }}
+          viewed={open?.kind === "viewer" ? open.entry : null}
+          setViewed={(entry) => setOpen(entry === null ? null : { kind: "viewer", entry })}
+          onSent={() => timeline.current?.toEnd()}
+        />
       )}
       <p class="toast" role="status">
         {toast}
       </p>
-      {open &&
-        !((open === "list" || open === "home") && hasSidebar) &&
-        !(open === "members" && (hasMemberPanel || !memberList)) && (
-          <ActiveDialog
-            {...{ open, snapshot, session, leave, list: rooms, memberList, act, go, command: run, setOpen }}
-            messageActions={actions}
-          />
-        )}
+      {open && (
+        <ActiveDialog
+          {...{ open, snapshot, session, leave, list: rooms, memberList, act, go, send, setOpen }}
+          messageActions={actions}
+        />
+      )}
     </div>
   );
   return <FilesContext.Provider value={files}>{app}</FilesContext.Provider>;

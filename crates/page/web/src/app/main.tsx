@@ -12,6 +12,8 @@ import { areGuestsDisallowed } from "./auth/guest-policy";
 import { InvitationScreen } from "./auth/invitation-screen";
 import { type Link, isInvitation, linkOf } from "./util/links";
 import { onLogout, localSettings } from "./local-settings";
+import { parseRoute } from "./routing/route";
+import { router } from "./routing/router";
 import { endPush } from "./push";
 import { requestPersistentStorage } from "./auth/password-reminder";
 import { type ResetLink, ResetScreen, resetLinkOf } from "./auth/password-reset";
@@ -33,26 +35,26 @@ let resetLink = resetLinkOf(location.hash);
 let isNameTaken = false;
 
 async function begin(signInOptions: SignIn): Promise<Session> {
-  const how = {
+  const options = {
     ...signInOptions,
     device: localSettings.device,
-    link: location.hash.slice(1),
+    link: parseRoute(location.hash) ? "" : location.hash.slice(1),
     checks_name: true,
   };
   isNameTaken = false;
   if (currentSession) {
-    await currentSession.signIn(how);
+    await currentSession.signIn(options);
     return currentSession;
   }
-  currentSession = await Session.open(how);
-  currentSession.onLoginRequired((reason, lock) => {
-    if (lock === "deleted" && currentSession) {
+  currentSession = await Session.open(options);
+  currentSession.onLoginRequired((reason, code) => {
+    if (code === "deleted" && currentSession) {
       localSettings.logoutReason = `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`;
       void leave(currentSession);
       return;
     }
-    isNameTaken = lock === "name_taken";
-    if (lock === "locked") localSettings.logoutReason = reason;
+    isNameTaken = code === "name_taken";
+    if (code === "locked") localSettings.logoutReason = reason;
     if (!resetLink) void showLogin(localSettings.logoutReason || reason);
   });
   return currentSession;
@@ -141,6 +143,8 @@ async function leave(session: Session): Promise<void> {
   await session.forget();
   localSettings.name = "";
   localSettings.passwordSnoozedAt = 0;
+  // This also clears the route.
+  render(null, document.body);
   location.reload();
 }
 
@@ -173,7 +177,7 @@ async function showLogin(reason = ""): Promise<void> {
 /** Returns the link in the address bar and removes it, because it may contain a secret. */
 function takeLink(): Link | null {
   const link = linkOf(location.hash);
-  history.replaceState(history.state, "", location.pathname);
+  if (!parseRoute(location.hash)) router.clearAddress();
   return link;
 }
 
@@ -186,11 +190,14 @@ async function follow(session: ChatSession, link: Link): Promise<void> {
     if (isListed()) session.act({ open: link });
     return;
   }
-  // Commands only work once the first conversation is open.
+  // Requests only work once the first conversation is open.
   await until(session, () => snapshot().active !== null);
   if ("room" in link) session.act({ open_by_name: link.room });
   else if ("message" in link) session.act({ open_message: link.message });
-  else session.act({ run_command: "own" in link ? `/own ${link.own}` : `/accept ${link.join}` });
+  else
+    session.act({
+      request: "own" in link ? { claim_ownership: link.own } : { accept_invitation: link.join },
+    });
 }
 
 /** Resolves when `predicate` holds, or after `ms`. */

@@ -35,9 +35,6 @@ export interface SignIn extends Partial<Visitor> {
  */
 export type LoginReason = "locked" | "deleted" | "refused" | "name_taken";
 
-/** The reasons with which servers refuse the token of a deleted account. See `docs/protocol.md`. */
-const DELETED = ["this account was deleted", "this account and its messages were deleted"];
-
 /**
  * How long a first visit waits for the servers' addresses; later visits have them stored. A poor mobile connection
  * takes seconds, and failover is impossible without them.
@@ -51,12 +48,18 @@ const STORAGE_MS = 10_000;
 /** How long one server has to deliver a file that is loaded on demand. */
 const FILE_MS = 15_000;
 
+/** JSON for the state machine. Rust strings can't hold half of a surrogate pair, such as that of a truncated emoji. */
+const to_json = (input: unknown): string =>
+  JSON.stringify(input, (_, value: unknown) =>
+    typeof value === "string" ? value.replace(/\p{Surrogate}/gu, "\ufffd") : value,
+  );
+
 export class Session {
   readonly #env: BrowserEnv;
   readonly #connections: Connections;
   readonly #change_listeners = new Set<() => void>();
-  readonly #notification_listeners = new Set<(call: ChatNotification) => void>();
-  readonly #login_listeners = new Set<(reason: string, lock: LoginReason) => void>();
+  readonly #notification_listeners = new Set<(notification: ChatNotification) => void>();
+  readonly #login_listeners = new Set<(reason: string, code: LoginReason) => void>();
   readonly #pick_listeners = new Set<() => void>();
   #store: SessionStore | undefined;
   #machine!: Machine;
@@ -120,24 +123,24 @@ export class Session {
   /** Ends the session and deletes the stored account and its unfinished uploads. An account without a password is lost. */
   async forget(): Promise<void> {
     this.act("quit");
-    const kept = this.#store;
+    const store = this.#store;
     this.#store = undefined;
-    if (kept === undefined) return;
-    await kept.forget();
+    if (store === undefined) return;
+    await store.forget();
     const uploads = await Database.open(this.#env.database, UPLOADS_DATABASE);
-    await uploads.transact("readwrite", (store) => store.clear(), "default");
+    await uploads.transact("readwrite", (files) => files.clear(), "default");
   }
 
   /** Performs a user action. */
   act(act: Action): void {
     this.#drive((machine, now) => {
-      machine.act(now, JSON.stringify(act));
+      machine.act(now, to_json(act));
     });
   }
 
   /** Returns a snapshot to render. */
   show(viewport: Viewport): Snapshot {
-    return JSON.parse(this.#machine.show(JSON.stringify(viewport))) as Snapshot;
+    return JSON.parse(this.#machine.show(to_json(viewport))) as Snapshot;
   }
 
   /** Returns the results of account and admin requests. */
@@ -171,17 +174,17 @@ export class Session {
   readonly hashFile = hash_file;
 
   /** Calls back when the user submits `/upload`. Returns a function that unsubscribes. */
-  onPickFile(then: () => void): () => void {
-    this.#pick_listeners.add(then);
-    return () => this.#pick_listeners.delete(then);
+  onPickFile(callback: () => void): () => void {
+    this.#pick_listeners.add(callback);
+    return () => this.#pick_listeners.delete(callback);
   }
 
   /** Downloads one of the web app's JSON files. If this tab's own server fails, the others are tried. */
   async fetchJson(path: string): Promise<unknown> {
     for (const page of this.#pages) {
       try {
-        const answer = await this.#env.fetch(page + path, { signal: AbortSignal.timeout(FILE_MS) });
-        if (answer.ok) return await answer.json();
+        const response = await this.#env.fetch(page + path, { signal: AbortSignal.timeout(FILE_MS) });
+        if (response.ok) return await response.json();
       } catch {
         // Try the next server.
       }
@@ -190,24 +193,24 @@ export class Session {
   }
 
   /** Calls back when the snapshot has changed, at most once per frame. Returns a function that unsubscribes. */
-  onChange(then: () => void): () => void {
-    this.#change_listeners.add(then);
-    return () => this.#change_listeners.delete(then);
+  onChange(callback: () => void): () => void {
+    this.#change_listeners.add(callback);
+    return () => this.#change_listeners.delete(callback);
   }
 
   /** Calls back for a mention or direct message that isn't on screen. Returns a function that unsubscribes. */
-  onNotification(then: (call: ChatNotification) => void): () => void {
-    this.#notification_listeners.add(then);
-    return () => this.#notification_listeners.delete(then);
+  onNotification(callback: (notification: ChatNotification) => void): () => void {
+    this.#notification_listeners.add(callback);
+    return () => this.#notification_listeners.delete(callback);
   }
 
   /**
    * Calls back when the user has to log in: their password changed, this device was logged out, or they have no account
    * and can't join as a guest. Returns a function that unsubscribes.
    */
-  onLoginRequired(then: (reason: string, lock: LoginReason) => void): () => void {
-    this.#login_listeners.add(then);
-    return () => this.#login_listeners.delete(then);
+  onLoginRequired(callback: (reason: string, code: LoginReason) => void): () => void {
+    this.#login_listeners.add(callback);
+    return () => this.#login_listeners.delete(callback);
   }
 
   async #start(): Promise<void> {
@@ -249,7 +252,7 @@ export class Session {
     const { name = "", link = "", device = "", checks_name = false, password, reset } = this.#sign_in;
     // The password is used only once. The link is kept until a server has accepted the user.
     this.#sign_in = { name, link, device, checks_name };
-    const visitor = JSON.stringify(this.#sign_in);
+    const visitor = to_json(this.#sign_in);
     this.#machine = new Machine(pages, this.#env.seed(), this.#token, drafts, unsent, visitor);
     this.#pages = pages;
     this.#drive((machine, now) => {
@@ -257,7 +260,7 @@ export class Session {
       if (password !== undefined) {
         const account: AccountAction =
           reset === undefined ? { log_in: [name, password] } : { reset_password: [reset, password] };
-        machine.act(now, JSON.stringify({ account } satisfies Action));
+        machine.act(now, to_json({ account } satisfies Action));
       }
       machine.timeout(now);
     });
@@ -271,28 +274,28 @@ export class Session {
 
   async #open_storage(): Promise<SessionStore | undefined> {
     const callbacks = {
-      kept: (batch: number) => {
+      saved: (batch: number) => {
         this.#drive((machine, now) => {
           machine.kept(now, batch);
         });
       },
-      unkept: (reason: string) => {
+      save_failed: (reason: string) => {
         this.#drive((machine, now) => {
           machine.unkept(now, reason);
         });
       },
     };
-    const late = new Promise<undefined>((resolve) => setTimeout(resolve, STORAGE_MS));
+    const timeout = new Promise<undefined>((resolve) => setTimeout(resolve, STORAGE_MS));
     // A private window may have no storage. The account then lasts until the window is closed.
-    return Promise.race([SessionStore.open(this.#env, callbacks), late]).catch(() => undefined);
+    return Promise.race([SessionStore.open(this.#env, callbacks), timeout]).catch(() => undefined);
   }
 
   /** Fetches all servers' web addresses from one of them, and stores them. Returns an empty list on failure. */
   async #fetch_pages(from: string): Promise<string[]> {
     try {
       const signal = AbortSignal.timeout(PAGES_MS);
-      const answer = await this.#env.fetch(`${from}/cluster.json`, { signal });
-      const { pages, guests } = (await answer.json()) as { pages: string[]; guests?: string };
+      const response = await this.#env.fetch(`${from}/cluster.json`, { signal });
+      const { pages, guests } = (await response.json()) as { pages: string[]; guests?: string };
       if (from === this.#env.origin) this.#allows_guests = guests !== "no";
       this.#store?.save_pages(pages);
       return pages;
@@ -327,17 +330,17 @@ export class Session {
   }
 
   /** Feeds an event to the state machine and executes its output. If the wasm code traps, the app is reloaded. */
-  #drive(happens: (machine: Machine, now: number) => void): void {
+  #drive(handle: (machine: Machine, now: number) => void): void {
     try {
-      this.#turn(happens);
+      this.#step(handle);
     } catch (error) {
       if (error instanceof WebAssembly.RuntimeError) this.#env.restart();
       throw error;
     }
   }
 
-  #turn(happens: (machine: Machine, now: number) => void): void {
-    happens(this.#machine, performance.now());
+  #step(handle: (machine: Machine, now: number) => void): void {
+    handle(this.#machine, performance.now());
     for (let step = this.#machine.poll(); step !== undefined; step = this.#machine.poll()) {
       this.#execute(step);
     }
@@ -382,16 +385,16 @@ export class Session {
         this.#change();
         break;
       case "pick_file":
-        for (const then of this.#pick_listeners) then();
+        for (const callback of this.#pick_listeners) callback();
         break;
       case "call": {
-        const call = JSON.parse(step[1]) as ChatNotification;
-        for (const then of this.#notification_listeners) then(call);
+        const notification = JSON.parse(step[1]) as ChatNotification;
+        for (const callback of this.#notification_listeners) callback(notification);
         break;
       }
       case "ended":
         if (step[1] === "stranger") void this.#restart_as_guest();
-        else if (step[1] === "locked") void this.#renew_token(step[2]);
+        else if (step[1] === "locked" || step[1] === "deleted") void this.#renew_token(step[2], step[1]);
         else if (step[1] !== "goodbye" && this.#token.length === 0) this.#require_login(step[2], step[1]);
         break;
     }
@@ -406,8 +409,8 @@ export class Session {
     this.#start_with(this.#pages);
   }
 
-  async #renew_token(reason: string): Promise<void> {
-    if (DELETED.includes(reason) && !(await this.#store?.has_other_account(this.#token))) {
+  async #renew_token(reason: string, code: LoginReason): Promise<void> {
+    if (code === "deleted" && !(await this.#store?.has_other_account(this.#token))) {
       await this.forget();
       this.#token = new Uint8Array();
       this.#require_login(reason, "deleted");
@@ -419,8 +422,8 @@ export class Session {
     else this.#require_login(reason, "locked");
   }
 
-  #require_login(reason: string, lock: LoginReason): void {
-    for (const then of this.#login_listeners) then(reason, lock);
+  #require_login(reason: string, code: LoginReason): void {
+    for (const callback of this.#login_listeners) callback(reason, code);
   }
 
   /** Saves everything now, because the tab may be about to close. */
@@ -436,7 +439,7 @@ export class Session {
     this.#is_drawing = true;
     this.#env.next_frame(() => {
       this.#is_drawing = false;
-      for (const then of this.#change_listeners) then();
+      for (const callback of this.#change_listeners) callback();
     });
   }
 }

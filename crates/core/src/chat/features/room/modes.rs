@@ -6,10 +6,10 @@ mod set;
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
-use crate::chat::features::kept::BANS;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::register_kinds::BANS;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::bans::StoredBan;
 pub use crate::chat::rooms::masks::MaskList;
@@ -240,7 +240,7 @@ fn account_mask(rooms: &Rooms, account: AccountId) -> Option<String> {
 }
 
 fn is_banned(rooms: &Rooms, now_ms: u64, room: RoomId, account: AccountId) -> bool {
-    StoredBan::of(rooms, (room, account)).is_some_and(|ban| !ban.is_expired(now_ms))
+    StoredBan::of(rooms, room, account).is_some_and(|ban| !ban.is_expired(now_ms))
 }
 
 /// The banned account that an entry stands for, if any.
@@ -248,7 +248,8 @@ fn banned_account(
     rooms: &Rooms,
     now_ms: u64,
     room: RoomId,
-    (list, mask): (MaskList, &str),
+    list: MaskList,
+    mask: &str,
 ) -> Option<AccountId> {
     let account = rooms.account(mask.strip_suffix(ANY_HOST)?)?;
     (list == MaskList::Bans && is_banned(rooms, now_ms, room, account)).then_some(account)

@@ -1,21 +1,20 @@
 // The dialog that creates a private group from a list of users.
 
 import { useState } from "preact/hooks";
-import type { Snapshot } from "../../types";
+import type { Request, Snapshot } from "../../types";
 import { Avatar } from "../timeline/message-row";
 import { Dialog } from "../components/dialog";
 
 interface Props {
   snapshot: Snapshot;
-  /** Runs a slash command. */
-  command: (text: string) => void;
+  send: (request: Request) => void;
   onClose: () => void;
 }
 
 /** The most users that are suggested. Others can be typed. */
 const SUGGESTIONS_MAX = 40;
 
-export function NewGroupDialog({ snapshot, command, onClose }: Props) {
+export function NewGroupDialog({ snapshot, send, onClose }: Props) {
   const [chosen, setChosen] = useState<string[]>([]);
   const [typed, setTyped] = useState("");
   const there = snapshot.active?.members.people.map((person) => person.nick) ?? [];
@@ -27,7 +26,7 @@ export function NewGroupDialog({ snapshot, command, onClose }: Props) {
   const toggle = (nick: string) =>
     setChosen(chosen.includes(nick) ? chosen.filter((one) => one !== nick) : [...chosen, nick]);
   return (
-    <Dialog name="New private group" variant="middle" onClose={onClose}>
+    <Dialog name="New private group" variant="centered" onClose={onClose}>
       <h2>New private group</h2>
       <p>A group is a private room that only its members can find. Choose who to add:</p>
       <form
@@ -35,7 +34,7 @@ export function NewGroupDialog({ snapshot, command, onClose }: Props) {
           event.preventDefault();
           if (!people.length) return;
           onClose();
-          command(`/group ${people.join(" ")}`);
+          send({ create_group: people });
         }}
       >
         <div class="chips">
@@ -61,7 +60,7 @@ export function NewGroupDialog({ snapshot, command, onClose }: Props) {
             spellcheck={false}
           />
         </label>
-        <button class="strong" aria-disabled={!people.length}>
+        <button class="primary" aria-disabled={!people.length}>
           Create group
         </button>
       </form>

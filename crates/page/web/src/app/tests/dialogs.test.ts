@@ -21,7 +21,7 @@ test.each(["Conversations", "About deck"])("Back closes %s and stays in the app"
   await page.getByRole("dialog").waitFor();
   await page.goBack();
   await page.getByRole("dialog").waitFor({ state: "detached" });
-  expect(page.url()).toBe(`${chatty.address}/`);
+  expect(page.url()).toBe(`${chatty.address}/#/room/room-deck`);
 });
 
 test("dialogs that were closed by their button don't make Back need more steps", async () => {
@@ -39,5 +39,7 @@ test("a long label doesn't push its switch out of the dialog", async () => {
   await page.getByRole("button", { name: "bosun profile and settings" }).click();
   const notify = page.getByRole("switch", { name: "Notify me" });
   expect(await notify.evaluate((row) => row.scrollWidth - row.clientWidth)).toBe(0);
-  expect(await page.locator("dialog .inside").evaluate((all) => all.scrollWidth - all.clientWidth)).toBe(0);
+  expect(await page.locator("dialog .dialog-body").evaluate((all) => all.scrollWidth - all.clientWidth)).toBe(
+    0,
+  );
 });

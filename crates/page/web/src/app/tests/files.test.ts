@@ -11,7 +11,17 @@ import { fileSummary } from "../../dev/fake-files";
 import type { FileSummary } from "../../types";
 import { formatSize } from "../files/file-parts";
 import { PIECE_BYTES } from "../files/upload";
-import { PHONE, button, clickAction, composer, message, sentActions, site, timeline } from "./helpers";
+import {
+  PHONE,
+  button,
+  clickAction,
+  composer,
+  message,
+  sentActions,
+  site,
+  timeline,
+  suspendLongTimers,
+} from "./helpers";
 
 const chatty = await site();
 const servers = await FakeFileServers.start();
@@ -19,13 +29,12 @@ beforeEach(() => servers.reset());
 afterAll(() => {
   servers.close();
   // The browser logs the failures that the tests cause.
-  const others = chatty.complaints.filter((text) => !text.startsWith("Failed to load resource"));
-  chatty.complaints.splice(0, Infinity, ...others);
+  const others = chatty.errors.filter((text) => !text.startsWith("Failed to load resource"));
+  chatty.errors.splice(0, Infinity, ...others);
 });
 
 /** The place that `jpeg` puts in a photo's metadata. */
 const LOCATION = "54.3233N 10.1228E";
-const POLL = { timeout: 20_000 };
 
 /** Each page gets its own storage, so that no test resumes another's upload. */
 async function open(options = {}, scene = ""): Promise<Page> {
@@ -153,8 +162,8 @@ test("a photo that can't be stripped is sent only as the original, and a GIF sta
   expect((await sentFiles(page)).map(({ file }) => file.name)).toEqual(["dot.gif"]);
   await dialog(page).getByLabel("Send the original").check();
   await button(dialog(page), "Send").click();
-  await expect.poll(() => servers.content("deck.heic"), POLL).toEqual(heic);
-  await expect.poll(() => servers.content("dot.gif"), POLL).toEqual(gif);
+  await expect.poll(() => servers.content("deck.heic")).toEqual(heic);
+  await expect.poll(() => servers.content("dot.gif")).toEqual(gif);
 });
 
 test("a file over the limit is refused before anything is sent", async () => {
@@ -166,22 +175,22 @@ test("a file over the limit is refused before anything is sent", async () => {
 
 test("files can be pasted, dropped, chosen with /upload, and sent to a thread", async () => {
   const page = await open({}, "discussion");
-  const give = (how: "paste" | "drop", selector: string, types: string[] = []) =>
+  const transfer = (method: "paste" | "drop", selector: string, types: string[] = []) =>
     page.locator(selector).evaluate(
-      (target, [how, types]) => {
+      (target, [method, types]) => {
         const data = new DataTransfer();
-        data.items.add(new File(["soup"], `${[how, ...types].join()}.txt`));
+        data.items.add(new File(["soup"], `${[method, ...types].join()}.txt`));
         for (const type of types) data.setData(type, "soup");
         const options = { bubbles: true, cancelable: true, clipboardData: data, dataTransfer: data };
         target.dispatchEvent(
-          how === "paste" ? new ClipboardEvent(how, options) : new DragEvent(how, options),
+          method === "paste" ? new ClipboardEvent(method, options) : new DragEvent(method, options),
         );
       },
-      [how, types] as const,
+      [method, types] as const,
     );
-  await give("paste", "main textarea", ["text/plain", "text/html"]);
-  await give("paste", "main textarea");
-  await give("drop", ".send-files");
+  await transfer("paste", "main textarea", ["text/plain", "text/html"]);
+  await transfer("paste", "main textarea");
+  await transfer("drop", ".send-files");
   await button(dialog(page), "Send").click();
   await dialog(page).waitFor({ state: "detached" });
 
@@ -193,7 +202,7 @@ test("files can be pasted, dropped, chosen with /upload, and sent to a thread", 
   await dialog(page).waitFor({ state: "detached" });
 
   await button(page, "2 replies").click();
-  await give("drop", ".thread");
+  await transfer("drop", ".thread");
   await button(dialog(page), "Send").click();
   await dialog(page).waitFor({ state: "detached" });
   expect((await sentFiles(page)).map(({ file, in_thread }) => [file.name, in_thread])).toEqual([
@@ -210,7 +219,7 @@ test("an upload continues on another server, and after a reload, without sending
   servers.fault = ({ server, part }) =>
     Number(part) >= 4 ? "hang" : server === 0 && Number(part) >= 2 && "drop";
   await send(page, file("log.pdf", bytes));
-  await expect.poll(() => putParts().sort(), POLL).toEqual(["0", "1", "2", "3", "hashes"]);
+  await expect.poll(() => putParts().sort()).toEqual(["0", "1", "2", "3", "hashes"]);
   await page.getByText(/^Uploading, .* of 3.1 MB$/).waitFor();
   page.on("dialog", (question) => void question.accept());
   servers.fault = () => false;
@@ -221,11 +230,11 @@ test("an upload continues on another server, and after a reload, without sending
   const stored = () =>
     page.evaluate(async () => {
       const done = <T>(request: IDBRequest<T>) =>
-        new Promise<T>((then) => (request.onsuccess = () => then(request.result)));
+        new Promise<T>((callback) => (request.onsuccess = () => callback(request.result)));
       const database = await done(indexedDB.open("chatty uploads"));
       return done(database.transaction("kept").objectStore("kept").count());
     });
-  await expect.poll(stored, POLL).toBe(0);
+  await expect.poll(stored).toBe(0);
 });
 
 test("a refused upload says why and can be retried, and cancelling removes the message", async () => {
@@ -292,7 +301,7 @@ test("the viewer follows the arrow keys, zooms, and closes with Escape, Back or 
   await viewer("one.jpg").waitFor();
   await loaded(page, ".viewer img");
   await page.locator(".viewer img").click();
-  await expect.poll(async () => (await page.locator(".viewer img").boundingBox())?.height, POLL).toBe(1200);
+  await expect.poll(async () => (await page.locator(".viewer img").boundingBox())?.height).toBe(1200);
   await page.keyboard.press("Escape");
   await viewer("one.jpg").waitFor({ state: "detached" });
 
@@ -300,14 +309,37 @@ test("the viewer follows the arrow keys, zooms, and closes with Escape, Back or 
   await viewer("one.jpg").waitFor();
   await page.goBack();
   await viewer("one.jpg").waitFor({ state: "detached" });
+  await page.goForward();
+  await viewer("one.jpg").waitFor();
+  await page.keyboard.press("ArrowRight");
+  await viewer("two.jpg").waitFor();
+  await page.goBack();
+  await viewer("two.jpg").waitFor({ state: "detached" });
+  await viewer("one.jpg").waitFor({ state: "detached" });
 
   await button(page, "View two.jpg").click();
   await viewer("two.jpg").waitFor();
   await page.evaluate(() => {
-    window.fake.place({ room: "room-deck" })?.entries.pop();
+    window.fake.conversation({ room: "room-deck" })?.entries.pop();
     window.fake.changed();
   });
   await viewer("two.jpg").waitFor({ state: "detached" });
+});
+
+test("the viewer's route waits for the file's ticket", async () => {
+  const page = await open();
+  await receivePhotos(page, "one.jpg");
+  await page.evaluate(async () => {
+    const { file, link } = window.fake.conversation({ room: "room-deck" })?.entries.at(-1) ?? {};
+    if (!file || !link) return;
+    const { ticket } = file;
+    file.ticket = null;
+    location.hash += `?viewer=${link}`;
+    await new Promise((resolve) => addEventListener("hashchange", resolve));
+    file.ticket = ticket;
+    window.fake.changed();
+  });
+  await page.getByRole("dialog", { name: "one.jpg" }).waitFor();
 });
 
 test("a phone offers the camera, and swipes through the viewer", async () => {
@@ -343,18 +375,19 @@ test("audio seeks, and continues at the same position on another server", async 
   const audio = page.locator("audio");
   await audio.click({ position: { x: 24, y: 19 } });
   const time = () => audio.evaluate((audio: HTMLAudioElement) => audio.currentTime);
-  await expect.poll(time, POLL).toBeGreaterThan(0);
+  await expect.poll(time).toBeGreaterThan(0);
   await audio.evaluate((audio: HTMLAudioElement) => (audio.currentTime = 500));
-  await expect.poll(time, POLL).toBeGreaterThan(500.1);
+  await expect.poll(time).toBeGreaterThan(500.1);
   expect(await audio.getAttribute("src")).toContain(servers.origins[1]);
 });
 
 test("a video gets a thumbnail, and plays in the viewer", async () => {
   const page = await open();
+  await suspendLongTimers(page);
   await send(page, file("waves.webm", await readFile("src/dev/waves.webm"), "video/webm"));
   await button(page, "Play waves.webm").click();
   const time = () => page.locator("video").evaluate((video: HTMLVideoElement) => video.currentTime);
-  await expect.poll(time, POLL).toBeGreaterThan(0);
+  await expect.poll(time).toBeGreaterThan(0);
   expect((await sentFiles(page))[0]?.file).toMatchObject({
     dimensions: [64, 48],
     thumbnail: expect.any(Array) as unknown,

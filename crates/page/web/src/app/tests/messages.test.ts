@@ -13,6 +13,7 @@ import {
   sentActions,
   site,
   texts,
+  suspendLongTimers,
 } from "./helpers";
 
 const chatty = await site();
@@ -80,7 +81,7 @@ test("the menu offers only what is allowed, and closes if its message is deleted
   await page.getByRole("dialog").waitFor();
   expect(await menuItems(page)).toEqual(["Reply", "Open thread", "Copy text", "Copy link"]);
   await page.evaluate(() => window.fake.own());
-  const id = Number(await message(page, "dinner is at").getAttribute("data-line"));
+  const id = Number(await message(page, "dinner is at").getAttribute("data-entry"));
   await button(page, "Pin").click();
   expect(await sentActions(page)).toContainEqual({ pin: id });
   await clickAction(message(page, "dinner is at"), "More actions");
@@ -99,7 +100,10 @@ test("a reply shows its parent in the composer, and its quote leads there", asyn
     .getByRole("link", { name: /^In reply to cook/ })
     .click();
   expect(await page.locator(".target .text").textContent()).toBe("@bosun dinner is at seven.");
-  expect([await page.getByText("Replying to").count(), new URL(page.url()).hash]).toEqual([0, ""]);
+  expect([await page.getByText("Replying to").count(), new URL(page.url()).hash]).toEqual([
+    0,
+    "#/room/room-deck",
+  ]);
 });
 
 test("a reaction shows who reacted, and a click toggles it", async () => {
@@ -159,6 +163,7 @@ test("a long press opens a message's menu or its reactions, and a tap does not",
 
 test("a message's text and link can be copied, and the link opens in the same tab", async () => {
   const page = await chatty.open(DISCUSSION, { permissions: ["clipboard-read", "clipboard-write"] });
+  await suspendLongTimers(page);
   const copy = async (what: string, confirmation: string) => {
     await clickAction(message(page, "Gale warning"), "More actions");
     await button(page, what).click();
@@ -186,7 +191,7 @@ test("formatted text becomes elements, and a labelled link shows where it leads"
   );
   expect(parts).toEqual([["south-west"], ["imminent"], ["Swim"], ["Close the hatches"], ["(example.org)"]]);
   await page.evaluate(() => {
-    const [first] = window.fake.place({ room: "room-deck" })?.entries ?? [];
+    const [first] = window.fake.conversation({ room: "room-deck" })?.entries ?? [];
     const labelled_link = { label: [{ text: "<img src=x>" }], url: "javascript:alert(1)" };
     if (first) window.fake.put({ ...first, id: 9999, text: [{ labelled_link }] });
   });
@@ -203,7 +208,7 @@ test("the typing indicator moves nothing", async () => {
     [["cook", "mate", "radio"], "Several people are typing…"],
   ] as const) {
     await page.evaluate((typing) => {
-      Object.assign(window.fake.place({ room: "room-deck" }) ?? {}, { typing });
+      Object.assign(window.fake.conversation({ room: "room-deck" }) ?? {}, { typing });
       window.fake.changed();
     }, typing);
     await page.getByText(text).waitFor();

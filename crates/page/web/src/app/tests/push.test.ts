@@ -16,7 +16,7 @@ const IPHONE = {
  * Runs in the page: replaces the service worker and the permission prompt. The `n`th subscription's endpoint is
  * `endpoint-n`, and it survives a reload.
  */
-function stubBrowser(answer: NotificationPermission) {
+function stubBrowser(response: NotificationPermission) {
   const stored = sessionStorage;
   const current = () => {
     const endpoint = stored.getItem("endpoint");
@@ -38,8 +38,8 @@ function stubBrowser(answer: NotificationPermission) {
   Object.defineProperty(navigator, "serviceWorker", { value: Object.assign(new EventTarget(), { ready }) });
   Object.defineProperty(Notification, "permission", { get: () => stored.getItem("permission") ?? "default" });
   Notification.requestPermission = () => {
-    stored.setItem("permission", answer);
-    return Promise.resolve(answer);
+    stored.setItem("permission", response);
+    return Promise.resolve(response);
   };
 }
 
@@ -59,17 +59,16 @@ async function report(page: Page, push: Partial<Window["fake"]["push"]>): Promis
 }
 
 /** Opens the app in its own browser context, on servers that offer push. */
-async function open(options = {}, answer: NotificationPermission = "granted"): Promise<Page> {
+async function open(options = {}, response: NotificationPermission = "granted"): Promise<Page> {
   const page = await chatty.open("/", { locale: "en", ...options });
-  await page.addInitScript(stubBrowser, answer);
+  await page.addInitScript(stubBrowser, response);
   await page.reload();
   await report(page, { key: "04ab" });
   return page;
 }
 
 const subscribed = (nth: number) => ({ subscribe_push: [`endpoint-${String(nth)}`, "04ff", "0a"] });
-const sends = (page: Page, action: object) =>
-  expect.poll(() => sentActions(page), { timeout: 20_000 }).toContainEqual(action);
+const sends = (page: Page, action: object) => expect.poll(() => sentActions(page)).toContainEqual(action);
 const notificationSwitch = (page: Page) => page.getByRole("switch", { name: /^Notify me of mentions/ });
 const openSettings = (page: Page) => button(page, "bosun profile and settings").click();
 
@@ -138,7 +137,7 @@ test("the room menu turns on notifications for all messages", async () => {
   const page = await chatty.open();
   await button(page, "About deck").click();
   await page.getByRole("switch", { name: "Notify me of all messages" }).click();
-  expect(await sentActions(page)).toContainEqual({ run_command: "/notify all" });
+  expect(await sentActions(page)).toContainEqual({ request: { set_notify_all: true } });
 });
 
 test("an iPhone explains the Home Screen, and has a guest set a password first", async () => {

@@ -8,6 +8,7 @@ import { Database, UPLOADS_DATABASE } from "../database.js";
 import { Session } from "../session.js";
 import { Browser, type Page } from "../../dev/fake-browser.js";
 import { NO_GUESTS, FakeServers } from "../../dev/fake-servers.js";
+import { WAIT_MS } from "../../dev/timeouts.js";
 
 const [S1, S2] = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
 const viewport = { count: 20, last: null };
@@ -15,10 +16,17 @@ let servers: FakeServers;
 let browser: Browser;
 
 beforeAll(() => {
+  // This clock only advances while the process runs, so a stalled machine trips none of the session's timeouts.
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"], shouldAdvanceTime: true });
   initSync({ module: readFileSync("machine/chatty_page_bg.wasm") });
 });
 
 beforeEach(() => {
+  vi.spyOn(AbortSignal, "timeout").mockImplementation((ms) => {
+    const controller = new AbortController();
+    setTimeout(() => controller.abort(), ms);
+    return controller.signal;
+  });
   servers = new FakeServers();
   browser = new Browser(servers);
 });
@@ -28,8 +36,8 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** Waits for an assertion to pass. The long timeout allows for busy machines. */
-const until = (fact: () => void) => vi.waitFor(fact, { interval: 5, timeout: 30_000 });
+/** Waits for an assertion to pass. */
+const until = (assertion: () => void) => vi.waitFor(assertion, { interval: 5, timeout: WAIT_MS });
 
 async function open(page: Page): Promise<Session> {
   const session = await Session.open({}, page);
@@ -77,13 +85,13 @@ test("a tab learns a new server when it reconnects, and reloads to use it once a
 test("a session on a slow connection still learns the other servers and fails over", async () => {
   // Responses take three seconds, so any shorter timeout expires.
   vi.spyOn(AbortSignal, "timeout").mockImplementation((ms) => {
-    const line = new AbortController();
-    if (ms <= 3000) line.abort();
-    return line.signal;
+    const controller = new AbortController();
+    if (ms <= 3000) controller.abort();
+    return controller.signal;
   });
   const page = browser.open(S1);
-  page.fetch = (url: string, how?: RequestInit) =>
-    how?.signal?.aborted ? Promise.reject(new Error("given up")) : servers.fetch(url);
+  page.fetch = (url: string, options?: RequestInit) =>
+    options?.signal?.aborted ? Promise.reject(new Error("given up")) : servers.fetch(url);
   await open(page);
   servers.kill(S1);
   await until(() => expect(servers.opened).toHaveLength(2));
@@ -205,11 +213,17 @@ test("a restarted session knows that its tab is hidden", async () => {
   expect(hidden).toHaveBeenCalledTimes(2);
 });
 
-test("room names are normalized with the browser's Unicode tables", async () => {
+test("room names are normalized", async () => {
   const session = await open(browser.open(S1));
   for (const name of ["Cafe\u0301", "\uff23AF\u00c9"]) session.act({ open_by_name: name });
   await until(() => expect(session.show(viewport).active?.name).toBe("Cafe\u0301"));
   expect(session.show(viewport).conversations).toHaveLength(2);
+});
+
+test("any text reaches the state machine, and half of an emoji is replaced", async () => {
+  const session = await open(browser.open(S1));
+  session.act({ set_draft: '"a\\b"\n🦀 שלום \ud83d!' });
+  expect(session.show(viewport).active?.draft).toBe('"a\\b"\n🦀 שלום \ufffd!');
 });
 
 test("the app opens even if storage is blocked", async () => {

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::{MaskList, ModeChanged, RoomMode, account_mask, banned_account, settings};
 use crate::chat::Chat;
-use crate::chat::features::kept::{
+use crate::chat::register_kinds::{
     BANS, DELETED_ACCOUNT, ERASED_ACCOUNT, QUIET, ROOM, ROOM_MASKS, ROOM_MODES, VOICED,
 };
 use crate::chat::rooms::Rooms;
@@ -105,6 +105,6 @@ fn entry(rooms: &Rooms, now_ms: u64, room: RoomId, change: &Change) -> Option<Ro
         _ => return None,
     };
     let is_listed = masks::contains(rooms, room, list, &mask)
-        || banned_account(rooms, now_ms, room, (list, &mask)).is_some();
+        || banned_account(rooms, now_ms, room, list, &mask).is_some();
     Some(RoomMode::Mask(list, mask, is_listed))
 }

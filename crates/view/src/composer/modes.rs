@@ -1,0 +1,102 @@
+//! The composer's modes, in which the draft is an edit or a reply.
+
+use chatty_core::types::message::{MessageRef, Reply};
+
+use crate::composer::Composer;
+use crate::conversations::state::Conversation;
+use crate::conversations::{Conversations, entry_text};
+use crate::messages::Messages;
+use crate::model::{ConversationId, EntryId};
+use crate::session::Session;
+
+/// What the draft is for, other than a new message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Mode {
+    Edit(Editing),
+    Reply(Reply),
+}
+
+/// An edit in progress.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Editing {
+    pub(crate) entry: EntryId,
+    pub(crate) message: MessageRef,
+    /// The draft that was set aside.
+    draft: String,
+    /// What that draft replies to.
+    pub(crate) reply: Option<Reply>,
+}
+
+impl Conversation {
+    /// Ends an edit, which brings back the previous draft, or else makes the draft an ordinary message.
+    pub(crate) fn end_composer_mode(&mut self) {
+        if let Some(Mode::Edit(Editing { draft, reply, .. })) = self.composer_mode.take() {
+            (self.draft, self.composer_mode) = (draft, reply.map(Mode::Reply));
+        }
+    }
+
+    /// The draft of a new message. An edit is never saved: after a restart it would be sent as a new message.
+    pub(crate) fn lasting_draft(&self) -> &str {
+        match &self.composer_mode {
+            Some(Mode::Edit(editing)) => &editing.draft,
+            _ => &self.draft,
+        }
+    }
+}
+
+impl Composer {
+    /// The active conversation's composer mode, unless the input is waiting for a lookup.
+    pub(crate) fn mode<'a>(&self, conversations: &'a Conversations) -> Option<&'a Mode> {
+        let conversation =
+            conversations.get(&conversations.active_id()?).filter(|_| self.awaits().is_none());
+        conversation?.composer_mode.as_ref()
+    }
+
+    pub(crate) fn start_edit(
+        &self,
+        id: EntryId,
+        messages: &Messages,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let Some((conv, message)) =
+            messages.editable(id, conversations, session).filter(|_| self.awaits().is_none())
+        else {
+            return;
+        };
+        let Some(conversation) = conversations.get_mut(&conv) else { return };
+        let Some(entry) = conversation.entry(id) else { return };
+        let text = entry_text::as_typed(entry.kind, &entry.text);
+        let draft = std::mem::replace(&mut conversation.draft, text);
+        let (draft, reply) = match conversation.composer_mode.take() {
+            Some(Mode::Edit(previous)) => (previous.draft, previous.reply),
+            Some(Mode::Reply(reply)) => (draft, Some(reply)),
+            None => (draft, None),
+        };
+        conversation.composer_mode = Some(Mode::Edit(Editing { entry: id, message, draft, reply }));
+        conversation.is_confirming = false;
+    }
+}
+
+impl Conversations {
+    pub(crate) fn start_reply(&mut self, id: EntryId) {
+        let Some((conv, reply)) = self.reply_to(id) else { return };
+        if let Some(conversation) = self.get_mut(&conv) {
+            conversation.end_composer_mode();
+            conversation.composer_mode = Some(Mode::Reply(reply));
+        }
+    }
+
+    pub(crate) fn cancel_composer_mode(&mut self) {
+        if let Some(conversation) = self.active_mut() {
+            conversation.end_composer_mode();
+        }
+    }
+
+    pub(crate) fn take_reply(&mut self, conv: ConversationId) -> Option<Reply> {
+        let mode = &mut self.get_mut(&conv)?.composer_mode;
+        let &Mode::Reply(reply) = mode.as_ref()? else { return None };
+        *mode = None;
+        Some(reply)
+    }
+}
