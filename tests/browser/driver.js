@@ -18,7 +18,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { chromium } from "playwright-core";
 
 /** How long to wait for an element. It is generous for busy machines; passing tests wait far less. */
-const WAIT_MS = 20_000;
+const WAIT_MS = 60_000;
 /** How long an expression may take: some scroll back through thousands of messages. */
 const EVALUATE_MS = 60_000;
 

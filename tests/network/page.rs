@@ -133,8 +133,8 @@ impl Machines {
         [&[BROWSER, COMES][..], life, &[SAID]].concat().iter().for_each(|steps| self.types(steps));
         let out = self.run();
         println!("{}", under(&out, "the page"));
-        let said = under(&out, "said").lines().skip(1);
-        said.map(|text| text.trim_start_matches("\"text\":").trim_matches('"').into()).collect()
+        let sent = under(&out, "said").lines().skip(1);
+        sent.map(|text| text.trim_start_matches("\"text\":").trim_matches('"').into()).collect()
     }
 }
 
@@ -145,8 +145,8 @@ fn web_app_behind_shared_hostname_survives_failover_and_network_change() {
     }
     let mut machines = Machines::new();
     machines.types_block("docs/web-hosting.md", "page.toml");
-    let said = machines.live(OWN, &[KILLED, ELSEWHERE]);
-    assert_eq!(said, ["Is anybody here?", "And now?", "Not said yet.", "Half a sentence."]);
+    let sent = machines.live(OWN, &[KILLED, ELSEWHERE]);
+    assert_eq!(sent, ["Is anybody here?", "And now?", "Not said yet.", "Half a sentence."]);
 }
 
 mod long {

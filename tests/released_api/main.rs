@@ -98,11 +98,11 @@ fn a_bot_written_for_the_released_library_answers_and_leaves() {
         let done = runtime.block_on(bot(dir.to_str().expect("a readable path"), account));
         done.map_err(|error| error.to_string())
     });
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let tail = ann.tail("lobby");
     ann.wait_sees("echo", "lobby");
 
-    ann.say("lobby", "!echo hello");
+    ann.send("lobby", "!echo hello");
     assert_eq!(tail.shows("ann: hello").1["nick"], "echo");
     ann.ok(&["dm", "echo", "leave"]);
     assert_eq!(running.join().expect("it does not panic"), Ok(()));

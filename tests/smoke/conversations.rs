@@ -8,10 +8,10 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 /// Returns the nicks in a room as seen by one server, each with the servers it is connected to.
-fn who(person: &TestUser, room: &str) -> Vec<(String, Vec<String>)> {
+fn who(user: &TestUser, room: &str) -> Vec<(String, Vec<String>)> {
     let name = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let servers = |value: &Value| value.as_array().cloned().unwrap_or_default();
-    let people = person.ok(&["who", room]);
+    let people = user.ok(&["who", room]);
     let mut people: Vec<_> = people
         .iter()
         .map(|p| (name(&p["nick"]), servers(&p["servers"]).iter().map(name).collect()))
@@ -33,12 +33,12 @@ fn three_users_on_three_servers_share_conversation() {
     let cluster = TestCluster::up(3);
     let people: Vec<_> = [("ann", "s1"), ("bob", "s2"), ("cyn", "s3")]
         .iter()
-        .map(|(nick, server)| cluster.person(nick).on(server))
+        .map(|(nick, server)| cluster.user(nick).on(server))
         .collect();
-    let tails: Vec<_> = people.iter().map(|person| person.tail("lobby")).collect();
+    let tails: Vec<_> = people.iter().map(|user| user.tail("lobby")).collect();
 
-    for (person, line) in people.iter().zip(["hello", "hello, Ann", "good day, both"]) {
-        let receipt = person.say("lobby", line);
+    for (user, line) in people.iter().zip(["hello", "hello, Ann", "good day, both"]) {
+        let receipt = user.send("lobby", line);
         assert_eq!(receipt["level"], "replicated", "{receipt}");
         assert!(receipt["replicas"].as_u64() >= Some(2), "{receipt}");
         for tail in &tails {
@@ -50,10 +50,10 @@ fn three_users_on_three_servers_share_conversation() {
     assert_eq!(texts(&history), ["hello", "hello, Ann", "good day, both"]);
     for tail in &tails {
         let shown = tail.sorted();
-        for (shown, kept) in shown.iter().zip(&history) {
+        for (shown, retained) in shown.iter().zip(&history) {
             for name in ["room", "mid", "key", "nick", "text", "time"] {
-                assert!(!kept[name].is_null(), "history prints {name}: {kept}");
-                assert_eq!(shown[name], kept[name], "{name}, as tail and as history print it");
+                assert!(!retained[name].is_null(), "history prints {name}: {retained}");
+                assert_eq!(shown[name], retained[name], "{name}, as tail and as history print it");
             }
         }
         assert_eq!(shown.len(), history.len());
@@ -64,13 +64,13 @@ fn three_users_on_three_servers_share_conversation() {
 #[test]
 fn rooms_are_independent() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s2"));
-    let (tea, coffee) = (bob.tail("tea"), cluster.person("cyn").on("s3").tail("coffee"));
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s2"));
+    let (tea, coffee) = (bob.tail("tea"), cluster.user("cyn").on("s3").tail("coffee"));
 
     // All go through one server, in order, so a message in the wrong room would appear before the
     // next one.
     for (room, line) in [("tea", "green"), ("coffee", "black"), ("tea", "white")] {
-        ann.say(room, line);
+        ann.send(room, line);
     }
     coffee.shows("black");
     tea.shows("white");
@@ -83,12 +83,12 @@ fn rooms_are_independent() {
 #[test]
 fn one_tail_shows_several_rooms() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    ann.say("tea", "green");
-    ann.say("coffee", "black");
+    let ann = cluster.user("ann");
+    ann.send("tea", "green");
+    ann.send("coffee", "black");
     cluster.wait_converged();
     let mut both =
-        cluster.person("bob").tail_with(&["tea", "coffee", "--last", "5", "--until-idle", "1"]);
+        cluster.user("bob").tail_with(&["tea", "coffee", "--last", "5", "--until-idle", "1"]);
     assert!(both.wait_end().success());
     let mut rooms: Vec<_> = both.messages().iter().map(|m| m["room"].clone()).collect();
     rooms.sort_by_key(Value::to_string);
@@ -98,10 +98,10 @@ fn one_tail_shows_several_rooms() {
 #[test]
 fn join_and_leave_apply_on_every_server() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann").on("s1");
+    let ann = cluster.user("ann").on("s1");
     ann.ok(&["join", "garden"]);
     for server in cluster.names() {
-        let watcher = cluster.person("watcher").on(&server);
+        let watcher = cluster.user("watcher").on(&server);
         eventually_equal("ann is a member", &vec!["ann".to_owned()], || {
             who(&watcher, "garden").into_iter().map(|(nick, _)| nick).collect()
         });
@@ -111,7 +111,7 @@ fn join_and_leave_apply_on_every_server() {
 
     ann.ok(&["leave", "garden"]);
     for server in cluster.names() {
-        let watcher = cluster.person("watcher").on(&server);
+        let watcher = cluster.user("watcher").on(&server);
         eventually_equal("nobody is there", &Vec::new(), || who(&watcher, "garden"));
     }
 }
@@ -121,13 +121,13 @@ fn participants_are_listed_with_their_servers() {
     let cluster = TestCluster::up(3);
     let _tails: Vec<_> = [("ann", "s1"), ("bob", "s2"), ("cyn", "s3")]
         .iter()
-        .map(|(nick, server)| cluster.person(nick).on(server).tail("lobby"))
+        .map(|(nick, server)| cluster.user(nick).on(server).tail("lobby"))
         .collect();
     let all = ["ann", "bob", "cyn"].iter().zip(["s1", "s2", "s3"]);
     let all: Vec<_> =
         all.map(|(nick, server)| (nick.to_string(), vec![server.to_string()])).collect();
     for server in cluster.names() {
-        let watcher = cluster.person("watcher").on(&server);
+        let watcher = cluster.user("watcher").on(&server);
         eventually_equal("all three, each on its server", &all, || who(&watcher, "lobby"));
     }
 }
@@ -135,14 +135,14 @@ fn participants_are_listed_with_their_servers() {
 #[test]
 fn tail_is_participant_while_running_and_send_and_history_do_not_join() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann").on("s1");
-    ann.say("lobby", "passing by");
+    let ann = cluster.user("ann").on("s1");
+    ann.send("lobby", "passing by");
     assert_eq!(texts(&ann.ok(&["history", "lobby", "--last", "1"])), ["passing by"]);
-    let watcher = cluster.person("watcher").on("s2");
+    let watcher = cluster.user("watcher").on("s2");
     cluster.wait_converged();
     assert_eq!(who(&watcher, "lobby"), [], "neither sent a member");
 
-    let mut tail = cluster.person("bob").on("s3").tail("lobby");
+    let mut tail = cluster.user("bob").on("s3").tail("lobby");
     watcher.wait_sees("bob", "lobby");
     tail.signal(Signal::SIGINT);
     assert!(tail.wait_end().success());
@@ -155,19 +155,19 @@ fn tail_is_participant_while_running_and_send_and_history_do_not_join() {
 #[test]
 fn join_and_tail_show_recent_messages_first() {
     let cluster = TestCluster::up(1);
-    let mut flow = cluster.person("ann").flow("lobby");
+    let mut sender = cluster.user("ann").sender("lobby");
     for i in 0..20 {
-        flow.send_line(&format!("line {i}"));
+        sender.send_line(&format!("line {i}"));
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert!(sender.finish().success(), "{}", sender.stderr());
 
-    let tail = cluster.person("bob").tail_with(&["lobby", "--last", "3"]);
+    let tail = cluster.user("bob").tail_with(&["lobby", "--last", "3"]);
     tail.shows("line 19");
-    cluster.person("ann").say("lobby", "and on");
+    cluster.user("ann").send("lobby", "and on");
     tail.shows("and on");
     assert_eq!(texts(&tail.sorted()), ["line 17", "line 18", "line 19", "and on"]);
 
-    let joined = cluster.person("cyn").ok(&["join", "lobby", "--last", "2"]);
+    let joined = cluster.user("cyn").ok(&["join", "lobby", "--last", "2"]);
     let shown: Vec<_> = joined.iter().filter(|o| o.get("type").is_none()).cloned().collect();
     assert_eq!(texts(&shown), ["line 19", "and on"]);
 }
@@ -177,35 +177,35 @@ fn history_paginates_past_server_limit_and_stops_at_start() {
     let cluster = TestCluster::up(1);
     let limit = usize::try_from(PAGE_LINES_MAX).expect("small");
     let count = 2 * limit + 100;
-    let mut flow = cluster.person("ann").flow("lobby");
+    let mut sender = cluster.user("ann").sender("lobby");
     for i in 0..count {
-        flow.send_line(&format!("line {i}"));
+        sender.send_line(&format!("line {i}"));
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert!(sender.finish().success(), "{}", sender.stderr());
     let all = cluster.converged_history("lobby");
     let once: BTreeSet<_> = all.iter().map(text).collect();
     assert_eq!((all.len(), once.len()), (count, count), "all, each once");
     assert!(all.windows(2).all(|two| key(&two[0]) < key(&two[1])), "keys sort bytewise");
 
     for last in [0, 1, limit, limit + 1, count] {
-        let page = cluster.person("bob").ok(&["history", "lobby", "--last", &last.to_string()]);
+        let page = cluster.user("bob").ok(&["history", "lobby", "--last", &last.to_string()]);
         assert_eq!(page, all[count - last..], "--last {last}");
     }
-    let empty = cluster.person("bob").ok(&["history", "nobody-was-here", "--last", "5"]);
+    let empty = cluster.user("bob").ok(&["history", "nobody-was-here", "--last", "5"]);
     assert_eq!(empty, Vec::<Value>::new());
 }
 
 #[test]
 fn nick_conflict_gives_later_user_another_nick() {
     let cluster = TestCluster::up(3);
-    let _ann = cluster.person("ann").on("s1").tail("lobby");
+    let _ann = cluster.user("ann").on("s1").tail("lobby");
     // A different user with the same name and a separate account.
     let file = cluster.folder().join("other-ann");
     let file = file.to_str().expect("a readable path");
-    let other = cluster.person("ann").on("s2");
+    let other = cluster.user("ann").on("s2");
     let other = other.tail_with(&["lobby", "--identity", file]);
 
-    let watcher = cluster.person("watcher").on("s3");
+    let watcher = cluster.user("watcher").on("s3");
     let nicks = eventually("two people, two nicks", SHORT, || {
         let nicks: Vec<_> = who(&watcher, "lobby").into_iter().map(|(nick, _)| nick).collect();
         // A user appears as a guest until their nick has replicated.
@@ -215,24 +215,24 @@ fn nick_conflict_gives_later_user_another_nick() {
     assert_eq!(nicks[0], "ann");
     assert!(nicks[1].starts_with("ann~"), "{nicks:?}");
     eventually("the second one is told", SHORT, || {
-        let told = format!("{:?} {}", other.objects(), other.stderr());
-        told.contains(&nicks[1]).then_some(()).ok_or(told)
+        let reported = format!("{:?} {}", other.objects(), other.stderr());
+        reported.contains(&nicks[1]).then_some(()).ok_or(reported)
     });
 }
 
 #[test]
 fn nick_change_is_visible_to_everyone() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann").on("s1");
+    let ann = cluster.user("ann").on("s1");
     let tail = ann.tail("lobby");
-    let bob = cluster.person("bob").on("s2").tail("lobby");
+    let bob = cluster.user("bob").on("s2").tail("lobby");
     ann.ok(&["nick", "anna"]);
 
-    let watcher = cluster.person("watcher").on("s3");
+    let watcher = cluster.user("watcher").on("s3");
     eventually_equal("the new name", &vec!["anna".to_owned(), "bob".to_owned()], || {
         who(&watcher, "lobby").into_iter().map(|(nick, _)| nick).collect()
     });
-    ann.say("lobby", "it is me");
+    ann.send("lobby", "it is me");
     assert_eq!(bob.shows("it is me").1["nick"], "anna");
     tail.shows("it is me");
 }
@@ -240,13 +240,13 @@ fn nick_change_is_visible_to_everyone() {
 #[test]
 fn account_persists_across_runs() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.on("s1").ok(&["join", "garden"]);
     cluster.ok(&["kill", "s1"]);
     ann.on("s2").ok(&["join", "garden"]);
-    ann.on("s3").say("garden", "me again");
+    ann.on("s3").send("garden", "me again");
 
-    let people = who(&cluster.person("watcher").on("s2"), "garden");
+    let people = who(&cluster.user("watcher").on("s2"), "garden");
     assert_eq!(people.len(), 1, "one member: {people:?}");
     assert_eq!(people[0].0, "ann");
 }
@@ -254,18 +254,18 @@ fn account_persists_across_runs() {
 #[test]
 fn topics_replicate_between_servers() {
     let cluster = TestCluster::up(3);
-    cluster.person("ann").on("s1").ok(&["join", "lobby"]);
-    let bob = cluster.person("bob").on("s2").tail("lobby");
-    cluster.person("ann").on("s1").ok(&["topic", "lobby", "tea at five"]);
+    cluster.user("ann").on("s1").ok(&["join", "lobby"]);
+    let bob = cluster.user("bob").on("s2").tail("lobby");
+    cluster.user("ann").on("s1").ok(&["topic", "lobby", "tea at five"]);
 
     for server in cluster.names() {
         eventually_equal("the topic", &serde_json::json!("tea at five"), || {
-            let answer = cluster.person("cyn").on(&server).ok(&["topic", "lobby"]);
+            let answer = cluster.user("cyn").on(&server).ok(&["topic", "lobby"]);
             answer.first().map_or(Value::Null, |answer| answer["topic"].clone())
         });
     }
-    let told = cluster.person("cyn").ok(&["topic", "lobby"]);
-    assert!(told[0]["nick"] == "ann" && told[0]["time"].is_string(), "{told:?}");
+    let reported = cluster.user("cyn").ok(&["topic", "lobby"]);
+    assert!(reported[0]["nick"] == "ann" && reported[0]["time"].is_string(), "{reported:?}");
     let shown = bob.wait_for_object("the new topic", |o| o.to_string().contains("tea at five"));
     assert!(shown.get("type").is_some(), "no message: {shown}");
 }
@@ -273,15 +273,15 @@ fn topics_replicate_between_servers() {
 #[test]
 fn kick_shows_reason_and_lasts_until_rejoin() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s2"));
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s2"));
     ann.ok(&["join", "lobby"]); // creates the room, with ann as founder
     cluster.wait_converged(); // or bob's server would create it too
     bob.ok(&["join", "lobby"]);
-    let watcher = cluster.person("cyn").on("s3").tail("lobby");
+    let watcher = cluster.user("cyn").on("s3").tail("lobby");
     // Without a second room, the tail would exit on the kick.
     let kicked = bob.tail_with(&["lobby", "garden"]);
     bob.wait_seen_in("garden");
-    ann.say("lobby", "all are here");
+    ann.send("lobby", "all are here");
     for tail in [&watcher, &kicked] {
         tail.shows("all are here");
     }
@@ -295,18 +295,18 @@ fn kick_shows_reason_and_lasts_until_rejoin() {
             tail.wait_for_object("the kick and its reason", |o| o.to_string().contains("too loud"));
         assert!(shown.get("type").is_some(), "no message: {shown}");
     }
-    ann.say("lobby", "after the kick");
+    ann.send("lobby", "after the kick");
     watcher.shows("after the kick");
 
     // The kick also persists across a failover.
     cluster.ok(&["kill", "s2"]);
     for (lobby, garden) in [("after the fail-over", "here"), ("and later", "still here")] {
-        ann.say("lobby", lobby);
-        ann.say("garden", garden);
+        ann.send("lobby", lobby);
+        ann.send("garden", garden);
         watcher.shows(lobby);
         kicked.shows(garden);
     }
-    let out = cluster.person("watcher").on("s1");
+    let out = cluster.user("watcher").on("s1");
     assert!(who(&out, "lobby").iter().all(|(nick, _)| nick != "bob"), "bob stays out");
     assert_eq!(texts(&kicked.messages()), ["all are here", "here", "still here"]);
 
@@ -322,14 +322,14 @@ fn kick_shows_reason_and_lasts_until_rejoin() {
 #[test]
 fn direct_message_is_visible_only_to_recipient() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann").on("s1");
-    let bob = cluster.person("bob").on("s2").tail("lobby");
-    let cyn = cluster.person("cyn").on("s3").tail("lobby");
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s2").tail("lobby");
+    let cyn = cluster.user("cyn").on("s3").tail("lobby");
     cluster.wait_converged();
 
     ann.ok(&["dm", "bob", "a secret"]);
     bob.shows("a secret");
-    ann.say("lobby", "in public");
+    ann.send("lobby", "in public");
     cyn.shows("in public");
     bob.shows("in public");
 
@@ -337,7 +337,7 @@ fn direct_message_is_visible_only_to_recipient() {
     assert!(!seen_by_cyn.contains("a secret"), "{seen_by_cyn}");
     for server in cluster.names() {
         assert_eq!(texts(&cluster.history(&server, "lobby")), ["in public"]);
-        let rooms = cluster.person("cyn").on(&server).ok(&["rooms"]);
+        let rooms = cluster.user("cyn").on(&server).ok(&["rooms"]);
         let names: Vec<_> = rooms.iter().map(|room| room["room"].clone()).collect();
         assert_eq!(names, ["lobby"], "direct messages are no room to be listed");
     }
@@ -346,7 +346,7 @@ fn direct_message_is_visible_only_to_recipient() {
 #[test]
 fn direct_message_reaches_offline_user_later() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob"));
     bob.on("s2").ok(&["join", "lobby"]); // and goes away
     cluster.wait_converged();
     ann.ok(&["dm", "bob", "call me"]);
@@ -364,9 +364,9 @@ fn direct_message_reaches_offline_user_later() {
 #[test]
 fn direct_message_reaches_user_during_failover() {
     let cluster = TestCluster::up(3);
-    let bob = cluster.person("bob").on("s2").tail("lobby");
+    let bob = cluster.user("bob").on("s2").tail("lobby");
     cluster.wait_converged();
     cluster.ok(&["kill", "s2"]);
-    cluster.person("ann").on("s1").ok(&["dm", "bob", "still there?"]);
+    cluster.user("ann").on("s1").ok(&["dm", "bob", "still there?"]);
     bob.shows("still there?");
 }

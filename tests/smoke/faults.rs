@@ -11,20 +11,20 @@ use serde_json::Value;
 const ROOM: &str = "lobby";
 
 /// One reader and one sender on each of the three servers.
-struct Crowd {
+struct Clients {
     tails: Vec<Tail>,
     load: Load,
 }
 
-impl Crowd {
+impl Clients {
     fn gather(cluster: &TestCluster) -> Self {
-        let reader = |s: &String| cluster.person(&format!("reader-{s}")).on(s).tail(ROOM);
+        let reader = |s: &String| cluster.user(&format!("reader-{s}")).on(s).tail(ROOM);
         let tails = cluster.names().iter().map(reader).collect();
         Self { tails, load: Load::start(cluster, ROOM) }
     }
 
     /// Sends the given number of messages.
-    fn say(&mut self, lines: usize) {
+    fn send(&mut self, lines: usize) {
         self.load.send(lines, || true);
     }
 
@@ -57,23 +57,23 @@ fn assert_each_once(history: &[Value], acknowledged: &BTreeSet<String>) {
 #[test]
 fn server_kill_at_200_messages_per_second_causes_no_loss_or_duplicates() {
     let cluster = TestCluster::up(3);
-    let mut crowd = Crowd::gather(&cluster);
+    let mut clients = Clients::gather(&cluster);
 
-    crowd.say(600);
+    clients.send(600);
     cluster.signal("s2", Signal::SIGKILL);
-    crowd.say(1000);
-    let acknowledged = crowd.finish();
+    clients.send(1000);
+    let acknowledged = clients.finish();
 
     assert!(cluster.status_of("s2")["state"] == "down", "s2 was killed and nothing restarted it");
     let (s1, s3) = (cluster.history("s1", ROOM), cluster.history("s3", ROOM));
     assert_each_once(&s1, &acknowledged);
     assert_eq!(s1, s3, "the survivors have the same history");
-    crowd.all_show(&s1);
+    clients.all_show(&s1);
 
     cluster.ok(&["start", "s2"]);
     let history = cluster.converged_history(ROOM);
     assert_each_once(&history, &acknowledged);
-    crowd.all_show(&history);
+    clients.all_show(&history);
 }
 
 /// Returns all server PIDs so that they can be killed with no delay. A message acknowledged a
@@ -93,10 +93,11 @@ fn kill_at_once(processes: &[Pid]) {
 fn replicated_messages_survive_killing_all_servers() {
     let cluster = TestCluster::up(3);
     let servers = processes(&cluster);
-    let mut crowd = Crowd::gather(&cluster);
-    crowd.say(500);
+    let mut clients = Clients::gather(&cluster);
+    clients.send(500);
     eventually("some are replicated", LONG, || {
-        let count: usize = crowd.load.flows.iter().map(|flow| flow.replicated_texts().len()).sum();
+        let count: usize =
+            clients.load.flows.iter().map(|sender| sender.replicated_texts().len()).sum();
         (count >= 200).then_some(()).ok_or_else(|| count.to_string())
     });
 
@@ -106,24 +107,24 @@ fn replicated_messages_survive_killing_all_servers() {
 
     // The senders are still running. They reconnect and resend pending messages, but not replicated
     // ones.
-    let acknowledged = crowd.finish();
+    let acknowledged = clients.finish();
     let history = cluster.converged_history(ROOM);
     assert_each_once(&history, &acknowledged);
-    crowd.all_show(&history);
+    clients.all_show(&history);
 }
 
 #[test]
 fn replicated_messages_survive_killing_all_servers_and_clients() {
     let cluster = TestCluster::up(3);
     let servers = processes(&cluster);
-    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
+    let mut sender = cluster.user("ann").on("s1").sender(ROOM);
     for i in 0..300 {
-        flow.send_line(&format!("message {i}"));
+        sender.send_line(&format!("message {i}"));
     }
-    flow.replicated(100);
-    let replicated: BTreeSet<String> = flow.replicated_texts().into_iter().collect();
+    sender.replicated(100);
+    let replicated: BTreeSet<String> = sender.replicated_texts().into_iter().collect();
     kill_at_once(&servers);
-    drop(flow); // its outbox is gone, too
+    drop(sender); // its outbox is gone, too
 
     cluster.start_all();
 
@@ -134,11 +135,11 @@ fn replicated_messages_survive_killing_all_servers_and_clients() {
 #[test]
 fn wiped_server_recovers_all_data() {
     let cluster = TestCluster::up(3);
-    let mut flow = cluster.person("ann").on("s2").flow(ROOM);
+    let mut sender = cluster.user("ann").on("s2").sender(ROOM);
     for i in 0..500 {
-        flow.send_line(&format!("message {i}"));
+        sender.send_line(&format!("message {i}"));
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert!(sender.finish().success(), "{}", sender.stderr());
     let before = cluster.converged_history(ROOM);
     let disk = cluster.status_of("s2")["disk"].clone();
 
@@ -153,11 +154,11 @@ fn wiped_server_recovers_all_data() {
 #[test]
 fn stopped_server_stays_stopped_after_wipe_and_recovers() {
     let cluster = TestCluster::with_fixed_list(3);
-    cluster.person("ann").say(ROOM, "before");
+    cluster.user("ann").send(ROOM, "before");
     cluster.ok(&["stop", "s3"]);
     cluster.ok(&["wipe", "s3"]);
     assert!(!cluster.script(&["pid", "s3"]).status.success(), "it is still stopped");
-    cluster.person("ann").say(ROOM, "meanwhile");
+    cluster.user("ann").send(ROOM, "meanwhile");
 
     cluster.ok(&["start", "s3"]);
 
@@ -167,28 +168,28 @@ fn stopped_server_stays_stopped_after_wipe_and_recovers() {
 #[test]
 fn paused_server_rejoins_after_peers_time_out() {
     let cluster = TestCluster::up(3);
-    let mut crowd = Crowd::gather(&cluster);
-    crowd.say(200);
+    let mut clients = Clients::gather(&cluster);
+    clients.send(200);
     cluster.signal("s2", Signal::SIGSTOP);
     let closes = |server: &str| cluster.log_of(server).contains("silent for too long");
-    crowd.load.send(200, || closes("s1") && closes("s3"));
+    clients.load.send(200, || closes("s1") && closes("s3"));
     cluster.signal("s2", Signal::SIGCONT);
-    crowd.say(200);
-    let acknowledged = crowd.finish();
+    clients.send(200);
+    let acknowledged = clients.finish();
 
     let history = cluster.converged_history(ROOM);
     assert_each_once(&history, &acknowledged);
-    crowd.all_show(&history);
+    clients.all_show(&history);
 }
 
 #[test]
 fn server_started_alone_accepts_messages_and_replicates_later() {
     let cluster = TestCluster::up(3);
-    cluster.person("ann").say(ROOM, "to all");
+    cluster.user("ann").send(ROOM, "to all");
     cluster.ok(&["down"]);
 
     cluster.ok(&["start", "s2"]);
-    let receipt = cluster.person("ann").on("s2").say(ROOM, "alone");
+    let receipt = cluster.user("ann").on("s2").send(ROOM, "alone");
     assert_eq!(receipt["level"], "stored", "one disk is no majority");
     assert_eq!(texts(&cluster.history("s2", ROOM)), ["to all", "alone"]);
 
@@ -199,28 +200,28 @@ fn server_started_alone_accepts_messages_and_replicates_later() {
 #[test]
 fn minority_messages_arrive_late_in_correct_order() {
     let cluster = TestCluster::up(3);
-    cluster.person("ann").on("s1").say(ROOM, "to all");
-    cluster.person("bob").on("s3").say(ROOM, "and me");
+    cluster.user("ann").on("s1").send(ROOM, "to all");
+    cluster.user("bob").on("s3").send(ROOM, "and me");
     cluster.wait_converged();
     // The reader on the other side sees none of this, because it is paused while only s3 is up.
-    let tail = cluster.person("eve").on("s1").tail(ROOM);
+    let tail = cluster.user("eve").on("s1").tail(ROOM);
     tail.signal(Signal::SIGSTOP);
     cluster.ok(&["kill", "s1", "s2"]);
-    let receipt = cluster.person("bob").on("s3").say(ROOM, "alone");
-    let said = Instant::now();
+    let receipt = cluster.user("bob").on("s3").send(ROOM, "alone");
+    let sent_at = Instant::now();
     assert_eq!(receipt["level"], "stored", "{receipt}");
     cluster.ok(&["kill", "s3"]);
 
     // The others continue without s3 for longer than the one-second threshold for late messages.
     cluster.ok(&["start", "s1", "s2"]);
     tail.signal(Signal::SIGCONT);
-    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
+    let mut sender = cluster.user("ann").on("s1").sender(ROOM);
     let mut count = 0;
-    while said.elapsed() < Duration::from_secs(2) || count < 2 {
-        count = flow.send_line(&format!("meanwhile {}", count + 1));
-        flow.replicated(count);
+    while sent_at.elapsed() < Duration::from_secs(2) || count < 2 {
+        count = sender.send_line(&format!("meanwhile {}", count + 1));
+        sender.replicated(count);
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert!(sender.finish().success(), "{}", sender.stderr());
     tail.shows(&format!("meanwhile {count}"));
     let shown = tail.messages();
     assert!(shown.iter().all(|line| line["late"] == false), "{shown:?}");
@@ -238,16 +239,16 @@ fn minority_messages_arrive_late_in_correct_order() {
 #[test]
 fn five_servers_keep_replicating_after_losing_two() {
     let cluster = TestCluster::up(5);
-    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
-    let tail = cluster.person("bob").on("s5").tail(ROOM);
-    flow.send_line("five");
-    flow.replicated(1);
+    let mut sender = cluster.user("ann").on("s1").sender(ROOM);
+    let tail = cluster.user("bob").on("s5").tail(ROOM);
+    sender.send_line("five");
+    sender.replicated(1);
 
     cluster.ok(&["kill", "s1", "s3"]);
-    let line = flow.send_line("three");
-    flow.replicated(line);
+    let line = sender.send_line("three");
+    sender.replicated(line);
     tail.shows("three");
-    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert!(sender.finish().success(), "{}", sender.stderr());
 
     cluster.start_all();
     assert_eq!(texts(&cluster.converged_history(ROOM)), ["five", "three"]);

@@ -8,7 +8,7 @@ const ROOM: &str = "lobby";
 /// Three servers, and Ann and Bob in a room that Ann founded on `s1`.
 fn chat() -> (TestCluster, TestUser, TestUser) {
     let cluster = TestCluster::up(3);
-    let [ann, bob] = ["ann", "bob"].map(|nick| cluster.person(nick).on("s1"));
+    let [ann, bob] = ["ann", "bob"].map(|nick| cluster.user(nick).on("s1"));
     ann.ok(&["join", ROOM]);
     bob.ok(&["join", ROOM]);
     (cluster, ann, bob)
@@ -30,7 +30,7 @@ fn string(value: &Value) -> &str {
 #[test]
 fn message_is_edited_answered_reacted_to_and_pinned() {
     let (cluster, ann, bob) = chat();
-    let receipt = ann.say(ROOM, "tee?");
+    let receipt = ann.send(ROOM, "tee?");
     let mid = string(&receipt["mid"]);
     ann.ok(&["edit", ROOM, mid, "tea?"]);
     ann.ok(&["pin", ROOM, mid]);
@@ -50,7 +50,7 @@ fn message_is_edited_answered_reacted_to_and_pinned() {
 fn deleted_message_is_erased_from_every_disk() {
     let (cluster, ann, _) = chat();
     let marker = Marker::random();
-    let receipt = ann.say(ROOM, marker.as_str());
+    let receipt = ann.send(ROOM, marker.as_str());
     marker.wait_until_stored(&cluster);
     ann.ok(&["delete-message", ROOM, string(&receipt["mid"])]);
     cluster.wait_converged();
@@ -63,10 +63,10 @@ fn deleted_message_is_erased_from_every_disk() {
 #[test]
 fn search_finds_only_what_the_user_may_read() {
     let (cluster, ann, bob) = chat();
-    cluster.person("cid").on("s1").ok(&["join", ROOM]);
+    cluster.user("cid").on("s1").ok(&["join", ROOM]);
     ann.ok(&["group", "cid", "--name", "den"]);
-    ann.say("den", "secret cake");
-    ann.say(ROOM, "public cake");
+    ann.send("den", "secret cake");
+    ann.send(ROOM, "public cake");
 
     let bob = fail_over(&cluster, &bob);
 
@@ -114,13 +114,13 @@ fn owners_invitation_opens_a_private_room() {
     ann.ok(&["own", &cluster.owner_link()]);
     ann.ok(&["group", "bob", "--name", "den"]);
     let invitation = ann.ok(&["invite", "den"]);
-    let eve = cluster.person("eve");
+    let eve = cluster.user("eve");
 
     let ann = fail_over(&cluster, &ann);
 
     eve.ok(&["accept", string(&invitation[0]["links"][0])]);
-    eve.say("den", "thank you");
-    ann.reads_soon("den", &["thank you"]);
+    eve.send("den", "thank you");
+    ann.wait_for_history("den", &["thank you"]);
 }
 
 #[test]
@@ -158,26 +158,28 @@ fn web_app_is_served_with_its_scripts() {
 #[test]
 fn irc_and_piped_mode_talk_across_servers() {
     let cluster = TestCluster::up_with_irc(2);
-    let ann = cluster.person("ann").on("s1");
+    let ann = cluster.user("ann").on("s1");
     ann.ok(&["join", ROOM]);
     cluster.wait_converged();
     let mut bob = cluster.irc("s2", "bob");
     bob.command("JOIN #lobby");
 
-    assert!(ann.run_with_input(&[], b"hello, IRC\n").status.success());
+    assert!(ann.run_with_input(&[], b"/join lobby\nhello, IRC\n").status.success());
     assert_eq!(bob.expect("PRIVMSG").text(), "hello, IRC");
     bob.send("PRIVMSG #lobby :hello, pipe");
-    ann.reads_soon(ROOM, &["hello, IRC", "hello, pipe"]);
+    ann.wait_for_history(ROOM, &["hello, IRC", "hello, pipe"]);
 }
 
 #[test]
 fn retention_keeps_only_the_newest_messages() {
-    let (cluster, ann, bob) = chat();
+    let cluster = TestCluster::up_with(3, &[("# check_seconds = 3600", "check_seconds = 1")]);
+    let ann = cluster.user("ann").on("s1");
+    ann.ok(&["join", ROOM]);
     for text in ["one", "two", "three"] {
-        ann.say(ROOM, text);
+        ann.send(ROOM, text);
     }
     ann.ok(&["retention", ROOM, "--messages", "1"]);
 
-    bob.on("s2").reads_soon(ROOM, &["three"]);
+    ann.on("s2").wait_for_history(ROOM, &["three"]);
     assert_eq!(texts(&cluster.converged_history(ROOM)), ["three"]);
 }

@@ -1,7 +1,9 @@
 //! What operators do: monitoring, backups, upgrades, and moving in and out.
 
 use chatty_tests::system::output;
-use chatty_tests::{LONG, Server, TestCluster, eventually, http_get, repository, texts};
+use chatty_tests::{
+    LONG, ReleaseFixture, Server, TestCluster, eventually, http_get, repository, texts,
+};
 
 #[test]
 fn health_fails_without_a_majority() {
@@ -13,7 +15,7 @@ fn health_fails_without_a_majority() {
         });
     };
     wait_for_status(200);
-    cluster.person("ann").ok(&["verify"]);
+    cluster.user("ann").ok(&["verify"]);
 
     cluster.ok(&["kill", "s2", "s3"]);
 
@@ -23,7 +25,7 @@ fn health_fails_without_a_majority() {
 #[test]
 fn backup_brings_the_messages_to_an_empty_machine() {
     let cluster = TestCluster::up(1);
-    cluster.person("ann").say("lobby", "before");
+    cluster.user("ann").send("lobby", "before");
     let backup = cluster.folder().join("backup").display().to_string();
     cluster.run_server_command_on("s1", "backup", &["--out", &backup]).unwrap();
     cluster.ok(&["kill", "s1"]);
@@ -34,7 +36,7 @@ fn backup_brings_the_messages_to_an_empty_machine() {
     output(&mut server.command(&recover)).unwrap();
 
     let url = output(&mut server.command(&["url"])).unwrap();
-    assert_eq!(cluster.person("bob").at(url.trim()).history("lobby"), ["before"]);
+    assert_eq!(cluster.user("bob").at(url.trim()).history("lobby"), ["before"]);
 }
 
 #[test]
@@ -50,4 +52,12 @@ fn slack_history_moves_in_and_on_to_another_cluster() {
     let history = first.history("s1", "general");
     assert!(!history.is_empty());
     assert_eq!(texts(&second.history("s1", "general")), texts(&history));
+}
+
+#[test]
+fn data_of_the_last_release_opens() {
+    let sample = ReleaseFixture::ThirdReleaseRoster;
+    let cluster = TestCluster::from_fixture(sample);
+    cluster.start_all();
+    cluster.assert_recorded_queries(sample, "s1");
 }

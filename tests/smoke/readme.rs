@@ -89,9 +89,12 @@ fn scripts_print_help_without_building() {
             let mut command = Command::new(script.path());
             command.arg(help).env("PATH", &path).env_remove("CARGO_TARGET_DIR");
             let done = command.stdin(Stdio::null()).output().expect("the script runs");
-            let said = String::from_utf8_lossy(&done.stdout);
+            let printed = String::from_utf8_lossy(&done.stdout);
             assert!(done.status.success() && done.stderr.is_empty(), "{usage}: {done:?}");
-            assert!(said.lines().take(6).any(|line| line.starts_with(&usage)), "{usage}: {said}");
+            assert!(
+                printed.lines().take(6).any(|line| line.starts_with(&usage)),
+                "{usage}: {printed}"
+            );
         }
     }
 }
@@ -99,8 +102,8 @@ fn scripts_print_help_without_building() {
 #[test]
 fn help_comes_from_binary_once_built() {
     let done = Checkout::new("options").run("scripts/chat send --help");
-    let said = String::from_utf8_lossy(&done.stdout);
-    assert!(said.contains("Usage: chatty send"), "{done:?}");
+    let printed = String::from_utf8_lossy(&done.stdout);
+    assert!(printed.contains("Usage: chatty send"), "{done:?}");
 }
 
 #[test]

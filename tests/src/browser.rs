@@ -123,14 +123,14 @@ impl Browser {
 
     /// Sends a command to the driver and returns its response.
     #[track_caller]
-    fn command(&self, deed: &Value) -> Value {
+    fn command(&self, action: &Value) -> Value {
         let mut input = self.driver.stdin.as_ref().expect("a pipe");
-        writeln!(input, "{deed}").expect("the driver reads");
+        writeln!(input, "{action}").expect("the driver reads");
         let mut answer = String::new();
         self.answers.borrow_mut().read_line(&mut answer).expect("text");
         let mut answer: Value = serde_json::from_str(&answer)
             .expect("an answer: what the driver needs is installed by scripts/check");
-        assert!(answer["failed"].is_null(), "{deed}: {}", answer["failed"]);
+        assert!(answer["failed"].is_null(), "{action}: {}", answer["failed"]);
         answer["done"].take()
     }
 }
@@ -153,8 +153,8 @@ pub struct Page<'a> {
 
 impl Page<'_> {
     #[track_caller]
-    fn command(&self, deed: &str, with: &[&str]) -> Value {
-        let mut words = vec![json!(deed), self.tab.clone()];
+    fn command(&self, action: &str, with: &[&str]) -> Value {
+        let mut words = vec![json!(action), self.tab.clone()];
         words.extend(with.iter().map(|word| json!(word)));
         self.browser.command(&Value::Array(words))
     }
@@ -300,9 +300,9 @@ impl Page<'_> {
             if fits(&screen) {
                 return Ok(());
             }
-            let why = format!("\n{screen}");
+            let reason = format!("\n{screen}");
             before = Some(screen);
-            Err(why)
+            Err(reason)
         });
     }
 

@@ -42,7 +42,7 @@ pub(crate) fn parse_lines(out: &[u8]) -> Vec<Value> {
 #[track_caller]
 fn parse_line(line: &str) -> Value {
     let value: Value = serde_json::from_str(line)
-        .unwrap_or_else(|why| panic!("standard output has {line:?}, no JSON: {why}"));
+        .unwrap_or_else(|reason| panic!("standard output has {line:?}, no JSON: {reason}"));
     assert!(value.is_object(), "standard output has {line:?}, no object");
     value
 }
@@ -185,7 +185,7 @@ impl TestUser {
 
     /// Sends a message, waits until it is replicated and returns the receipt.
     #[track_caller]
-    pub fn say(&self, room: &str, text: &str) -> Value {
+    pub fn send(&self, room: &str, text: &str) -> Value {
         self.ok(&["send", room, text]).pop().expect("a receipt")
     }
 
@@ -199,10 +199,10 @@ impl TestUser {
     /// Waits until a room's history equals `wanted`. A session ends when one server has its last
     /// messages, and the others receive them a moment later.
     #[track_caller]
-    pub fn reads_soon(&self, room: &str, wanted: &[&str]) {
+    pub fn wait_for_history(&self, room: &str, wanted: &[&str]) {
         eventually(&format!("{wanted:?} is said in {room}"), LONG, || {
-            let said = self.history(room);
-            if said == wanted { Ok(()) } else { Err(format!("{said:?}")) }
+            let sent = self.history(room);
+            if sent == wanted { Ok(()) } else { Err(format!("{sent:?}")) }
         });
     }
 
@@ -224,9 +224,8 @@ impl TestUser {
     /// listed is not enough, since members are listed while away.
     #[track_caller]
     pub fn wait_seen_in(&self, room: &str) {
-        let is_there = |person: &Value| {
-            person["nick"] == self.nick
-                && person["servers"].as_array().is_some_and(|s| !s.is_empty())
+        let is_there = |user: &Value| {
+            user["nick"] == self.nick && user["servers"].as_array().is_some_and(|s| !s.is_empty())
         };
         self.wait_who(&format!("{} has {room} open", self.nick), room, is_there);
     }
@@ -234,7 +233,7 @@ impl TestUser {
     /// Waits until this user's server (or any) lists `nick` in the room.
     #[track_caller]
     pub fn wait_sees(&self, nick: &str, room: &str) {
-        let is_it = |person: &Value| person["nick"] == nick;
+        let is_it = |user: &Value| user["nick"] == nick;
         self.wait_who(&format!("{nick} is seen in {room}"), room, is_it);
     }
 
@@ -249,12 +248,12 @@ impl TestUser {
     }
 
     /// Starts `send --stdin`, to send messages line by line.
-    pub fn flow(&self, room: &str) -> StreamSender {
-        self.flow_with(room, &[])
+    pub fn sender(&self, room: &str) -> StreamSender {
+        self.sender_with(room, &[])
     }
 
-    /// As [`Self::flow`], with more options.
-    pub fn flow_with(&self, room: &str, options: &[&str]) -> StreamSender {
+    /// As [`Self::sender`], with more options.
+    pub fn sender_with(&self, room: &str, options: &[&str]) -> StreamSender {
         StreamSender::start(self.command(&[&["send", room, "--stdin", "--json"], options].concat()))
     }
 }

@@ -139,11 +139,18 @@ impl TestCluster {
     /// Stops a server, deletes its data, and replaces it with `join --replace`.
     ///
     /// # Panics
-    /// If no majority of the others is running.
+    /// Unless all the others are running.
     #[track_caller]
     pub fn wipe(&self, server: &str) {
         self.ok(&["stop", server]);
         let member = self.names().into_iter().find(|name| name != server).expect("another server");
+        eventually("the others are linked to each other", LONG, || {
+            let status = self.status_of(&member);
+            let links = status["links"].as_array().into_iter().flatten();
+            let linked = links.filter(|link| link["server"] != server && link["state"] == "up");
+            let is_ready = status["state"] == "ready" && linked.count() + 2 == self.servers;
+            is_ready.then_some(()).ok_or_else(|| status.to_string())
+        });
         roster::replace(&self.server(server), &self.address(server), &self.server(&member))
             .expect("it joins again");
     }
@@ -159,7 +166,7 @@ impl TestCluster {
     /// Makes this user the owner.
     #[track_caller]
     pub fn owner(&self, nick: &str) -> TestUser {
-        let owner = self.person(nick);
+        let owner = self.user(nick);
         owner.ok(&["own", &self.owner_link()]);
         owner
     }
@@ -319,8 +326,8 @@ impl TestCluster {
     /// Waits until a line of a server's log matches.
     #[track_caller]
     pub fn wait_for_log(&self, server: &str, what: &str, fits: impl Fn(&str) -> bool) {
-        if let Err(why) = self.server(server).wait_for_log(what, fits) {
-            panic!("{why}");
+        if let Err(reason) = self.server(server).wait_for_log(what, fits) {
+            panic!("{reason}");
         }
     }
 
@@ -354,7 +361,7 @@ impl TestCluster {
     }
 
     /// A test user of this cluster.
-    pub fn person(&self, nick: &str) -> TestUser {
+    pub fn user(&self, nick: &str) -> TestUser {
         TestUser::new(&self.folder, &self.dir().to_string_lossy(), nick)
     }
 
@@ -415,7 +422,7 @@ impl TestCluster {
     /// The texts of a room's whole history as one server has it.
     #[track_caller]
     pub fn history(&self, server: &str, room: &str) -> Vec<Value> {
-        self.person("reader").on(server).ok(&["history", room, "--last", "1000000"])
+        self.user("reader").on(server).ok(&["history", room, "--last", "1000000"])
     }
 
     /// Waits for convergence and returns a room's history, which must be the same on every server.
@@ -455,8 +462,8 @@ impl Drop for TestCluster {
 /// If the command failed.
 #[track_caller]
 fn succeeded(program: &str, arguments: &[&str], done: &Output) -> String {
-    let (told, errors) =
+    let (reported, errors) =
         (String::from_utf8_lossy(&done.stdout), String::from_utf8_lossy(&done.stderr));
-    assert!(done.status.success(), "{program} {arguments:?}: {}\n{told}{errors}", done.status);
-    told.into_owned()
+    assert!(done.status.success(), "{program} {arguments:?}: {}\n{reported}{errors}", done.status);
+    reported.into_owned()
 }

@@ -17,7 +17,7 @@ pub struct Load {
 impl Load {
     /// Starts the senders without sending anything yet.
     pub fn start(cluster: &TestCluster, room: &str) -> Self {
-        let sender = |s: &String| cluster.person(&format!("sender-{s}")).on(s).flow(room);
+        let sender = |s: &String| cluster.user(&format!("sender-{s}")).on(s).sender(room);
         Self { flows: cluster.names().iter().map(sender).collect(), sent: 0 }
     }
 
@@ -43,12 +43,12 @@ impl Load {
     #[track_caller]
     pub fn finish(&mut self) -> BTreeMap<String, Instant> {
         let mut sent = BTreeMap::new();
-        for flow in &mut self.flows {
-            let status = flow.finish();
-            assert!(status.success(), "a line was not acknowledged: {}", flow.stderr());
-            let receipts = flow.acknowledgements().len();
-            assert_eq!(receipts, flow.sent().count(), "each line has its receipt");
-            sent.extend(flow.sent().map(|(text, at)| (text.to_owned(), at)));
+        for sender in &mut self.flows {
+            let status = sender.finish();
+            assert!(status.success(), "a line was not acknowledged: {}", sender.stderr());
+            let receipts = sender.acknowledgements().len();
+            assert_eq!(receipts, sender.sent().count(), "each line has its receipt");
+            sent.extend(sender.sent().map(|(text, at)| (text.to_owned(), at)));
         }
         sent
     }

@@ -146,7 +146,7 @@ fn screen_text(screen: &str) -> String {
     for row in rows.lines() {
         for (nth, part) in row.split('│').take(3).enumerate() {
             let words = words(part);
-            let told = match (nth, words.as_slice()) {
+            let reported = match (nth, words.as_slice()) {
                 (_, []) | (1, ["a", "day,", ..]) => continue,
                 (0, [me, "s?", servers @ ..]) => [&[*me][..], servers].concat(),
                 (0, [_key, news @ ..]) => news.to_vec(),
@@ -155,7 +155,7 @@ fn screen_text(screen: &str) -> String {
                 (2, [nick, since]) if *since != "you" => vec![*nick],
                 (_, words) => words.to_vec(),
             };
-            columns[nth] += &(told.join(" ") + "\n");
+            columns[nth] += &(reported.join(" ") + "\n");
         }
     }
     columns.join("\n")
@@ -225,7 +225,7 @@ mod tests {
                       \u{20}             │ a day, the beginning │ ann  you\n \
                       1 tea        1 │ ─────── new ──   │ away\n \
                       2 bob       @1 │ --:--  bob  Hi.  │ bob   1m\n Ctrl-K jump   │";
-        let told = "ann ◉ ○\ntea 1\nbob @1\n\ntea\nnew\nbob Hi.\n\nhere\nann you\naway\nbob\n";
-        assert_eq!(screen_text(screen), told);
+        let reported = "ann ◉ ○\ntea 1\nbob @1\n\ntea\nnew\nbob Hi.\n\nhere\nann you\naway\nbob\n";
+        assert_eq!(screen_text(screen), reported);
     }
 }

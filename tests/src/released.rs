@@ -243,7 +243,7 @@ impl TestCluster {
     #[track_caller]
     pub fn assert_recorded_queries(&self, sample: ReleaseFixture, server: &str) {
         for query in RecordedQuery::of(sample) {
-            query.assert_same_for(&self.person(&query.user).on(server));
+            query.assert_same_for(&self.user(&query.user).on(server));
         }
     }
 
@@ -261,13 +261,13 @@ impl TestCluster {
     #[track_caller]
     pub fn start_all_of(&self, programs: &Path) -> Vec<Server> {
         let (servers, port) = (self.names().len().to_string(), self.base_port().to_string());
-        let made = Command::new(programs.join("chatty-server"))
+        let created = Command::new(programs.join("chatty-server"))
             .args(["init", "--servers", &servers, "--base-port", &port, "--dir"])
             .arg(self.dir())
             .stdin(Stdio::null())
             .output()
             .expect("chatty-server runs");
-        assert!(made.status.success(), "{made:?}");
+        assert!(created.status.success(), "{created:?}");
         self.run_all_of(programs)
     }
 

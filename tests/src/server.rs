@@ -130,8 +130,8 @@ impl Server {
 
     /// The last lines that its current process has logged.
     pub fn log_tail(&self, lines: usize) -> String {
-        let said = self.current_log();
-        let all: Vec<&str> = said.lines().collect();
+        let logged = self.current_log();
+        let all: Vec<&str> = logged.lines().collect();
         all[all.len().saturating_sub(lines)..].join("\n")
     }
 

@@ -65,8 +65,8 @@ pub struct Terminal {
 impl Terminal {
     /// Opens a window with this user's session.
     #[track_caller]
-    pub fn start(person: &TestUser) -> Self {
-        Self::run(&person.command(&[]))
+    pub fn start(user: &TestUser) -> Self {
+        Self::run(&user.command(&[]))
     }
 
     /// Opens a window that runs this command.
@@ -78,8 +78,8 @@ impl Terminal {
     /// Opens a window with a job-control shell, which reads a line when the program is suspended
     /// and then resumes it.
     #[track_caller]
-    pub fn with_jobs(person: &TestUser) -> Self {
-        Self::run_in(SHELL_WITH_JOBS, &person.command(&[]))
+    pub fn with_jobs(user: &TestUser) -> Self {
+        Self::run_in(SHELL_WITH_JOBS, &user.command(&[]))
     }
 
     #[track_caller]
@@ -98,8 +98,9 @@ impl Terminal {
         }
         let done = wrap_command(tmux, client).stdin(Stdio::null()).output();
         let done = done.expect("tmux is there: scripts/check gets it");
-        let told = String::from_utf8_lossy(&done.stdout);
-        let (group, socket) = told.trim_end().split_once(' ').unwrap_or_else(|| panic!("{done:?}"));
+        let reported = String::from_utf8_lossy(&done.stdout);
+        let (group, socket) =
+            reported.trim_end().split_once(' ').unwrap_or_else(|| panic!("{done:?}"));
         let group = Pid::from_raw(group.parse().expect("a process's number"));
         let written = PathBuf::from(format!("{socket}.written"));
         let window = Self { socket: socket.into(), written, server, group };
@@ -217,12 +218,12 @@ impl Terminal {
         eventually(what, within, || {
             // Output reaches the file only after it is on the screen, so nothing is missed.
             let written = std::fs::metadata(&self.written).map_or(0, |file| file.len());
-            if let Some((before, why)) = &last
+            if let Some((before, reason)) = &last
                 && *before == written
             {
-                return Err(why.clone());
+                return Err(reason.clone());
             }
-            look().inspect_err(|why| last = Some((written, why.clone())))
+            look().inspect_err(|reason| last = Some((written, reason.clone())))
         })
     }
 

@@ -104,8 +104,8 @@ impl Volume {
 impl Drop for Volume {
     fn drop(&mut self) {
         // Unmount lazily, so that it succeeds even if a process still has a file open there.
-        if let Err(why) = succeed(Command::new("umount").arg("-l").arg(&self.at)) {
-            eprintln!("{why}");
+        if let Err(reason) = succeed(Command::new("umount").arg("-l").arg(&self.at)) {
+            eprintln!("{reason}");
         }
         if let Some(image) = &self.image
             && let Err(error) = fs::remove_file(image)
@@ -143,12 +143,12 @@ pub fn move_onto(
 /// A system command failed.
 pub fn move_back(server: &Server, volume: Volume) -> Result<(), String> {
     let data = &server.data();
-    let kept = original_path(data);
-    fs::remove_dir_all(&kept).map_err(with_path(&kept))?;
-    copy_folder(data, &kept)?;
+    let retained = original_path(data);
+    fs::remove_dir_all(&retained).map_err(with_path(&retained))?;
+    copy_folder(data, &retained)?;
     drop(volume);
     fs::remove_dir(data).map_err(with_path(data))?;
-    fs::rename(&kept, data).map_err(with_path(&kept))
+    fs::rename(&retained, data).map_err(with_path(&retained))
 }
 
 fn small_reserve() -> String {

@@ -25,13 +25,13 @@ pub fn until<T>(
 ) -> Result<T, String> {
     let until = Instant::now() + within;
     loop {
-        let asked = Instant::now();
+        let started = Instant::now();
         match ask() {
             Ok(answer) => return Ok(answer),
-            Err(why) if Instant::now() >= until => {
-                return Err(format!("not after {within:?}: {what}; the last time: {why}"));
+            Err(reason) if Instant::now() >= until => {
+                return Err(format!("not after {within:?}: {what}; the last time: {reason}"));
             }
-            Err(_) => std::thread::sleep((asked.elapsed() * 2).clamp(PAUSE, PAUSE_MAX)),
+            Err(_) => std::thread::sleep((started.elapsed() * 2).clamp(PAUSE, PAUSE_MAX)),
         }
     }
 }
@@ -44,6 +44,6 @@ pub fn until<T>(
 pub fn eventually<T>(what: &str, within: Duration, ask: impl FnMut() -> Result<T, String>) -> T {
     match until(what, within, ask) {
         Ok(answer) => answer,
-        Err(why) => panic!("{why}"),
+        Err(reason) => panic!("{reason}"),
     }
 }

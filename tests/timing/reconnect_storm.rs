@@ -17,19 +17,19 @@ const PROBE_MAX: Duration = Duration::from_secs(3);
 
 /// Repeatedly sends a message and waits for its receipt. Returns the longest wait and the number of
 /// probes.
-fn probe(person: &TestUser, over: &AtomicBool, answered: &AtomicUsize) -> (Duration, usize) {
-    let mut flow = person.flow("probe");
+fn probe(user: &TestUser, over: &AtomicBool, answered: &AtomicUsize) -> (Duration, usize) {
+    let mut sender = user.sender("probe");
     let (mut longest, mut count) = (Duration::ZERO, 0);
     while !over.load(Ordering::Relaxed) {
-        let asked = Instant::now();
-        let line = flow.send_line("?");
-        longest = longest.max(flow.acknowledged(line).0 - asked);
+        let started = Instant::now();
+        let line = sender.send_line("?");
+        longest = longest.max(sender.acknowledged(line).0 - started);
         count += 1;
         answered.store(count, Ordering::Relaxed);
         std::thread::sleep(Duration::from_millis(20));
     }
-    let said = flow.stderr();
-    assert!(flow.finish().success() && said.is_empty(), "the prober stays: {said}");
+    let stderr = sender.stderr();
+    assert!(sender.finish().success() && stderr.is_empty(), "the prober stays: {stderr}");
     (longest, count)
 }
 
@@ -39,7 +39,7 @@ fn clients_of_killed_server_spread_over_responsive_survivors() {
     let clients = CLIENTS.to_string();
     let arguments = ["bench", "--storm", "--clients", &clients, "--json"];
     let mut storm = cluster
-        .person("storm")
+        .user("storm")
         .on("s1")
         .command(&arguments)
         .stdout(Stdio::piped())
@@ -57,10 +57,10 @@ fn clients_of_killed_server_spread_over_responsive_survivors() {
     let probers: Vec<_> = ["s2", "s3"]
         .into_iter()
         .map(|server| {
-            let person = cluster.person(&format!("prober-{server}")).on(server);
+            let user = cluster.user(&format!("prober-{server}")).on(server);
             let (over, answered) = (over.clone(), Arc::new(AtomicUsize::new(0)));
             let count = answered.clone();
-            (std::thread::spawn(move || probe(&person, &over, &answered)), count)
+            (std::thread::spawn(move || probe(&user, &over, &answered)), count)
         })
         .collect();
     for (_, count) in &probers {

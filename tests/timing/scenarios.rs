@@ -21,9 +21,9 @@ fn server_of(receipt: &Value) -> String {
 }
 
 /// Returns the server that accepted the latest message.
-fn attached_to(flow: &mut StreamSender, text: &str) -> String {
-    let line = flow.send_line(text);
-    server_of(&flow.acknowledged(line).1)
+fn attached_to(sender: &mut StreamSender, text: &str) -> String {
+    let line = sender.send_line(text);
+    server_of(&sender.acknowledged(line).1)
 }
 
 fn report(what: &str, times: &mut [Duration]) -> Duration {
@@ -36,8 +36,8 @@ fn report(what: &str, times: &mut [Duration]) -> Duration {
 /// Returns the server that the reader is currently connected to.
 fn reader_is_on(cluster: &TestCluster) -> String {
     chatty_tests::eventually("the reader is on one server", chatty_tests::SHORT, || {
-        let people = cluster.person("watcher").ok(&["who", ROOM]);
-        let bob = people.iter().find(|person| person["nick"] == "bob").cloned();
+        let people = cluster.user("watcher").ok(&["who", ROOM]);
+        let bob = people.iter().find(|user| user["nick"] == "bob").cloned();
         let servers = bob.as_ref().and_then(|bob| bob["servers"].as_array().cloned());
         match servers.unwrap_or_default().as_slice() {
             [one] => one.as_str().map(str::to_owned).ok_or_else(|| format!("{one}")),
@@ -49,15 +49,15 @@ fn reader_is_on(cluster: &TestCluster) -> String {
 /// Kills a sender's server, and returns the median time until another one answers.
 pub fn sender_failover() -> Duration {
     let cluster = TestCluster::up(3);
-    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
+    let mut sender = cluster.user("ann").on("s1").sender(ROOM);
     let mut times = Vec::new();
     for round in 0..KILLS {
-        let server = attached_to(&mut flow, &format!("before kill {round}"));
+        let server = attached_to(&mut sender, &format!("before kill {round}"));
 
         cluster.signal(&server, Signal::SIGKILL);
         let killed = Instant::now();
-        let line = flow.send_line(&format!("after kill {round}"));
-        let (at, receipt) = flow.acknowledged(line);
+        let line = sender.send_line(&format!("after kill {round}"));
+        let (at, receipt) = sender.acknowledged(line);
         assert_ne!(server_of(&receipt), server, "another server took it");
         times.push(at - killed);
 
@@ -70,24 +70,24 @@ pub fn sender_failover() -> Duration {
 /// Kills a reader's server, and returns the median time until it shows the next message.
 pub fn reader_failover() -> Duration {
     let cluster = TestCluster::up(3);
-    let tail = cluster.person("bob").on("s1").tail(ROOM);
+    let tail = cluster.user("bob").on("s1").tail(ROOM);
     let mut times = Vec::new();
     for round in 0..KILLS {
         // The sender uses a different server than the reader.
         let server = reader_is_on(&cluster);
         let other = cluster.names().into_iter().find(|name| *name != server).expect("three");
-        let mut flow = cluster.person("ann").on(&other).flow(ROOM);
+        let mut sender = cluster.user("ann").on(&other).sender(ROOM);
         let before = format!("before kill {round}");
-        assert_eq!(attached_to(&mut flow, &before), other);
+        assert_eq!(attached_to(&mut sender, &before), other);
         tail.shows(&before);
 
         cluster.signal(&server, Signal::SIGKILL);
         let killed = Instant::now();
         let after = format!("after kill {round}");
-        flow.send_line(&after);
+        sender.send_line(&after);
         times.push(tail.shows(&after).0 - killed);
 
-        flow.finish();
+        sender.finish();
         cluster.ok(&["start", &server]);
         cluster.wait_linked();
     }
@@ -97,15 +97,15 @@ pub fn reader_failover() -> Duration {
 /// Freezes a sender's server, and returns the longest time until another one answers.
 pub fn frozen_server_failover() -> Duration {
     let cluster = TestCluster::up(3);
-    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
+    let mut sender = cluster.user("ann").on("s1").sender(ROOM);
     let mut times = Vec::new();
     for round in 0..2 {
-        let server = attached_to(&mut flow, &format!("before pause {round}"));
+        let server = attached_to(&mut sender, &format!("before pause {round}"));
 
         cluster.signal(&server, Signal::SIGSTOP);
         let paused = Instant::now();
-        let line = flow.send_line(&format!("after pause {round}"));
-        let (at, receipt) = flow.acknowledged(line);
+        let line = sender.send_line(&format!("after pause {round}"));
+        let (at, receipt) = sender.acknowledged(line);
         assert_ne!(server_of(&receipt), server, "another server took it");
         times.push(at - paused);
 
@@ -119,10 +119,10 @@ pub fn frozen_server_failover() -> Duration {
 /// Suspends a user, and returns how long their session on another server lasted.
 pub fn suspension() -> Duration {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob"));
     ann.ok(&["own", &cluster.owner_link()]);
     let mut tail = bob.on("s2").tail(ROOM);
-    bob.say(ROOM, "buy my tea");
+    bob.send(ROOM, "buy my tea");
     cluster.wait_converged();
 
     ann.ok(&["suspend", "bob", "spam"]);
@@ -131,11 +131,11 @@ pub fn suspension() -> Duration {
     let took = suspended.elapsed();
     assert!(tail.stderr().contains("your account is suspended: spam"), "{}", tail.stderr());
     cluster.wait_converged();
-    let why = bob.on("s3").refused(&["send", ROOM, "buy more"]);
-    assert!(why.contains("your account is suspended: spam"), "{why}");
+    let reason = bob.on("s3").refused(&["send", ROOM, "buy more"]);
+    assert!(reason.contains("your account is suspended: spam"), "{reason}");
 
     ann.ok(&["suspend", "bob", "--end"]);
-    bob.on("s1").say(ROOM, "sorry");
+    bob.on("s1").send(ROOM, "sorry");
     let history = cluster.converged_history(ROOM);
     assert_eq!(history.iter().map(text).collect::<Vec<_>>(), ["buy my tea", "sorry"]);
     took
@@ -150,10 +150,10 @@ fn has_ended(process: Pid) -> Result<(), String> {
 /// Stops a server whose clients must not notice, and returns how long it took to exit.
 pub fn graceful_stop() -> Duration {
     let cluster = TestCluster::up(3);
-    let tail = cluster.person("bob").on("s1").tail(ROOM);
-    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
-    let line = flow.send_line("first");
-    flow.acknowledged(line);
+    let tail = cluster.user("bob").on("s1").tail(ROOM);
+    let mut sender = cluster.user("ann").on("s1").sender(ROOM);
+    let line = sender.send_line("first");
+    sender.acknowledged(line);
 
     let server = cluster.pid("s1");
     let began = Instant::now();
@@ -161,15 +161,15 @@ pub fn graceful_stop() -> Duration {
     eventually("s1 has ended", LONG, || has_ended(server));
     let took = began.elapsed();
 
-    let line = flow.send_line("second");
-    flow.acknowledged(line);
+    let line = sender.send_line("second");
+    sender.acknowledged(line);
     tail.shows("second");
-    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert!(sender.finish().success(), "{}", sender.stderr());
     assert_eq!(texts(&tail.sorted()), ["first", "second"]);
-    for said in [tail.stderr(), flow.stderr()] {
+    for stderr in [tail.stderr(), sender.stderr()] {
         assert!(
-            said.lines().all(|line| line.starts_with("connected to s")),
-            "nothing else: {said}"
+            stderr.lines().all(|line| line.starts_with("connected to s")),
+            "nothing else: {stderr}"
         );
     }
     took
@@ -187,7 +187,7 @@ pub fn url_of_other_cluster() -> Duration {
     );
     let mut longest = Duration::ZERO;
     for arguments in [["rooms"].as_slice(), &["send", "lobby", "hi"], &["tail", "lobby"]] {
-        let asked = Instant::now();
+        let started = Instant::now();
         let done = Command::new(programs().join("chatty"))
             .args(["--nick", "ann", "--cluster", &url])
             .args(arguments)
@@ -195,10 +195,10 @@ pub fn url_of_other_cluster() -> Duration {
             .stdin(Stdio::null())
             .output()
             .expect("chatty runs");
-        longest = longest.max(asked.elapsed());
-        let why = String::from_utf8_lossy(&done.stderr).into_owned();
-        assert_eq!(done.status.code(), Some(1), "{why}");
-        assert_eq!(why.matches("another cluster").count(), 1, "{why}");
+        longest = longest.max(started.elapsed());
+        let reason = String::from_utf8_lossy(&done.stderr).into_owned();
+        assert_eq!(done.status.code(), Some(1), "{reason}");
+        assert_eq!(reason.matches("another cluster").count(), 1, "{reason}");
     }
     longest
 }
@@ -206,11 +206,11 @@ pub fn url_of_other_cluster() -> Duration {
 /// Queries a server that returns and one that stays dead, and returns the wait for the latter.
 pub fn query_to_dead_server() -> Duration {
     let cluster = TestCluster::up(3);
-    cluster.person("ann").say("lobby", "hello");
+    cluster.user("ann").send("lobby", "hello");
     cluster.wait_converged();
     cluster.ok(&["kill", "s2"]);
 
-    let bob = cluster.person("bob").on("s2");
+    let bob = cluster.user("bob").on("s2");
     let waiting = std::thread::spawn({
         let bob = bob.clone();
         move || bob.run(&["history", "lobby", "--last", "1"])
@@ -248,7 +248,7 @@ fn longest_wait(tail: &Tail, sent: &BTreeMap<String, Instant>) -> Duration {
 pub fn rolling_restart() -> Duration {
     let cluster = TestCluster::up(3);
     let names = cluster.names();
-    let reader = |s: &String| cluster.person(&format!("reader-{s}")).on(s).tail(ROOM);
+    let reader = |s: &String| cluster.user(&format!("reader-{s}")).on(s).tail(ROOM);
     let tails: Vec<_> = names.iter().map(reader).collect();
     let runs = || names.iter().map(|s| cluster.status_of(s)["origin"].clone()).collect::<Vec<_>>();
     let mut load = Load::start(&cluster, ROOM);

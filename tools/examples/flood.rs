@@ -56,18 +56,18 @@ async fn main() -> Result<(), Failure> {
     let mut before = 0;
     while began.elapsed() < Duration::from_secs(seconds) {
         tokio::time::sleep(Duration::from_secs(1)).await;
-        let said = counts.sent.load(Relaxed);
+        let sent = counts.sent.load(Relaxed);
         println!(
-            "{:>3} s: {:>7} said a second; in all {said} said, {} taken, {} refused, {} times sent away; \
+            "{:>3} s: {:>7} said a second; in all {sent} said, {} taken, {} refused, {} times sent away; \
              at most {} MiB in a server",
             began.elapsed().as_secs(),
-            said - before,
+            sent - before,
             counts.accepted.load(Relaxed),
             counts.refused.load(Relaxed),
             counts.disconnected.load(Relaxed),
             peak(&folder, &cluster)?,
         );
-        before = said;
+        before = sent;
     }
     Ok(())
 }
@@ -105,12 +105,12 @@ async fn flood(
     let attach = Attach { minor: CLIENT_MINOR, token, nick, cursor, rooms, direct };
     push(&mut to, &Request::Attach(attach))?;
     to.flush().await?;
-    let told = counts.clone();
+    let shared = counts.clone();
     let answers = tokio::spawn(async move {
         while let Ok(Some(frame)) = from.next().await {
             match Item::decode(frame.kind, &frame.body) {
-                Ok(Item::Sent(_)) => told.accepted.fetch_add(1, Relaxed),
-                Ok(Item::Refused(_)) => told.refused.fetch_add(1, Relaxed),
+                Ok(Item::Sent(_)) => shared.accepted.fetch_add(1, Relaxed),
+                Ok(Item::Refused(_)) => shared.refused.fetch_add(1, Relaxed),
                 _ => 0,
             };
         }

@@ -18,7 +18,7 @@ const ROOM: &str = "lobby";
 fn main() -> ExitCode {
     let Some(browser) = Browser::start() else { return ExitCode::FAILURE };
     let cluster = TestCluster::up(3);
-    cluster.person("bob").say(ROOM, "Good evening.");
+    cluster.user("bob").send(ROOM, "Good evening.");
     let page = cluster.web_address("s1");
 
     let new = (0..TRIES).map(|nth| {

@@ -6,20 +6,21 @@ use std::path::PathBuf;
 use chatty_tests::{LONG, TestCluster, eventually, text};
 use chatty_tools::powercut::{Outcome, Plan, Scenario, explore};
 
-fn explored(scene: Scenario, states: u64, forget: Option<&str>) -> Outcome {
+fn explored(scenario: Scenario, states: u64, forget: Option<&str>) -> Outcome {
     let name = format!("chatty-powercut-{}-{}", std::process::id(), forget.unwrap_or("all"));
     let folder = std::env::temp_dir().join(name);
-    let plan = Plan { scenario: scene, states, seed: 3, forget: forget.map(str::to_owned) };
-    let outcome = explore(&plan, &folder).unwrap_or_else(|why| panic!("{}: {why}", scene.name()));
+    let plan = Plan { scenario, states, seed: 3, forget: forget.map(str::to_owned) };
+    let outcome =
+        explore(&plan, &folder).unwrap_or_else(|reason| panic!("{}: {reason}", scenario.name()));
     let _ = fs::remove_dir_all(folder);
     outcome
 }
 
 /// Checks a few of the disk states that a power failure can leave. `scripts/powercut` checks many
 /// more.
-fn keeps_everything(scene: Scenario, states: u64) {
-    let outcome = explored(scene, states, None);
-    assert_eq!((outcome.states, outcome.failures), (states, Vec::new()), "{}", scene.name());
+fn keeps_everything(scenario: Scenario, states: u64) {
+    let outcome = explored(scenario, states, None);
+    assert_eq!((outcome.states, outcome.failures), (states, Vec::new()), "{}", scenario.name());
     assert!(outcome.torn > states / 8, "hardly anything was under way: {}", outcome.torn);
 }
 
@@ -80,21 +81,21 @@ fn damage(cluster: &TestCluster, server: &str, text: &str, how: impl Fn(&mut [u8
     fs::write(path, content).expect("the folder is ours");
 }
 
-fn said(cluster: &TestCluster, count: usize) -> Vec<String> {
-    let mut flow = cluster.person("ann").flow("lobby");
+fn send_messages(cluster: &TestCluster, count: usize) -> Vec<String> {
+    let mut sender = cluster.user("ann").sender("lobby");
     let lines: Vec<String> = (0..count).map(|nth| format!("line {nth}")).collect();
     for line in &lines {
-        flow.send_line(line);
+        sender.send_line(line);
     }
-    assert!(flow.finish().success(), "every line is acknowledged");
+    assert!(sender.finish().success(), "every line is acknowledged");
     lines
 }
 
 #[test]
 fn torn_last_message_on_all_servers_loses_only_that_message() {
     let cluster = TestCluster::up(3);
-    let lines = said(&cluster, 400);
-    cluster.person("ann").say("lobby", "the very last words");
+    let lines = send_messages(&cluster, 400);
+    cluster.user("ann").send("lobby", "the very last words");
     cluster.wait_converged();
     cluster.ok(&["kill", "s1", "s2", "s3"]);
     for server in cluster.names() {
@@ -109,9 +110,9 @@ fn torn_last_message_on_all_servers_loses_only_that_message() {
 #[test]
 fn journal_bit_flip_on_single_server_loses_only_that_batch() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     for nth in 0..30 {
-        ann.say("lobby", &format!("line {nth}."));
+        ann.send("lobby", &format!("line {nth}."));
     }
     cluster.ok(&["kill", "s1"]);
     damage(&cluster, "s1", "line 12.", |bytes| bytes[0] ^= 1);
@@ -131,19 +132,19 @@ mod long {
     #[test]
     fn missing_fsync_of_a_file_is_detected() {
         let outcome = explored(Scenario::Files, 40, Some(".part"));
-        assert!(outcome.failures.iter().any(|why| why.contains("are lost")), "{outcome:?}");
+        assert!(outcome.failures.iter().any(|reason| reason.contains("are lost")), "{outcome:?}");
     }
 
     #[test]
     fn missing_fsync_is_detected() {
         // Omit the sync of a commit, of new directory entries, and of a client's outbox.
-        for (scene, forgotten) in [
+        for (scenario, forgotten) in [
             (Scenario::Talk, ".jnl"),
             (Scenario::FirstStart, "keyspaces"),
             (Scenario::Outbox, "outbox"),
         ] {
-            let outcome = explored(scene, 60, Some(forgotten));
-            assert!(!outcome.failures.is_empty(), "{}: {forgotten} needs no sync", scene.name());
+            let outcome = explored(scenario, 60, Some(forgotten));
+            assert!(!outcome.failures.is_empty(), "{}: {forgotten} needs no sync", scenario.name());
         }
     }
 }

@@ -40,18 +40,18 @@ fn total(done: &Output, heading: &str) -> String {
 }
 
 #[track_caller]
-fn kept(done: &Output) {
+fn assert_guarantees(done: &Output) {
     for heading in ["  lost", "of these lost", "saved by its sender", "doubled", "other faults"] {
         assert_eq!(total(done, heading), "0", "{heading}");
     }
     let count = |heading| total(done, heading).parse::<usize>().expect("a number");
-    let (said, replicated) = (count("said"), count("replicated"));
+    let (sent, replicated) = (count("said"), count("replicated"));
     assert!(replicated > 100, "only {replicated} messages were replicated");
     let (refused, not_known) = (count("refused"), count("not known"));
-    assert_eq!(said, replicated + refused + not_known, "all that was taken is replicated");
+    assert_eq!(sent, replicated + refused + not_known, "all that was taken is replicated");
     // Only users removed from a room are rejected, and the outcome is only unknown if their server
     // dies at that moment.
-    assert!(refused + not_known < said / 10, "{refused} refused, {not_known} not known");
+    assert!(refused + not_known < sent / 10, "{refused} refused, {not_known} not known");
     let out = String::from_utf8_lossy(&done.stdout);
     let idle = out.lines().find_map(|line| line.strip_prefix("rules that had nothing to judge: "));
     // The round is short and has no partitions.
@@ -64,7 +64,7 @@ fn kept(done: &Output) {
 #[test]
 fn kill_round_keeps_guarantees() {
     let done = run(&["kill", "--rounds", "1", "--seed", "1"]);
-    kept(&done);
+    assert_guarantees(&done);
     let stall = total(&done, "of the killed one's");
     assert!(stall.ends_with(" ms") && stall != "0 ms", "a client was attached to it: {stall}");
 }
@@ -117,11 +117,11 @@ mod long {
 
     #[test]
     fn kill_all_round_keeps_guarantees() {
-        kept(&run(&["all", "--rounds", "1", "--seed", "1"]));
+        assert_guarantees(&run(&["all", "--rounds", "1", "--seed", "1"]));
     }
 
     #[test]
     fn wipe_round_keeps_guarantees() {
-        kept(&run(&["wipe", "--rounds", "1", "--seed", "1"]));
+        assert_guarantees(&run(&["wipe", "--rounds", "1", "--seed", "1"]));
     }
 }

@@ -37,8 +37,8 @@ fn rounds(name: &str, arguments: &[&str]) -> Vec<String> {
     let lines = errors.lines().filter(|line| line.contains(" replicated; at rest after "));
     let lines: Vec<_> = lines.map(str::to_owned).collect();
     for line in &lines {
-        let said = line.split(" said, ").nth(1).and_then(|rest| rest.split(' ').next());
-        let replicated: usize = said.and_then(|count| count.parse().ok()).expect("a count");
+        let sent = line.split(" said, ").nth(1).and_then(|rest| rest.split(' ').next());
+        let replicated: usize = sent.and_then(|count| count.parse().ok()).expect("a count");
         assert!(replicated > 100, "only {replicated} messages were replicated: {line}");
     }
     lines

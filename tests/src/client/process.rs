@@ -62,7 +62,7 @@ impl Running {
         let mut child =
             command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("chatty runs");
         let printed = Arc::new(Printed::default());
-        let said = Arc::new(Mutex::new(String::new()));
+        let error_output = Arc::new(Mutex::new(String::new()));
         let out = BufReader::new(child.stdout.take().expect("a pipe"));
         let errors = BufReader::new(child.stderr.take().expect("a pipe"));
         let readers = vec![
@@ -71,17 +71,17 @@ impl Running {
                 move || out.lines().map_while(Result::ok).for_each(|l| printed.push(parse_line(&l)))
             }),
             std::thread::spawn({
-                let said = Arc::clone(&said);
+                let error_output = Arc::clone(&error_output);
                 move || {
                     for line in errors.lines().map_while(Result::ok) {
-                        let mut said = said.lock().expect("no reader panicked");
-                        said.push_str(&line);
-                        said.push('\n');
+                        let mut error_output = error_output.lock().expect("no reader panicked");
+                        error_output.push_str(&line);
+                        error_output.push('\n');
                     }
                 }
             }),
         ];
-        Self { child, printed, stderr: said, readers }
+        Self { child, printed, stderr: error_output, readers }
     }
 
     fn stderr(&self) -> String {
@@ -99,7 +99,7 @@ impl Running {
             let seen = self.printed.all();
             let last = &seen[seen.len().saturating_sub(10)..];
             panic!(
-                "not after {within:?}: {what}\n  {} objects, the last: {last:?}\n  it said: {}",
+                "not after {within:?}: {what}\n  {} objects, the last: {last:?}\n  standard error: {}",
                 seen.len(),
                 self.stderr()
             )

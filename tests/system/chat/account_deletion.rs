@@ -4,7 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Output;
 
-use chatty_tests::{LONG, Marker, Terminal, TestCluster, TestUser, eventually, files_below, texts};
+use chatty_tests::{LONG, Marker, Terminal, TestCluster, eventually, files_below, texts};
 use serde_json::json;
 
 const PASSWORD: &[u8] = b"correct horse\n";
@@ -25,13 +25,13 @@ fn files_of(cluster: &TestCluster, nick: &str) -> Vec<PathBuf> {
 #[test]
 fn deleted_account_is_refused_everywhere_and_leaves_its_name_and_rooms_to_others() {
     let cluster = TestCluster::up(3);
-    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick).on("s1"));
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.user(nick).on("s1"));
     succeeded(ann.run_with_input(&["register"], PASSWORD));
     for user in [&ann, &bob, &cid] {
         user.ok(&["join", "plans"]);
     }
     ann.ok(&["room", "plans", "--private"]);
-    ann.say("plans", "this stays");
+    ann.send("plans", "this stays");
     let token = fs::read(&files_of(&cluster, "ann")[0]).expect("an account file");
     cluster.wait_converged();
     let mut listener = ann.on("s2").tail("lobby");
@@ -52,8 +52,11 @@ fn deleted_account_is_refused_everywhere_and_leaves_its_name_and_rooms_to_others
     for server in cluster.names() {
         fs::write(&copy, &token).expect("a writable folder");
         let identity = copy.to_str().expect("a readable path");
-        let why = ann.on(&server).refused(&["rooms", "--identity", identity]);
-        assert!(why.contains("this account was deleted") && !copy.exists(), "{server}: {why}");
+        let reason = ann.on(&server).refused(&["rooms", "--identity", identity]);
+        assert!(
+            reason.contains("this account was deleted") && !copy.exists(),
+            "{server}: {reason}"
+        );
         let login = ann.on(&server).run_with_input(&["login", "ann"], PASSWORD);
         assert!(String::from_utf8_lossy(&login.stderr).contains("wrong name or password"));
     }
@@ -72,16 +75,16 @@ fn deleted_account_is_refused_everywhere_and_leaves_its_name_and_rooms_to_others
 #[test]
 fn messages_and_personal_data_are_in_no_file_after_a_purge() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s2"));
-    let [sent, edited, direct, highlight, kept] = [(); 5].map(|()| Marker::random());
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s2"));
+    let [sent, edited, direct, highlight, retained] = [(); 5].map(|()| Marker::random());
     succeeded(ann.run_with_input(&["register"], PASSWORD));
     let mid = |message: serde_json::Value| message["mid"].as_str().expect("an ID").to_owned();
-    let of_bob = mid(bob.say("lobby", kept.as_str()));
-    let of_ann = mid(ann.say("lobby", sent.as_str()));
+    let of_bob = mid(bob.send("lobby", retained.as_str()));
+    let of_ann = mid(ann.send("lobby", sent.as_str()));
     cluster.wait_converged();
     ann.ok(&["edit", "lobby", &of_ann, edited.as_str()]);
     ann.ok(&["react", "lobby", &of_bob, "👀"]);
-    ann.say("@bob", direct.as_str());
+    ann.send("@bob", direct.as_str());
     let session = Terminal::start(&ann);
     session.wait_for_text(direct.as_str());
     session.send(&format!("/highlight {}", highlight.as_str()));
@@ -97,7 +100,7 @@ fn messages_and_personal_data_are_in_no_file_after_a_purge() {
 
     erased.iter().for_each(|marker| marker.assert_erased(&cluster));
     let history = cluster.converged_history("lobby");
-    assert_eq!(texts(&history), [kept.as_str()]);
+    assert_eq!(texts(&history), [retained.as_str()]);
     assert!(!history[0].to_string().contains('👀'), "{history:?}");
     bob.ok(&["verify"]);
 }
@@ -105,9 +108,9 @@ fn messages_and_personal_data_are_in_no_file_after_a_purge() {
 #[test]
 fn owner_deletes_others_and_transfers_ownership_before_deleting_their_own() {
     let cluster = TestCluster::up(1);
-    let (olga, ann, bob) = (cluster.owner("olga"), cluster.person("ann"), cluster.person("bob"));
-    let id = ann.say("lobby", "spam")["mid"].clone();
-    bob.say("lobby", "hello");
+    let (olga, ann, bob) = (cluster.owner("olga"), cluster.user("ann"), cluster.user("bob"));
+    let id = ann.send("lobby", "spam")["mid"].clone();
+    bob.send("lobby", "hello");
     assert!(bob.refused(&["delete-account", "ann", "--yes"]).contains("only the owner"));
     assert!(olga.refused(&["delete-account", "--yes"]).contains("transfer ownership first"));
     let users = olga.ok(&["people"]);
@@ -125,8 +128,8 @@ fn owner_deletes_others_and_transfers_ownership_before_deleting_their_own() {
 #[test]
 fn terminal_asks_before_deleting() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    ann.say("lobby", "from ann");
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    ann.send("lobby", "from ann");
     for (answer, result) in [("n", "nothing was deleted"), ("y", "Deleted the account ann and")] {
         let terminal = Terminal::run(&ann.command(&["delete-account", "--messages"]));
         terminal.wait_for_text("This deletes the account ann and all its messages.");
@@ -137,7 +140,7 @@ fn terminal_asks_before_deleting() {
     let session = Terminal::start(&bob);
     bob.wait_sees("bob", "lobby");
     session.send("from bob");
-    bob.reads_soon("lobby", &["from bob"]);
+    bob.wait_for_history("lobby", &["from bob"]);
     session.send("/delete-account");
     session.wait_for_text("This deletes your account but keeps its messages.");
     session.press("Enter");

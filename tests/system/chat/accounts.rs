@@ -20,9 +20,9 @@ fn login_on_second_device_works_while_server_is_down() {
     let cluster = TestCluster::up(3);
     let right = file(&cluster, "right", "correct horse\n");
     let wrong = file(&cluster, "wrong", "wrong horse\n");
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let laptop = ann.on_computer("laptop");
-    ann.say(ROOM, "from the desk");
+    ann.send(ROOM, "from the desk");
     let registered = ann.ok(&["register", "--password-file", &right]);
     assert_eq!(
         (&registered[0]["type"], &registered[0]["nick"]),
@@ -31,15 +31,15 @@ fn login_on_second_device_works_while_server_is_down() {
     cluster.wait_converged();
 
     cluster.ok(&["kill", "s1"]);
-    let why = laptop.refused(&["login", "ann", "--password-file", &wrong]);
-    assert!(why.contains("wrong name or password"), "{why}");
+    let reason = laptop.refused(&["login", "ann", "--password-file", &wrong]);
+    assert!(reason.contains("wrong name or password"), "{reason}");
     laptop.ok(&["login", "ann", "--password-file", &right]);
-    laptop.say(ROOM, "from the laptop");
-    ann.say(ROOM, "from the desk again");
+    laptop.send(ROOM, "from the laptop");
+    ann.send(ROOM, "from the desk again");
 
-    let said = ann.ok(&["history", ROOM]);
-    let nicks: Vec<_> = said.iter().map(|message| message["nick"].as_str()).collect();
-    assert_eq!(nicks, [Some("ann"); 3], "{:?}", said.iter().map(text).collect::<Vec<_>>());
+    let sent = ann.ok(&["history", ROOM]);
+    let nicks: Vec<_> = sent.iter().map(|message| message["nick"].as_str()).collect();
+    assert_eq!(nicks, [Some("ann"); 3], "{:?}", sent.iter().map(text).collect::<Vec<_>>());
     let devices = laptop.ok(&["devices"]);
     let is_this: Vec<_> = devices.iter().map(|device| device["this"] == true).collect();
     assert_eq!(is_this, [true, false], "the desk is another one: {devices:?}");
@@ -49,8 +49,8 @@ fn login_on_second_device_works_while_server_is_down() {
 fn login_works_on_isolated_server() {
     let cluster = TestCluster::up(3);
     let password = file(&cluster, "password", "correct horse\n");
-    let ann = cluster.person("ann");
-    ann.say(ROOM, "from the desk");
+    let ann = cluster.user("ann");
+    ann.send(ROOM, "from the desk");
     ann.ok(&["register", "--password-file", &password]);
     cluster.wait_converged();
     for server in ["s1", "s2"] {
@@ -67,14 +67,14 @@ fn password_change_logs_out_other_devices() {
     let cluster = TestCluster::up(1);
     let old = file(&cluster, "old", "correct horse\n");
     let both = file(&cluster, "both", "correct horse\nbattery staple\n");
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let laptop = ann.on_computer("laptop");
     ann.ok(&["register", "--password-file", &old]);
     laptop.ok(&["login", "ann", "--password-file", &old]);
     laptop.ok(&["rooms"]);
     assert_eq!(ann.ok(&["password", "--password-file", &both])[0]["type"], "password");
-    let why = laptop.refused(&["rooms"]);
-    assert!(why.contains("this account's password was changed"), "{why}");
+    let reason = laptop.refused(&["rooms"]);
+    assert!(reason.contains("this account's password was changed"), "{reason}");
     ann.ok(&["rooms"]);
 }
 
@@ -97,14 +97,14 @@ fn on_new_computer(cluster: &TestCluster, arguments: &[&str]) -> Output {
 fn cluster_url_is_remembered_after_login() {
     let cluster = TestCluster::up(1);
     let password = file(&cluster, "password", "correct horse\n");
-    cluster.person("ann").ok(&["register", "--password-file", &password]);
-    let up = cluster.ok(&["up"]);
-    let url = up.lines().find(|line| line.starts_with("chatty://")).expect("up prints it").trim();
+    cluster.user("ann").ok(&["register", "--password-file", &password]);
+    let url = cluster.run_server_command_on("s1", "url", &[]).expect("a URL");
+    let url = url.trim();
 
     let login = ["--cluster", url, "login", "ann", "--password-file", password.as_str()];
     let login = on_new_computer(&cluster, &login);
-    let told = "saved as your default cluster: `chatty` no longer needs --cluster\n";
-    assert_eq!(String::from_utf8_lossy(&login.stderr), told);
+    let reported = "saved as your default cluster: `chatty` no longer needs --cluster\n";
+    assert_eq!(String::from_utf8_lossy(&login.stderr), reported);
 
     let sent = on_new_computer(&cluster, &["--nick", "ann", "send", ROOM, "from the laptop"]);
     assert!(sent.status.success(), "{sent:?}");
@@ -112,8 +112,8 @@ fn cluster_url_is_remembered_after_login() {
 }
 
 /// The command of that user on another computer with the same hostname.
-fn on_twin(cluster: &TestCluster, person: &TestUser, arguments: &[&str]) -> Command {
-    let mut command = person.command(arguments);
+fn on_twin(cluster: &TestCluster, user: &TestUser, arguments: &[&str]) -> Command {
+    let mut command = user.command(arguments);
     command.env("XDG_STATE_HOME", cluster.folder().join("twin"));
     command
 }
@@ -122,7 +122,7 @@ fn on_twin(cluster: &TestCluster, person: &TestUser, arguments: &[&str]) -> Comm
 fn computers_with_same_hostname_are_separate_devices() {
     let cluster = TestCluster::up(1);
     let password = file(&cluster, "password", "correct horse\n");
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["register", "--password-file", &password]);
     let twin = |arguments: &[&str]| on_twin(&cluster, &ann, arguments).output().expect("it runs");
     for _ in 0..2 {
@@ -142,8 +142,8 @@ fn password_change_keeps_only_sessions_on_same_device() {
     let cluster = TestCluster::up(1);
     let old = file(&cluster, "old", "correct horse\n");
     let both = file(&cluster, "both", "correct horse\nbattery staple\n");
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    ann.say(ROOM, "hello");
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    ann.send(ROOM, "hello");
     let here = ann.tail(ROOM);
     let terminal = Terminal::start(&ann);
     terminal.wait_for_text("hello");
@@ -155,7 +155,7 @@ fn password_change_keeps_only_sessions_on_same_device() {
 
     ann.ok(&["password", "--password-file", &both]);
     assert!(!elsewhere.wait_end().success());
-    bob.say(ROOM, "still there?");
+    bob.send(ROOM, "still there?");
     here.shows("still there?");
     terminal.wait_for_text("still there?");
     ann.ok(&["rooms"]);
@@ -164,7 +164,7 @@ fn password_change_keeps_only_sessions_on_same_device() {
 #[test]
 fn password_is_unicode_normalized_and_spaces_are_significant() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     assert!(
         ann.run_with_input(&["register"], "cafe\u{301}\u{a0}horse ".as_bytes()).status.success()
     );
@@ -178,7 +178,7 @@ fn password_is_unicode_normalized_and_spaces_are_significant() {
 fn taken_name_offers_login_in_terminal_and_creates_account_in_script() {
     let cluster = TestCluster::up(1);
     let password = file(&cluster, "password", "correct horse\n");
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["register", "--password-file", &password]);
 
     let terminal = Terminal::run(&on_twin(&cluster, &ann, &[]));
@@ -188,8 +188,8 @@ fn taken_name_offers_login_in_terminal_and_creates_account_in_script() {
     terminal.send("correct horse");
     terminal.wait_for_text(ROOM);
     terminal.send("from the terminal");
-    ann.reads_soon(ROOM, &["from the terminal"]);
-    ann.on_computer("server").say(ROOM, "from a script");
+    ann.wait_for_history(ROOM, &["from the terminal"]);
+    ann.on_computer("server").send(ROOM, "from a script");
     let history = ann.ok(&["history", ROOM]);
     let nicks: Vec<&str> = history.iter().filter_map(|message| message["nick"].as_str()).collect();
     assert!(nicks[0] == "ann" && nicks[1].starts_with("ann~"), "{nicks:?}");
@@ -198,7 +198,7 @@ fn taken_name_offers_login_in_terminal_and_creates_account_in_script() {
 #[test]
 fn terminal_offers_guest_a_password_after_first_message() {
     let cluster = TestCluster::up(1);
-    let terminal = Terminal::start(&cluster.person("ann"));
+    let terminal = Terminal::start(&cluster.user("ann"));
     terminal.wait_for_text("Message lobby");
     assert!(!terminal.screen().contains("/register"));
     terminal.send("Hello.");

@@ -48,9 +48,9 @@ fn files_of_every_size_arrive_unchanged_on_every_server() {
     let sizes = [0, 1, PIECE, PIECE + 1, 12 * PIECE - 1];
     for size in sizes {
         let file = random_file(cluster.folder(), &format!("{size}.bin"), size);
-        let mid = cluster.person("ann").on("s1").upload(ROOM, &file);
+        let mid = cluster.user("ann").on("s1").upload(ROOM, &file);
         for server in cluster.names() {
-            cluster.person("bob").on(&server).assert_downloads(ROOM, &mid, &file);
+            cluster.user("bob").on(&server).assert_downloads(ROOM, &mid, &file);
         }
     }
     for server in cluster.names() {
@@ -61,8 +61,8 @@ fn files_of_every_size_arrive_unchanged_on_every_server() {
 #[test]
 fn json_describes_the_file_in_replies_edits_and_direct_messages() {
     let cluster = TestCluster::up(1);
-    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
-    let question = bob.say(ROOM, "the minutes?");
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.user(nick));
+    let question = bob.send(ROOM, "the minutes?");
     let tail = bob.tail(ROOM);
 
     let arguments = ["here they are", "--name", "minutes.txt", "--reply-to", mid(&question)];
@@ -96,7 +96,7 @@ fn limits_and_bad_input_are_refused_before_anything_is_sent() {
         ("# account_files_size = ", "account_files_size = \"1.5 MB\" # "),
     ];
     let cluster = TestCluster::up_with(1, &limits);
-    let (ann, folder) = (cluster.person("ann"), cluster.folder());
+    let (ann, folder) = (cluster.user("ann"), cluster.folder());
     let (large, full) =
         (random_file(folder, "large", 2_000_000), random_file(folder, "a", 1_000_000));
     let first = ann.upload(ROOM, &full);
@@ -122,7 +122,7 @@ fn limits_and_bad_input_are_refused_before_anything_is_sent() {
 #[test]
 fn downloads_get_harmless_names_and_replace_nothing_unasked() {
     let cluster = TestCluster::up(1);
-    let (ann, inbox) = (cluster.person("ann"), cluster.folder().join("home/inbox"));
+    let (ann, inbox) = (cluster.user("ann"), cluster.folder().join("home/inbox"));
     fs::create_dir_all(&inbox).unwrap();
     let mut last = Value::Null;
     for (given, saved) in [
@@ -151,7 +151,7 @@ fn downloads_get_harmless_names_and_replace_nothing_unasked() {
 #[test]
 fn photos_lose_their_location_unless_the_original_is_asked_for() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     for (options, expected) in [(&[][..], photo(b"")), (&["--original"][..], photo(LOCATION))] {
         let receipt = upload_bytes(&ann, options, &photo(LOCATION));
         let described = ["type", "width", "height"].map(|key| receipt["file"][key].clone());
@@ -172,8 +172,8 @@ fn photos_lose_their_location_unless_the_original_is_asked_for() {
 #[test]
 fn ctrl_c_cancels_an_upload_and_deletes_its_message() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann").on("s1");
-    ann.say(ROOM, "before");
+    let ann = cluster.user("ann").on("s1");
+    ann.send(ROOM, "before");
     let file = random_file(cluster.folder(), "deck.bin", PIECE + 1);
     // Without a majority, the upload can't finish.
     cluster.ok(&["kill", "s2", "s3"]);
@@ -194,7 +194,7 @@ fn ctrl_c_cancels_an_upload_and_deletes_its_message() {
 #[test]
 fn piped_mode_uploads_and_saves_only_if_allowed() {
     let cluster = TestCluster::up(1);
-    let (ann, folder) = (cluster.person("ann"), cluster.folder());
+    let (ann, folder) = (cluster.user("ann"), cluster.folder());
     let (file, copy) = (folder.join("my deck.jpg"), folder.join("copy.jpg"));
     fs::write(&file, photo(LOCATION)).unwrap();
     let (from, to) = (path(&file), path(&copy));
@@ -216,12 +216,12 @@ fn piped_mode_uploads_and_saves_only_if_allowed() {
 #[test]
 fn released_clients_see_a_readable_line() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let file = random_file(cluster.folder(), "deck.bin", 1_200);
     for release in Release::V0_1 {
         let Some(programs) = release.programs(cluster.folder()) else { return };
         let room = release.commit();
-        let bot = cluster.person(&format!("bot{room}")).with_programs(&programs);
+        let bot = cluster.user(&format!("bot{room}")).with_programs(&programs);
         ann.ok(&["join", room]);
         let tail = bot.tail(room);
         ann.ok(&["upload", room, path(&file), "at dawn"]);
@@ -235,7 +235,7 @@ fn released_servers_refuse_files_and_say_what_to_do() {
     let cluster = TestCluster::down(1);
     let Some(programs) = Release::Second.programs(cluster.folder()) else { return };
     let _servers = cluster.start_all_of(&programs);
-    let (ann, file) = (cluster.person("ann"), random_file(cluster.folder(), "a", 1));
+    let (ann, file) = (cluster.user("ann"), random_file(cluster.folder(), "a", 1));
     let refusal = ann.refused(&["upload", ROOM, path(&file)]);
     assert!(refusal.contains("upgrade"), "{refusal}");
     assert_eq!(ann.history(ROOM), [""; 0]);

@@ -18,7 +18,7 @@ fn imported(servers: usize) -> (TestCluster, TestUser) {
     let export = repository().join("tests/fixtures/slack-export");
     let [dir, config, export] = [cluster.dir(), cluster.server("s1").config(), export]
         .map(|path| path.to_str().expect("a readable path").to_owned());
-    let owner = cluster.person("olga").on("s1");
+    let owner = cluster.user("olga").on("s1");
     owner.ok(&["own", &succeeds(&["owner", "--dir", &dir])]);
     succeeds(&["import", "slack", &export, "--config", &config]);
     (cluster, owner)
@@ -35,7 +35,7 @@ fn strings(objects: &[Value], key: &str) -> Vec<String> {
 fn only_members_read_private_rooms_also_beside_a_public_room_of_the_same_name() {
     let (cluster, olga) = imported(3);
     // The account named ann is a stranger, and annie is the real one.
-    let [ann, annie, cleo, dan] = ["ann", "annie", "cleo", "dan"].map(|nick| cluster.person(nick));
+    let [ann, annie, cleo, dan] = ["ann", "annie", "cleo", "dan"].map(|nick| cluster.user(nick));
     for user in [&ann, &annie, &cleo, &dan] {
         assert_eq!(strings(&user.ok(&["rooms"]), "room"), ["general", "plans"]);
     }
@@ -80,7 +80,7 @@ fn only_members_read_private_rooms_also_beside_a_public_room_of_the_same_name() 
 #[test]
 fn owner_confirms_and_corrects_an_assignment_and_the_holder_owns_the_old_messages() {
     let (cluster, olga) = imported(1);
-    let [eve, robert] = ["eve", "robert"].map(|nick| cluster.person(nick));
+    let [eve, robert] = ["eve", "robert"].map(|nick| cluster.user(nick));
     for user in [&eve, &robert] {
         assert!(user.refused(&["identity", "list"]).contains("only the owner"));
     }

@@ -1,6 +1,6 @@
 //! Listing and revoking invitations, the addresses in links, and the chat's name, on real servers.
 
-use chatty_tests::{Release, TestCluster, TestUser, http_request};
+use chatty_tests::{Release, TestCluster, http_request};
 use serde_json::{Value, json};
 
 /// Runs `chatty-server owner`. Returns its standard output and standard error.
@@ -40,7 +40,7 @@ fn invitations_are_listed_and_revoked_on_every_server() {
         "status": "valid", "chat": "The Ship", "creator": "ann", "room": null, "admits_newcomers": true
     });
     assert_eq!(preview(&cluster, link(&by_id)), valid);
-    cluster.person("bob").on("s1").ok(&["accept", link(&by_id)]);
+    cluster.user("bob").on("s1").ok(&["accept", link(&by_id)]);
     let listed = ann.ok(&["invitations"]);
     assert_eq!(listed.len(), 3, "{listed:?}");
     let newest = ["id", "creator", "people", "used"].map(|key| listed[0][key].clone());
@@ -59,8 +59,8 @@ fn invitations_are_listed_and_revoked_on_every_server() {
 
     cluster.wait_converged();
     for (server, created) in cluster.names().iter().zip([last, pasted, by_id]) {
-        let why = cluster.person("eve").on(server).refused(&["accept", link(&created)]);
-        assert!(why.contains("this invitation was revoked"), "{server}: {why}");
+        let reason = cluster.user("eve").on(server).refused(&["accept", link(&created)]);
+        assert!(reason.contains("this invitation was revoked"), "{server}: {reason}");
     }
 }
 
@@ -95,14 +95,14 @@ fn links_from_last_release_are_revoked_after_full_upgrade() {
     };
     let revoke = ["invitations", "--revoke", link(&pasted)];
     upgrade("s1");
-    let why = ann.refused(&revoke);
-    assert!(why.contains("s2 runs an older version of chatty-server; upgrade it"), "{why}");
+    let reason = ann.refused(&revoke);
+    assert!(reason.contains("s2 runs an older version of chatty-server; upgrade it"), "{reason}");
 
     upgrade("s2");
     ann.ok(&revoke);
     assert_eq!(preview(&cluster, link(&pasted))["status"], "revoked");
     assert_eq!(preview(&cluster, link(&other))["status"], "valid");
     ann.ok(&["invitations", "--revoke-all"]);
-    let why = cluster.person("eve").on("s1").refused(&["accept", link(&other)]);
-    assert!(why.contains("this invitation was revoked"), "{why}");
+    let reason = cluster.user("eve").on("s1").refused(&["accept", link(&other)]);
+    assert!(reason.contains("this invitation was revoked"), "{reason}");
 }

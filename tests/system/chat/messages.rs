@@ -53,11 +53,11 @@ fn wait_for_changes(tail: &Tail, wanted: &[String]) {
 /// conversation.
 fn every_command_survives_a_kill(anns: &str, bobs: &str) {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s1"));
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s1"));
     ann.ok(&["join", ROOM]);
     let tail = bob.tail(ROOM);
-    let question = mid(&ann.say(anns, "tee?"));
-    let secret = mid(&ann.say(anns, "hunter2"));
+    let question = mid(&ann.send(anns, "tee?"));
+    let secret = mid(&ann.send(anns, "hunter2"));
 
     let edited = ann.ok(&["edit", anns, &question, "tea?"]).remove(0);
     let author = edited["author"].clone();
@@ -89,7 +89,7 @@ fn every_command_survives_a_kill(anns: &str, bobs: &str) {
         Some(nick) => ann.ok(&["dm", nick, "good", "--reply-to", &yes]),
         None => ann.ok(&["send", anns, "good", "--reply-to", &yes]),
     };
-    ann.say(anns, "unrelated");
+    ann.send(anns, "unrelated");
     tail.wait_for_object("the last message", |object| object["text"] == "unrelated");
     let live = tail.wait_for_object("the reply", |object| object["text"] == "good");
     assert_eq!((&live["reply_to"], &live["thread"]), (&json!(yes), &json!(question)));
@@ -139,15 +139,15 @@ fn every_command_works_in_direct_messages_across_a_kill() {
 #[test]
 fn only_authors_edit_and_only_moderators_delete_for_others() {
     let cluster = TestCluster::up(1);
-    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.person(nick));
-    let anns = mid(&ann.say(ROOM, "rules"));
-    let bobs = mid(&bob.say(ROOM, "spam"));
-    let direct = mid(&bob.say("@ann", "psst"));
+    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.user(nick));
+    let anns = mid(&ann.send(ROOM, "rules"));
+    let bobs = mid(&bob.send(ROOM, "spam"));
+    let direct = mid(&bob.send("@ann", "psst"));
     ann.ok(&["group", "bob", "--name", "den"]);
-    let private = mid(&ann.say("den", "hunter2"));
+    let private = mid(&ann.send("den", "hunter2"));
     ann.ok(&["ban", ROOM, "bob"]);
 
-    for (user, arguments, why) in [
+    for (user, arguments, reason) in [
         (&ann, &["edit", ROOM, &bobs, "x"][..], "you can only edit your own messages"),
         (&eve, &["delete-message", ROOM, &anns], "only moderators"),
         (&ann, &["delete-message", "@bob", &direct], "you can only delete your own messages"),
@@ -157,7 +157,7 @@ fn only_authors_edit_and_only_moderators_delete_for_others() {
         (&eve, &["react", "@bob", &direct, "👍"], "@bob has no message"),
     ] {
         let error = user.refused(arguments);
-        assert!(error.contains(why), "{arguments:?}: {error}");
+        assert!(error.contains(reason), "{arguments:?}: {error}");
     }
     // An outsider can't tell whether a private room has a message.
     let errors = [private.as_str(), UNKNOWN_MID].map(|id| {
@@ -174,11 +174,11 @@ fn only_authors_edit_and_only_moderators_delete_for_others() {
 #[test]
 fn bad_input_is_explained_and_changes_nothing() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    let id = mid(&ann.say(ROOM, "tea"));
+    let ann = cluster.user("ann");
+    let id = mid(&ann.send(ROOM, "tea"));
     let before = ann.ok(&["history", ROOM]);
     let long = "x".repeat(16_385);
-    for (arguments, code, why) in [
+    for (arguments, code, reason) in [
         (&["edit", ROOM, "7", "x"][..], 2, "not a message ID"),
         (&["edit", ROOM, &id, ""], 1, "empty"),
         (&["edit", ROOM, &id, &long], 1, "16384"),
@@ -198,8 +198,8 @@ fn bad_input_is_explained_and_changes_nothing() {
         (&["search", "tea", "--room", "loby"], 1, "did you mean lobby?"),
     ] {
         let ran = ann.run(arguments);
-        let is_explained = ran.errors.contains(why) && ran.objects.is_empty();
-        assert!(ran.status.code() == Some(code) && is_explained, "{why}: {ran:?}");
+        let is_explained = ran.errors.contains(reason) && ran.objects.is_empty();
+        assert!(ran.status.code() == Some(code) && is_explained, "{reason}: {ran:?}");
     }
     assert_eq!(ann.ok(&["history", ROOM]), before);
     assert_eq!(ann.ok(&["rooms"]).len(), 1);
@@ -208,15 +208,15 @@ fn bad_input_is_explained_and_changes_nothing() {
 #[test]
 fn shared_id_is_refused_until_the_author_is_given() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    let id = mid(&ann.say(ROOM, "by ann"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let id = mid(&ann.send(ROOM, "by ann"));
     // An outbox records its messages' IDs, so this gives bob's message the same one.
     let file = cluster.folder().join("bob.outbox");
     let servers = Cluster::open(cluster.dir().to_str().unwrap()).unwrap();
     let (to, text) = (Target::Room(ROOM.into()), "by bob".into());
-    let said = Note::Said { nth: 1, to, text, level: Level::Stored };
+    let sent = Note::Said { nth: 1, to, text, level: Level::Stored };
     let named = Note::Named { nth: 1, mid: id.parse().unwrap() };
-    OutboxFile::open(&file, &servers).unwrap().append(vec![said, named]).unwrap();
+    OutboxFile::open(&file, &servers).unwrap().append(vec![sent, named]).unwrap();
     bob.ok(&["send", ROOM, "--stdin", "--outbox", file.to_str().unwrap()]);
     let history = ann.ok(&["history", ROOM]);
     assert_eq!(history.iter().map(mid).collect::<Vec<_>>(), [id.as_str(); 2]);
@@ -252,11 +252,11 @@ fn shared_id_is_refused_until_the_author_is_given() {
 #[test]
 fn reply_in_an_outbox_is_still_a_reply_after_a_crash() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    let parent = mid(&ann.say(ROOM, "tea?"));
+    let ann = cluster.user("ann");
+    let parent = mid(&ann.send(ROOM, "tea?"));
     let file = cluster.folder().join("ann.outbox");
     let outbox = ["--outbox", file.to_str().unwrap()];
-    let mut sender = ann.flow_with(ROOM, &[&outbox[..], &["--reply-to", &parent]].concat());
+    let mut sender = ann.sender_with(ROOM, &[&outbox[..], &["--reply-to", &parent]].concat());
     let first = sender.send_line("before");
     sender.acknowledged(first);
     cluster.ok(&["kill", "s1"]);
@@ -274,9 +274,9 @@ fn reply_in_an_outbox_is_still_a_reply_after_a_crash() {
 #[test]
 fn tail_names_a_conversation_whose_messages_it_has_not_seen() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    bob.say(ROOM, "hello");
-    let id = mid(&ann.say("@bob", "tee"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    bob.send(ROOM, "hello");
+    let id = mid(&ann.send("@bob", "tee"));
     let tail = ann.tail(ROOM);
     assert!(ann.run_with_input(&["edit", "@bob", &id, "-"], b"tea\n").status.success());
     wait_for_changes(&tail, &[format!("edit @bob {id} ann tea")]);
@@ -285,10 +285,10 @@ fn tail_names_a_conversation_whose_messages_it_has_not_seen() {
 #[test]
 fn tail_reports_that_an_account_was_deleted_with_its_messages() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    ann.say(ROOM, "hello");
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    ann.send(ROOM, "hello");
     let tail = ann.tail(ROOM);
-    bob.say(ROOM, "spam");
+    bob.send(ROOM, "spam");
     let account = tail.shows("spam").1["account"].clone();
     bob.ok(&["delete-account", "--messages", "--yes"]);
     let stale = tail.wait_for_object("the notice", |object| object["type"] == "stale");
@@ -298,8 +298,8 @@ fn tail_reports_that_an_account_was_deleted_with_its_messages() {
 #[test]
 fn text_output_of_tail_keeps_its_message_lines() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    let id = mid(&ann.say(ROOM, "pnig"));
+    let ann = cluster.user("ann");
+    let id = mid(&ann.send(ROOM, "pnig"));
     ann.ok(&["edit", ROOM, &id, "ping"]);
     ann.ok(&["send", ROOM, "pong", "--reply-to", &id]);
     let lines = text_lines(&ann, &["tail", ROOM, "--last", "5", "--until-idle", "0"]);
@@ -309,8 +309,8 @@ fn text_output_of_tail_keeps_its_message_lines() {
 #[test]
 fn piped_mode_edits_replies_reacts_and_deletes() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    let question = mid(&bob.say(ROOM, "tea?"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let question = mid(&bob.send(ROOM, "tea?"));
     let input = format!(
         "/join lobby\n/react last :tea:\n/react last 👍\n/unreact last 👍\n/reply {question} yse\n\
          /edit last yes\noops\n/delete-message last\n/edit 7 x\n/history\n"
@@ -339,12 +339,12 @@ fn piped_mode_edits_replies_reacts_and_deletes() {
 #[test]
 fn search_filters_and_pages() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     let lines: String = (0..60).map(|nth| format!("tea {nth}\n")).collect();
     assert!(ann.run_with_input(&["send", ROOM, "--stdin"], lines.as_bytes()).status.success());
-    let id = mid(&bob.say("garden", "tea, green"));
+    let id = mid(&bob.send("garden", "tea, green"));
     bob.ok(&["edit", "garden", &id, "green tea"]);
-    bob.say("@ann", "tea for two");
+    bob.send("@ann", "tea for two");
     let search = |arguments: &[&str]| ann.ok(&[&["search"], arguments].concat());
 
     let all = eventually("all messages are found", LONG, || {

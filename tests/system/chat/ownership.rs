@@ -3,38 +3,37 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Output;
-use std::time::{Duration, Instant};
 
-use chatty_tests::{ReleaseFixture, Terminal, TestCluster, TestUser, files_below, text};
+use chatty_tests::{ReleaseFixture, Terminal, TestCluster, TestUser, files_below};
 use serde_json::{Value, json};
 
 const ROOM: &str = "lobby";
 
 /// Runs a command that reads a link or passwords from standard input.
 #[track_caller]
-fn paste(person: &TestUser, command: &str, link: &str) -> Output {
-    person.run_with_input(&command.split(' ').collect::<Vec<_>>(), format!("{link}\n").as_bytes())
+fn paste(user: &TestUser, command: &str, link: &str) -> Output {
+    user.run_with_input(&command.split(' ').collect::<Vec<_>>(), format!("{link}\n").as_bytes())
 }
 
-/// Creates an invitation as `person` and returns its link.
+/// Creates an invitation as `user` and returns its link.
 #[track_caller]
-fn invitation(person: &TestUser, arguments: &[&str]) -> String {
-    let made = person.ok(&[&["invite"], arguments].concat());
-    made[0]["links"][0].as_str().expect("a link").to_owned()
+fn invitation(user: &TestUser, arguments: &[&str]) -> String {
+    let created = user.ok(&[&["invite"], arguments].concat());
+    created[0]["links"][0].as_str().expect("a link").to_owned()
 }
 
 #[test]
 fn owner_link_works_once_and_second_user_is_told_the_owner() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     let link = cluster.owner_link();
     let done = paste(&ann.on("s1"), "own", &link);
     assert!(done.status.success(), "{done:?}");
 
-    let why = bob.on("s2").refused(&["own", &link]);
-    assert!(why.contains("ann opened a link first and owns this cluster"), "{why}");
-    let why = bob.refused(&["people"]);
-    assert!(why.contains("only the owner of this cluster can do that"), "{why}");
+    let reason = bob.on("s2").refused(&["own", &link]);
+    assert!(reason.contains("ann opened a link first and owns this cluster"), "{reason}");
+    let reason = bob.refused(&["people"]);
+    assert!(reason.contains("only the owner of this cluster can do that"), "{reason}");
     let people = ann.ok(&["people"]);
     let owners: Vec<&Value> = people.iter().filter(|one| one["office"] == "owner").collect();
     assert!(matches!(owners[..], [owner] if owner["nick"] == "ann"), "{people:?}");
@@ -48,29 +47,29 @@ fn owner_link_works_once_and_second_user_is_told_the_owner() {
 #[test]
 fn init_prints_working_owner_link() {
     let cluster = TestCluster::down(1);
-    let made = cluster.init();
-    let told = String::from_utf8_lossy(&made.stderr);
-    let link = told.lines().find(|line| line.contains("/own/"));
-    let link = link.unwrap_or_else(|| panic!("no link: {made:?}"));
+    let created = cluster.init();
+    let reported = String::from_utf8_lossy(&created.stderr);
+    let link = reported.lines().find(|line| line.contains("/own/"));
+    let link = link.unwrap_or_else(|| panic!("no link: {created:?}"));
     cluster.start_all();
-    let done = paste(&cluster.person("ann"), "own", link.trim());
+    let done = paste(&cluster.user("ann"), "own", link.trim());
     assert!(done.status.success(), "{done:?}");
 }
 
 #[test]
 fn invitation_admits_up_to_its_use_limit() {
     let cluster = TestCluster::up(3);
-    let on_s1 = |nick: &str| cluster.person(nick).on("s1");
+    let on_s1 = |nick: &str| cluster.user(nick).on("s1");
     let ann = on_s1("ann");
     ann.ok(&["join", ROOM]);
     let link = invitation(&ann, &[ROOM, "--people", "2"]);
     for nick in ["bob", "cid"] {
-        let told = on_s1(nick).ok(&["accept", &link]);
-        let accepted = told.last().expect("an answer");
+        let reported = on_s1(nick).ok(&["accept", &link]);
+        let accepted = reported.last().expect("an answer");
         assert_eq!((&accepted["type"], &accepted["room"]), (&"accepted".into(), &ROOM.into()));
     }
-    let why = on_s1("dan").refused(&["accept", &link]);
-    assert!(why.contains("this invitation has been used up"), "{why}");
+    let reason = on_s1("dan").refused(&["accept", &link]);
+    assert!(reason.contains("this invitation has been used up"), "{reason}");
     let members = ann.ok(&["who", ROOM]);
     assert_eq!(members.iter().filter(|one| one["member"] == true).count(), 3, "{members:?}");
 }
@@ -90,7 +89,7 @@ fn files_with(folder: &Path, secrets: &[&str]) -> Vec<PathBuf> {
 #[test]
 fn passwords_and_links_are_never_written_to_disk() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     let own = cluster.owner_link();
     assert!(paste(&ann, "own", &own).status.success());
     let join = invitation(&ann, &[]);
@@ -108,13 +107,13 @@ fn passwords_and_links_are_never_written_to_disk() {
 #[test]
 fn owner_can_appoint_moderator_and_release_abandoned_nick() {
     let cluster = TestCluster::up(1);
-    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.user(nick));
     ann.ok(&["own", &cluster.owner_link()]);
-    for person in [&bob, &cid] {
-        person.ok(&["join", ROOM]);
+    for user in [&bob, &cid] {
+        user.ok(&["join", ROOM]);
     }
-    let why = ann.refused(&["appoint", ROOM, "cid"]);
-    assert!(why.contains("lobby still has a moderator"), "{why}");
+    let reason = ann.refused(&["appoint", ROOM, "cid"]);
+    assert!(reason.contains("lobby still has a moderator"), "{reason}");
     bob.ok(&["leave", ROOM]);
     let rooms = ann.ok(&["people", "--rooms"]);
     assert_eq!(rooms, [json!({"room": ROOM, "members": 1, "ops": 0})]);
@@ -129,14 +128,14 @@ fn owner_can_appoint_moderator_and_release_abandoned_nick() {
 #[test]
 fn owner_can_delete_empty_private_room() {
     let cluster = TestCluster::up(1);
-    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.user(nick));
     ann.ok(&["own", &cluster.owner_link()]);
     cid.ok(&["join", ROOM]);
     bob.ok(&["group", "cid", "--name", "den"]);
-    let why = ann.refused(&["delete", "den"]);
-    assert!(why.contains("den still has members; you can delete it once they"), "{why}");
-    for person in [&bob, &cid] {
-        person.ok(&["leave", "den"]);
+    let reason = ann.refused(&["delete", "den"]);
+    assert!(reason.contains("den still has members; you can delete it once they"), "{reason}");
+    for user in [&bob, &cid] {
+        user.ok(&["leave", "den"]);
     }
     assert_eq!(ann.ok(&["delete", "den"]), [json!({"type": "deleted", "room": "den"})]);
     assert_eq!(ann.ok(&["people", "--rooms"]).len(), 1, "the lobby is left");
@@ -145,13 +144,13 @@ fn owner_can_delete_empty_private_room() {
 #[test]
 fn owner_can_administer_cluster_in_tui() {
     let cluster = TestCluster::up(1);
-    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.user(nick));
     ann.ok(&["own", &cluster.owner_link()]);
     cid.ok(&["join", ROOM]);
     bob.ok(&["group", "cid", "--name", "den"]);
     let face = Terminal::start(&ann);
     face.wait_for_text("Message lobby");
-    for (typed, told) in [
+    for (typed, reported) in [
         ("/people rooms", "den, 2 members"),
         ("/appoint bob as inviter", "bob can now invite people"),
         ("/link cluster 2", "Share one of these invitation links"),
@@ -159,7 +158,7 @@ fn owner_can_administer_cluster_in_tui() {
         ("", "bob now owns the cluster."),
     ] {
         face.send(typed);
-        face.wait_for_text(told);
+        face.wait_for_text(reported);
     }
     assert_eq!(bob.ok(&["people"]).len(), 3);
 }
@@ -168,14 +167,14 @@ fn owner_can_administer_cluster_in_tui() {
 fn first_release_guests_keep_nicks_until_owner_releases_them() {
     let cluster = TestCluster::from_fixture(ReleaseFixture::Release);
     cluster.start_all();
-    let (ann, dir) = (cluster.person("ann"), cluster.folder().to_owned());
+    let (ann, dir) = (cluster.user("ann"), cluster.folder().to_owned());
     ann.ok(&["own", &cluster.owner_link()]);
     ann.ok(&["free", "bob"]);
     cluster.wait_converged();
     let newcomer = |nick: &str| {
         let file = dir.join(format!("{nick}.new"));
         let file = file.to_str().expect("a readable path");
-        cluster.person(nick).run(&["nick", nick, "--identity", file])
+        cluster.user(nick).run(&["nick", nick, "--identity", file])
     };
     let (bob, karl) = (newcomer("bob"), newcomer("karl"));
     assert_eq!(bob.objects[0]["nick"], "bob");
@@ -185,24 +184,27 @@ fn first_release_guests_keep_nicks_until_owner_releases_them() {
 #[test]
 fn invite_only_cluster_admits_owner_and_invitees_by_link() {
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    let why = bob.refused(&["join", ROOM]);
-    assert!(why.contains("guests are not allowed here"), "{why}");
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let reason = bob.refused(&["join", ROOM]);
+    assert!(reason.contains("guests are not allowed here"), "{reason}");
     ann.ok(&["own", &cluster.owner_link()]);
     let link = invitation(&ann, &[]);
     assert!(paste(&bob, "accept", &link).status.success());
-    bob.say(ROOM, "thank you");
-    let why = cluster.person("cid").refused(&["accept", &link]);
-    assert!(why.contains("this invitation has been used up"), "{why}");
+    bob.send(ROOM, "thank you");
+    let reason = cluster.user("cid").refused(&["accept", &link]);
+    assert!(reason.contains("this invitation has been used up"), "{reason}");
 }
 
 #[test]
 fn unadmitted_user_is_told_outbox_will_send_later() {
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     let file = cluster.folder().join("bob.outbox").display().to_string();
-    let why = bob.refused(&["send", ROOM, "hello", "--state", &file]);
-    assert!(why.contains("guests are not allowed here") && why.contains("do not repeat"), "{why}");
+    let reason = bob.refused(&["send", ROOM, "hello", "--state", &file]);
+    assert!(
+        reason.contains("guests are not allowed here") && reason.contains("do not repeat"),
+        "{reason}"
+    );
 
     ann.ok(&["own", &cluster.owner_link()]);
     assert!(paste(&bob, "accept", &invitation(&ann, &[])).status.success());

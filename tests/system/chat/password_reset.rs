@@ -21,18 +21,18 @@ fn first_line(done: &Output) -> String {
 /// Makes ann the owner, and registers them and bob.
 #[track_caller]
 fn owner_and_user(cluster: &TestCluster) -> (TestUser, TestUser) {
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     ann.ok(&["own", &first_line(&operate(cluster, &["owner"]))]);
-    for person in [&ann, &bob] {
-        first_line(&person.run_with_input(&["register"], b"correct horse\n"));
+    for user in [&ann, &bob] {
+        first_line(&user.run_with_input(&["register"], b"correct horse\n"));
     }
     cluster.wait_converged();
     (ann, bob)
 }
 
 /// Pastes a link and a new password into `chatty accept`.
-fn accept(person: &TestUser, link: &str, password: &str) -> Output {
-    person.run_with_input(&["accept", "--json"], format!("{link}\n{password}\n").as_bytes())
+fn accept(user: &TestUser, link: &str, password: &str) -> Output {
+    user.run_with_input(&["accept", "--json"], format!("{link}\n{password}\n").as_bytes())
 }
 
 #[test]
@@ -40,9 +40,9 @@ fn reset_link_works_once_while_server_is_down_and_names_issuer() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = owner_and_user(&cluster);
     assert!(bob.refused(&["reset-password", "ann"]).contains("only the owner"));
-    let made = ann.ok(&["reset-password", "bob"]);
-    assert_eq!((&made[0]["type"], &made[0]["nick"]), (&"reset-link".into(), &"bob".into()));
-    let link = made[0]["links"][0].as_str().expect("a link");
+    let created = ann.ok(&["reset-password", "bob"]);
+    assert_eq!((&created[0]["type"], &created[0]["nick"]), (&"reset-link".into(), &"bob".into()));
+    let link = created[0]["links"][0].as_str().expect("a link");
     cluster.wait_converged();
     cluster.ok(&["kill", "s1"]);
 
@@ -51,8 +51,11 @@ fn reset_link_works_once_while_server_is_down_and_names_issuer() {
     assert_eq!(done, r#"{"type":"password-reset","nick":"bob"}"#);
     let devices = laptop.ok(&["devices"]);
     assert_eq!((devices.len(), &devices[0]["resets"][0]["by"]), (1, &"ann".into()), "{devices:?}");
-    let why = bob.refused(&["rooms"]);
-    assert!(why.contains("Your password was reset on 2") && why.contains("from ann"), "{why}");
+    let reason = bob.refused(&["rooms"]);
+    assert!(
+        reason.contains("Your password was reset on 2") && reason.contains("from ann"),
+        "{reason}"
+    );
 
     let again = accept(&bob, link, "another horse");
     assert!(String::from_utf8_lossy(&again.stderr).contains("already used"), "{again:?}");

@@ -11,17 +11,17 @@ const ROOM: &str = "lobby";
 #[test]
 fn pins_are_shown_on_join_on_every_server() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     for line in ["tea is at five", "hello", "bring cups"] {
-        ann.say(ROOM, line);
+        ann.send(ROOM, line);
     }
-    let said = cluster.converged_history(ROOM);
-    let mid = |line: usize| said[line]["mid"].as_str().expect("a mid");
+    let sent = cluster.converged_history(ROOM);
+    let mid = |line: usize| sent[line]["mid"].as_str().expect("a mid");
     for line in [2, 0] {
         assert_eq!(ann.ok(&["pin", ROOM, mid(line)])[0]["type"], "pinned");
     }
-    let why = bob.refused(&["pin", ROOM, mid(1)]);
-    assert!(why.contains("only moderators of lobby can do that"), "{why}");
+    let reason = bob.refused(&["pin", ROOM, mid(1)]);
+    assert!(reason.contains("only moderators of lobby can do that"), "{reason}");
 
     cluster.wait_converged();
     cluster.ok(&["kill", "s1"]);
@@ -36,8 +36,8 @@ fn pins_are_shown_on_join_on_every_server() {
         let pins = bob.clone().on(&server).ok(&["pins", ROOM]);
         assert_eq!(pins.iter().map(text).collect::<Vec<_>>(), ["bring cups"], "{server}");
     }
-    let why = ann.refused(&["pin", ROOM, "00000000-0000-7000-8000-000000000000"]);
-    assert!(why.contains("lobby has no message"), "{why}");
+    let reason = ann.refused(&["pin", ROOM, "00000000-0000-7000-8000-000000000000"]);
+    assert!(reason.contains("lobby has no message"), "{reason}");
 }
 
 /// Runs the released server on an empty disk in place of the stopped `s3`, and asserts that all
@@ -49,8 +49,8 @@ fn an_older_one_is_refused(cluster: &TestCluster, released: &Path) {
     let done = reissue.args(["reissue", "--dir"]).arg(cluster.dir()).arg("s3").output();
     assert!(done.as_ref().is_ok_and(|done| done.status.success()), "{done:?}");
     let _older = cluster.server("s3").with(released).started(&[]);
-    let why = "s3 runs an older version of chatty-server than this cluster needs; upgrade it";
-    cluster.wait_for_log("s1", "whom it refuses", |line| line.contains(why));
+    let reason = "s3 runs an older version of chatty-server than this cluster needs; upgrade it";
+    cluster.wait_for_log("s1", "whom it refuses", |line| line.contains(reason));
 }
 
 #[test]
@@ -58,25 +58,25 @@ fn pins_require_full_upgrade_and_block_downgrade() {
     let cluster = TestCluster::down(3);
     let Some(released) = released_programs(cluster.folder()) else { return };
     let _servers = cluster.start_all_of(&released);
-    let ann = cluster.person("ann");
-    ann.on("s1").say(ROOM, "tea is at five");
-    let said = cluster.history("s1", ROOM);
-    let mid = said[0]["mid"].as_str().expect("a mid");
+    let ann = cluster.user("ann");
+    ann.on("s1").send(ROOM, "tea is at five");
+    let sent = cluster.history("s1", ROOM);
+    let mid = sent[0]["mid"].as_str().expect("a mid");
     let replace = |server: &str| {
         cluster.ok(&["stop", server]);
         cluster.ok(&["start", server]);
         cluster.wait_linked();
     };
 
-    let why = ann.clone().on("s1").refused(&["pin", ROOM, mid]);
+    let reason = ann.clone().on("s1").refused(&["pin", ROOM, mid]);
     assert!(
-        why.contains("s1 does not support that: it runs an older version; upgrade it"),
-        "{why}"
+        reason.contains("s1 does not support that: it runs an older version; upgrade it"),
+        "{reason}"
     );
     replace("s1");
     replace("s2");
-    let why = ann.clone().on("s1").refused(&["pin", ROOM, mid]);
-    assert!(why.contains("s3 runs an older version of chatty-server; upgrade it"), "{why}");
+    let reason = ann.clone().on("s1").refused(&["pin", ROOM, mid]);
+    assert!(reason.contains("s3 runs an older version of chatty-server; upgrade it"), "{reason}");
     replace("s3");
     ann.ok(&["pin", ROOM, mid]);
     cluster.wait_converged();

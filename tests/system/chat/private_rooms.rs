@@ -39,9 +39,9 @@ const WAYS: [(&str, &[&str]); 21] = [
 ];
 
 /// Collects the output of all those commands, run with the extra options `more`.
-fn answers(person: &TestUser, more: &[&str]) -> String {
+fn answers(user: &TestUser, more: &[&str]) -> String {
     let answer = |(what, command): &(&str, &[&str])| {
-        let ran = person.run(&[*command, more].concat());
+        let ran = user.run(&[*command, more].concat());
         format!("{what}: {:?} {}\n", ran.objects, ran.errors)
     };
     WAYS.iter().map(answer).collect()
@@ -51,16 +51,16 @@ fn answers(person: &TestUser, more: &[&str]) -> String {
 #[track_caller]
 fn den() -> (TestCluster, TestUser) {
     let cluster = TestCluster::up(3);
-    let (ann, other) = (cluster.person("ann"), cluster.person("Secretary"));
+    let (ann, other) = (cluster.user("ann"), cluster.user("Secretary"));
     // This isn't a group, so anyone who guesses the room's name also knows its ID.
     ann.ok(&["join", "Secret-Den"]);
     cluster.wait_converged();
     other.ok(&["join", DEN]);
     ann.ok(&["room", DEN, "--invited"]);
-    ann.say(DEN, "Secret words about @eve");
+    ann.send(DEN, "Secret words about @eve");
     ann.ok(&["topic", DEN, "Secret topic"]);
-    let said = ann.ok(&["history", DEN]);
-    ann.ok(&["pin", DEN, said[0]["mid"].as_str().expect("a message has its id")]);
+    let sent = ann.ok(&["history", DEN]);
+    ann.ok(&["pin", DEN, sent[0]["mid"].as_str().expect("a message has its id")]);
     cluster.wait_converged();
     (cluster, ann)
 }
@@ -76,13 +76,13 @@ fn get(cluster: &TestCluster, path: &str) -> String {
 #[test]
 fn no_command_reveals_hidden_room_or_its_activity() {
     let (cluster, ann) = den();
-    cluster.person("eve").ok(&["rooms"]);
+    cluster.user("eve").ok(&["rooms"]);
     cluster.wait_converged();
     for server in cluster.names() {
-        let eve = cluster.person("eve").on(&server);
+        let eve = cluster.user("eve").on(&server);
         let before = answers(&eve, &[]);
         assert!(!before.contains("Secret"), "{server}:\n{before}");
-        ann.say(DEN, "Secret words, again");
+        ann.send(DEN, "Secret words, again");
         cluster.wait_converged();
         assert_eq!(answers(&eve, &[]), before, "{server}");
     }
@@ -91,13 +91,13 @@ fn no_command_reveals_hidden_room_or_its_activity() {
 #[test]
 fn server_status_does_not_reveal_private_room() {
     let (cluster, _) = den();
-    let eve = cluster.person("eve");
-    let mut told =
+    let eve = cluster.user("eve");
+    let mut reported =
         ["/live.json", "/cluster.json", "/ready"].map(|path| get(&cluster, path)).concat();
     for command in ["status", "verify"] {
-        told += &format!("{:?}", eve.run(&[command]));
+        reported += &format!("{:?}", eve.run(&[command]));
     }
-    assert!(!told.to_lowercase().contains("secret"), "{told}");
+    assert!(!reported.to_lowercase().contains("secret"), "{reported}");
     let status = cluster.status_of("s1");
     let rooms = status["rooms"].as_array().expect("a list").iter();
     assert_eq!(rooms.map(|room| &room["room"]).collect::<Vec<_>>(), ["direct messages"]);
@@ -108,7 +108,7 @@ fn mention_in_private_room_does_not_notify_outsiders() {
     let (cluster, ann) = den();
     // Both go through one server, so they arrive in order.
     let ann = ann.on("s1");
-    let eve = cluster.person("eve");
+    let eve = cluster.user("eve");
     for room in ["lobby", "work"] {
         eve.ok(&["join", room]);
     }
@@ -116,8 +116,8 @@ fn mention_in_private_room_does_not_notify_outsiders() {
     face.wait_for_text("▏Message ");
     face.press("M-1");
     face.wait_for_text("Message lobby");
-    ann.say(DEN, "eve, this is Secret");
-    ann.say("work", "eve, are you there?");
+    ann.send(DEN, "eve, this is Secret");
+    ann.send("work", "eve, are you there?");
     face.wait_for_unread("work", "@1");
     assert!(!face.screen().contains("Secret"), "{}", face.screen());
 }
@@ -125,24 +125,24 @@ fn mention_in_private_room_does_not_notify_outsiders() {
 #[test]
 fn invitation_link_hides_room_name_and_cannot_be_reused() {
     let (cluster, ann) = den();
-    let made = ann.ok(&["invite", DEN]);
-    let links: Vec<&Value> = made[0]["links"].as_array().expect("links").iter().collect();
+    let created = ann.ok(&["invite", DEN]);
+    let links: Vec<&Value> = created[0]["links"].as_array().expect("links").iter().collect();
     assert!(!format!("{links:?}").to_lowercase().contains("secret"), "{links:?}");
     let link = links[0].as_str().expect("a text");
     cluster.wait_converged();
-    cluster.person("bob").ok(&["accept", link]);
+    cluster.user("bob").ok(&["accept", link]);
     cluster.wait_converged();
     for server in cluster.names() {
-        let why = cluster.person("eve").on(&server).refused(&["accept", link]);
-        assert!(!why.to_lowercase().contains("secret"), "{server}: {why}");
+        let reason = cluster.user("eve").on(&server).refused(&["accept", link]);
+        assert!(!reason.to_lowercase().contains("secret"), "{server}: {reason}");
     }
 }
 
 /// Kicks a user. All subsequent content is labeled `Later`.
 #[track_caller]
-fn puts_out(ann: &TestUser, nick: &str) {
+fn kick(ann: &TestUser, nick: &str) {
     ann.ok(&["kick", DEN, nick]);
-    ann.say(DEN, "Later words");
+    ann.send(DEN, "Later words");
     ann.ok(&["topic", DEN, "Later topic"]);
     ann.ok(&["rename", DEN, "Later-Den"]);
 }
@@ -151,10 +151,10 @@ fn puts_out(ann: &TestUser, nick: &str) {
 fn old_token_and_cursor_reveal_nothing_after_removal() {
     let (cluster, ann) = den();
     let [file, old] = ["zoe.id", "zoe.old"].map(|name| cluster.folder().join(name));
-    let zoe = cluster.person("zoe");
+    let zoe = cluster.user("zoe");
     let account = ["--identity", file.to_str().expect("a readable path")];
-    let made = ann.ok(&["invite", DEN]);
-    let link = made[0]["links"][0].as_str().expect("a link");
+    let created = ann.ok(&["invite", DEN]);
+    let link = created[0]["links"][0].as_str().expect("a link");
     cluster.wait_converged();
     zoe.ok(&[&["accept", link], &account[..]].concat());
     cluster.wait_converged();
@@ -166,7 +166,7 @@ fn old_token_and_cursor_reveal_nothing_after_removal() {
     tail.signal(Signal::SIGSTOP);
     // Do this first. Otherwise s1 reports the removal and the client doesn't try another server.
     cluster.ok(&["kill", "s1"]);
-    puts_out(&ann.on("s2"), "zoe");
+    kick(&ann.on("s2"), "zoe");
     tail.signal(Signal::SIGCONT);
     assert!(!tail.wait_end().success(), "{:?}", tail.objects());
     let seen = tail.messages();
@@ -177,9 +177,9 @@ fn old_token_and_cursor_reveal_nothing_after_removal() {
     cluster.wait_converged();
     for server in cluster.names() {
         fs::copy(&old, &file).expect("the folder is ours");
-        let mut told = answers(&zoe.on(&server), &account);
-        told += &zoe.on(&server).refused(&[&["accept", link], &account[..]].concat());
-        assert!(!told.contains("Later"), "{server}:\n{told}");
+        let mut reported = answers(&zoe.on(&server), &account);
+        reported += &zoe.on(&server).refused(&[&["accept", link], &account[..]].concat());
+        assert!(!reported.contains("Later"), "{server}:\n{reported}");
     }
 }
 
@@ -187,19 +187,19 @@ fn old_token_and_cursor_reveal_nothing_after_removal() {
 fn account_from_released_client_reveals_nothing_after_removal() {
     let cluster = TestCluster::up(3);
     let Some(released) = released_programs(cluster.folder()) else { return };
-    let (ann, old) = (cluster.person("ann"), cluster.person("old"));
-    ann.say("Secret-Den", "Welcome.");
+    let (ann, old) = (cluster.user("ann"), cluster.user("old"));
+    ann.send("Secret-Den", "Welcome.");
     cluster.wait_converged();
     old.with_programs(&released).ok(&["join", DEN]);
     cluster.wait_converged();
     ann.ok(&["room", DEN, "--invited"]);
-    puts_out(&ann, "old");
+    kick(&ann, "old");
     cluster.wait_converged();
     for server in cluster.names() {
         // Run the released client, then the current one with the same account file.
         for old in [old.with_programs(&released), old.clone()] {
-            let told = answers(&old.on(&server), &[]);
-            assert!(!told.contains("Later"), "{server}:\n{told}");
+            let reported = answers(&old.on(&server), &[]);
+            assert!(!reported.contains("Later"), "{server}:\n{reported}");
         }
     }
 }

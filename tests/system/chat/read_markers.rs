@@ -3,15 +3,15 @@
 use chatty_tests::{Terminal, TestCluster, TestUser, text};
 
 /// Returns the texts of the direct messages shown to a script.
-fn tails(person: &TestUser) -> Vec<String> {
-    let shown = person.ok(&["tail", "lobby", "--until-idle", "1"]);
+fn tails(user: &TestUser) -> Vec<String> {
+    let shown = user.ok(&["tail", "lobby", "--until-idle", "1"]);
     shown.iter().filter(|object| object["type"] == "dm").map(|dm| text(dm).to_owned()).collect()
 }
 
 #[test]
 fn script_output_does_not_mark_messages_read_but_session_does() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob"));
     bob.on("s2").ok(&["join", "lobby"]); // and goes away
     cluster.wait_converged();
     ann.ok(&["dm", "bob", "call me"]);

@@ -7,7 +7,7 @@ use serde_json::Value;
 #[test]
 fn tail_distinguishes_ban_from_kick() {
     let cluster = TestCluster::up(1);
-    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.user(nick));
     ann.ok(&["join", "work"]);
     let watcher = ann.tail("work");
     for (command, user, banned) in [("kick", &bob, Value::Null), ("ban", &cid, true.into())] {
@@ -27,7 +27,7 @@ fn tail_distinguishes_ban_from_kick() {
 #[test]
 fn ban_during_failover_is_reported_as_ban() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s2"), cluster.person("bob").on("s1"));
+    let (ann, bob) = (cluster.user("ann").on("s2"), cluster.user("bob").on("s1"));
     ann.ok(&["join", "work"]);
     cluster.wait_converged();
     bob.ok(&["join", "work"]);

@@ -12,21 +12,21 @@ const REPEATED: &str = "said once, and again when it is gone";
 #[test]
 fn expired_messages_are_deleted_everywhere_and_never_return() {
     let cluster = TestCluster::up_with(3, &[("# check_seconds = 3600", "check_seconds = 1")]);
-    let ann = cluster.person("ann").on("s1");
+    let ann = cluster.user("ann").on("s1");
     ann.ok(&["join", ROOM]);
-    let mut flow = ann.flow(ROOM);
+    let mut stream = ann.sender(ROOM);
     // Messages from the same millisecond expire together, so send in batches of ten.
     for nth in 0..100 {
-        flow.send_line(&format!("message {nth}"));
+        stream.send_line(&format!("message {nth}"));
         if nth % 10 == 9 {
-            flow.replicated(nth + 1);
+            stream.replicated(nth + 1);
         }
     }
     // A message stays in the sender's outbox while only one disk has it. A copy of that file will
     // resend it.
     let outbox = cluster.folder().join("ann.outbox");
     let state = ["--state", outbox.to_str().expect("a readable path")];
-    let mut sender = ann.flow_with(ROOM, &state);
+    let mut sender = ann.sender_with(ROOM, &state);
     for other in ["s2", "s3"] {
         cluster.signal(other, Signal::SIGSTOP);
     }
@@ -40,18 +40,18 @@ fn expired_messages_are_deleted_everywhere_and_never_return() {
     assert!(sender.finish().success(), "{}", sender.stderr());
     cluster.wait_converged();
     for nth in 0..100 {
-        flow.send_line(&format!("message {}", 100 + nth));
+        stream.send_line(&format!("message {}", 100 + nth));
         if nth % 10 == 9 {
-            flow.replicated(101 + nth);
+            stream.replicated(101 + nth);
         }
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert!(stream.finish().success(), "{}", stream.stderr());
     cluster.wait_converged();
     assert_eq!(cluster.history("s3", ROOM).len(), 201);
     cluster.ok(&["stop", "s3"]);
 
     // Only moderators can change retention.
-    let refused = cluster.person("bob").on("s2").refused(&["keep", ROOM, "--messages", "1"]);
+    let refused = cluster.user("bob").on("s2").refused(&["keep", ROOM, "--messages", "1"]);
     assert!(refused.contains("only moderators"), "{refused}");
     let refused = ann.refused(&["keep", ROOM, "--messages", "18446744073709551615"]);
     assert!(refused.contains("a room keeps at most"), "{refused}");
@@ -71,44 +71,50 @@ fn expired_messages_are_deleted_everywhere_and_never_return() {
     });
     // The server that was down converges without restoring expired messages.
     cluster.ok(&["start", "s3"]);
-    let kept = cluster.converged_history(ROOM);
-    assert_eq!(kept.last().map(text), Some("message 199"));
-    assert_eq!(text(&kept[0]), format!("message {}", 200 - kept.len()), "the newest, all of them");
+    let retained = cluster.converged_history(ROOM);
+    assert_eq!(retained.last().map(text), Some("message 199"));
+    assert_eq!(
+        text(&retained[0]),
+        format!("message {}", 200 - retained.len()),
+        "the newest, all of them"
+    );
 
     // Resending doesn't restore the message on any server.
     for server in cluster.names() {
         fs::write(&outbox, &copy).expect("the folder is ours");
-        let ran = cluster
-            .person("ann")
-            .on(&server)
-            .run(&[&["send", ROOM, "--stdin"][..], &state].concat());
+        let ran =
+            cluster.user("ann").on(&server).run(&[&["send", ROOM, "--stdin"][..], &state].concat());
         assert!(!ran.status.success(), "{ran:?}");
-        let told: Vec<&Value> = ran.objects.iter().filter(|o| o["type"] == "refused").collect();
-        assert_eq!(told.len(), 1, "{ran:?}");
-        assert_eq!(text(told[0]), REPEATED);
+        let reported: Vec<&Value> = ran.objects.iter().filter(|o| o["type"] == "refused").collect();
+        assert_eq!(reported.len(), 1, "{ran:?}");
+        assert_eq!(text(reported[0]), REPEATED);
         assert!(
-            told[0]["reason"].to_string().contains("older than this room's retention limit"),
+            reported[0]["reason"].to_string().contains("older than this room's retention limit"),
             "{ran:?}"
         );
     }
-    assert_eq!(cluster.converged_history(ROOM), kept);
+    assert_eq!(cluster.converged_history(ROOM), retained);
 
     // The result is the same for an empty server, and after killing all servers.
     cluster.wipe("s3");
-    assert_eq!(cluster.converged_history(ROOM), kept);
+    assert_eq!(cluster.converged_history(ROOM), retained);
     cluster.ok(&["kill", "s1", "s2", "s3"]);
     cluster.start_all();
-    assert_eq!(cluster.converged_history(ROOM), kept);
-    cluster.person("ann").ok(&["verify"]);
+    assert_eq!(cluster.converged_history(ROOM), retained);
+    cluster.user("ann").ok(&["verify"]);
 
     ann.ok(&["keep", ROOM, "--forever"]);
     cluster.wait_converged();
-    let mut flow = ann.flow(ROOM);
+    let mut stream = ann.sender(ROOM);
     for nth in 0..60 {
-        flow.send_line(&format!("later {nth}"));
+        stream.send_line(&format!("later {nth}"));
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
-    assert_eq!(cluster.converged_history(ROOM).len(), kept.len() + 60, "everything is kept again");
+    assert!(stream.finish().success(), "{}", stream.stderr());
+    assert_eq!(
+        cluster.converged_history(ROOM).len(),
+        retained.len() + 60,
+        "everything is kept again"
+    );
 }
 
 #[test]
@@ -122,7 +128,7 @@ fn servers_with_different_retention_link_and_warn_once() {
     cluster.start_all();
 
     let (usual, wrong) = ("(days = 0, messages = 0)", "(days = 30, messages = 7)");
-    let told = |by: &str, of: &str, (there, here): (&str, &str)| {
+    let reported = |by: &str, of: &str, (there, here): (&str, &str)| {
         let words = format!(
             "{of} has a different [retention] in its server.toml {there} than this server {here}: rooms \
              without their own policy follow whichever server sets their retention limit"
@@ -130,8 +136,8 @@ fn servers_with_different_retention_link_and_warn_once() {
         let log = cluster.log_of(by);
         log.lines().filter(|line| line.contains("WARN") && line.contains(&words)).count()
     };
-    let in_s1 = || told("s1", "s2", (wrong, usual));
-    let in_s2 = || told("s2", "s1", (usual, wrong));
+    let in_s1 = || reported("s1", "s2", (wrong, usual));
+    let in_s2 = || reported("s2", "s1", (usual, wrong));
     assert_eq!((in_s1(), in_s2()), (1, 1), "and they are linked");
 
     // The restarted server warns again. Its peer doesn't, because nothing changed.
@@ -146,6 +152,6 @@ fn servers_with_different_retention_link_and_warn_once() {
         cluster.ok(&["start", "s2"]);
         cluster.wait_linked();
     }
-    assert_eq!(told("s1", "s2", ("(days = 30, messages = 0)", usual)), 1);
+    assert_eq!(reported("s1", "s2", ("(days = 30, messages = 0)", usual)), 1);
     assert_eq!((in_s1(), in_s2()), (1, 2));
 }

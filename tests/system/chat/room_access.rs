@@ -9,8 +9,8 @@ const DEN: &str = "the-den";
 #[test]
 fn invited_user_can_read_room_on_every_server() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    ann.say(DEN, "the plan");
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    ann.send(DEN, "the plan");
     assert_eq!(ann.ok(&["room", DEN, "--invited"])[0]["door"], "invited");
     cluster.wait_converged();
     assert!(bob.refused(&["join", DEN]).contains("you may not go to the-den"));
@@ -27,20 +27,20 @@ fn invited_user_can_read_room_on_every_server() {
 #[test]
 fn ban_applies_on_every_server_until_lifted() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    bob.say("lobby", "hello");
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    bob.send("lobby", "hello");
     cluster.wait_converged();
     assert_eq!(ann.ok(&["group", "bob", "--name", DEN])[0]["room"], DEN);
-    ann.say(DEN, "hello");
+    ann.send(DEN, "hello");
     ann.ok(&["ban", DEN, "bob", "too loud", "--for", "2h"]);
     cluster.wait_converged();
     for server in cluster.names() {
         let bob = bob.on(&server);
         for command in [&["join", DEN][..], &["send", DEN, "hello"], &["history", DEN]] {
-            let why = bob.refused(command);
+            let reason = bob.refused(command);
             assert!(
-                why.contains("ann banned you from the-den for 2 more hours"),
-                "{server}: {why}"
+                reason.contains("ann banned you from the-den for 2 more hours"),
+                "{server}: {reason}"
             );
         }
     }
@@ -53,12 +53,12 @@ fn ban_applies_on_every_server_until_lifted() {
 #[test]
 fn new_room_owner_controls_who_can_post() {
     let cluster = TestCluster::up(1);
-    let [ann, bob] = ["ann", "bob"].map(|nick| cluster.person(nick));
+    let [ann, bob] = ["ann", "bob"].map(|nick| cluster.user(nick));
     ann.ok(&["join", DEN]);
     bob.ok(&["join", DEN]);
     assert_eq!(ann.ok(&["hand-over", DEN, "bob"])[0]["type"], "founder");
-    let why = ann.refused(&["hand-over", DEN, "ann"]);
-    assert!(why.contains("only the founder of the-den can do that"), "{why}");
+    let reason = ann.refused(&["hand-over", DEN, "ann"]);
+    assert!(reason.contains("only the founder of the-den can do that"), "{reason}");
     bob.ok(&["deop", DEN, "ann"]);
     let hello = ["send", DEN, "hello"];
     bob.ok(&["quiet", DEN, "ann"]);
@@ -106,7 +106,7 @@ fn types_elsewhere(lines: &str) -> String {
 
 #[test]
 fn ban_applies_to_new_account_from_same_address() {
-    let told = types_elsewhere(
+    let reported = types_elsewhere(
         "
 from 10.0.0.1 ann join tea
 from 10.0.0.7 bob join tea
@@ -120,8 +120,8 @@ from 10.0.0.1 ann let-in tea bib
 from 10.0.0.7 bib join tea
 chatty --nick ann who tea | cut -d ' ' -f 1",
     );
-    let lines: Vec<&str> = told.lines().collect();
-    let [why, registered, "ann", "bib", "cid"] = lines.as_slice() else { panic!("{told}") };
-    assert!(why.contains("someone at your IP address was banned from tea"), "{why}");
-    assert_eq!(registered, why, "a name and a password change nothing");
+    let lines: Vec<&str> = reported.lines().collect();
+    let [reason, registered, "ann", "bib", "cid"] = lines.as_slice() else { panic!("{reported}") };
+    assert!(reason.contains("someone at your IP address was banned from tea"), "{reason}");
+    assert_eq!(registered, reason, "a name and a password change nothing");
 }

@@ -4,9 +4,9 @@ use chatty_tests::{LONG, Terminal, TestCluster, TestUser, eventually, released_p
 
 /// Joins a room as soon as its name is free.
 #[track_caller]
-fn joins(person: &TestUser, room: &str) {
+fn joins(user: &TestUser, room: &str) {
     eventually(&format!("{room} can be joined"), LONG, || {
-        let ran = person.run(&["join", room]);
+        let ran = user.run(&["join", room]);
         if ran.status.success() { Ok(()) } else { Err(ran.errors) }
     });
 }
@@ -15,25 +15,25 @@ fn joins(person: &TestUser, room: &str) {
 fn nfc_and_nfd_names_are_same_room_and_nick() {
     let cluster = TestCluster::up(3);
     let (mac, linux) = ("cafe\u{301}", "caf\u{e9}");
-    cluster.person("ann").on("s1").say(mac, "from a Mac");
+    cluster.user("ann").on("s1").send(mac, "from a Mac");
     cluster.wait_converged();
-    cluster.person("bob").on("s2").say(linux, "from Linux");
+    cluster.user("bob").on("s2").send(linux, "from Linux");
     cluster.wait_converged();
     for name in [mac, linux, "CAFÉ"] {
-        let history = cluster.person("ann").on("s3").ok(&["history", name]);
+        let history = cluster.user("ann").on("s3").ok(&["history", name]);
         assert_eq!(texts(&history), ["from a Mac", "from Linux"], "{name}");
     }
-    cluster.person("ann").ok(&["nick", mac]);
+    cluster.user("ann").ok(&["nick", mac]);
     cluster.wait_converged();
-    let why = cluster.person("bob").refused(&["nick", linux]);
-    assert!(why.contains("is taken"), "{why}");
+    let reason = cluster.user("bob").refused(&["nick", linux]);
+    assert!(reason.contains("is taken"), "{reason}");
 }
 
 #[test]
 fn renamed_room_resolves_by_both_names_everywhere_and_after_restart() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann");
-    ann.say("tea", "hello");
+    let ann = cluster.user("ann");
+    ann.send("tea", "hello");
     let renamed = ann.ok(&["rename", "tea", "soup"]);
     assert_eq!((&renamed[0]["type"], &renamed[0]["room"]), (&"renamed".into(), &"soup".into()));
     cluster.wait_converged();
@@ -47,19 +47,19 @@ fn renamed_room_resolves_by_both_names_everywhere_and_after_restart() {
     }
     ann.ok(&["new", "tea"]);
     cluster.wait_converged();
-    ann.say("tea", "another one");
+    ann.send("tea", "another one");
     assert_eq!(texts(&ann.ok(&["history", "tea"])), ["another one"]);
 }
 
 #[test]
 fn deleted_room_is_removed_everywhere_and_name_is_reusable() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    ann.say("tea", "old");
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    ann.send("tea", "old");
     cluster.wait_converged();
     let tail = bob.tail("tea");
-    let why = bob.refused(&["delete", "tea"]);
-    assert!(why.contains("only the founder of tea can do that"), "{why}");
+    let reason = bob.refused(&["delete", "tea"]);
+    assert!(reason.contains("only the founder of tea can do that"), "{reason}");
     cluster.ok(&["stop", "s3"]);
     eventually("s1 knows that s3 is away", LONG, || {
         let status = cluster.status_of("s1");
@@ -67,18 +67,18 @@ fn deleted_room_is_removed_everywhere_and_name_is_reusable() {
         let is_down = links.any(|link| link["server"] == "s3" && link["state"] == "down");
         if is_down { Ok(()) } else { Err(status.to_string()) }
     });
-    let why = ann.on("s1").refused(&["delete", "tea"]);
-    assert!(why.contains("s3 cannot be reached"), "{why}");
+    let reason = ann.on("s1").refused(&["delete", "tea"]);
+    assert!(reason.contains("s3 cannot be reached"), "{reason}");
     cluster.ok(&["start", "s3"]);
     cluster.wait_linked();
     ann.ok(&["delete", "tea"]);
     let closed = tail.wait_for_object("its end", |object| object["type"] == "closed");
     assert_eq!((&closed["by"], &closed["reason"]), (&"ann".into(), &"the room was deleted".into()));
 
-    let why = bob.refused(&["join", "tea"]);
-    assert!(why.contains("tea was just deleted"), "{why}");
+    let reason = bob.refused(&["join", "tea"]);
+    assert!(reason.contains("tea was just deleted"), "{reason}");
     joins(&bob, "tea");
-    bob.say("tea", "new");
+    bob.send("tea", "new");
     cluster.wait_converged();
     for server in cluster.names() {
         assert_eq!(texts(&bob.on(&server).ok(&["history", "tea"])), ["new"], "{server}");
@@ -92,9 +92,9 @@ fn deleted_room_is_removed_everywhere_and_name_is_reusable() {
 fn first_release_clients_work_in_renamed_and_recreated_rooms() {
     let cluster = TestCluster::up(3);
     let Some(released) = released_programs(cluster.folder()) else { return };
-    let (ann, old) = (cluster.person("ann"), cluster.person("old").with_programs(&released));
+    let (ann, old) = (cluster.user("ann"), cluster.user("old").with_programs(&released));
     for room in ["tea", "work"] {
-        ann.say(room, "before");
+        ann.send(room, "before");
     }
     cluster.wait_linked();
     ann.ok(&["rename", "tea", "soup"]);
@@ -106,10 +106,10 @@ fn first_release_clients_work_in_renamed_and_recreated_rooms() {
     for room in ["tea", "soup", "work"] {
         // Use a different user each time, because one who just disconnected still appears to have
         // the room open.
-        let old = cluster.person(&format!("old-{room}")).with_programs(&released);
+        let old = cluster.user(&format!("old-{room}")).with_programs(&released);
         let tail = old.tail(room);
-        ann.say(room, &format!("to {room}"));
-        old.say(room, &format!("back from {room}"));
+        ann.send(room, &format!("to {room}"));
+        old.send(room, &format!("back from {room}"));
         tail.shows(&format!("to {room}"));
         let (_, line) = tail.shows(&format!("back from {room}"));
         assert_eq!(line["room"], room);
@@ -123,16 +123,15 @@ fn first_release_clients_work_in_renamed_and_recreated_rooms() {
 fn first_release_client_fails_over_in_renamed_room() {
     let cluster = TestCluster::up(3);
     let Some(released) = released_programs(cluster.folder()) else { return };
-    let (ann, old) =
-        (cluster.person("ann").on("s2"), cluster.person("old").with_programs(&released));
-    ann.say("tea", "before");
+    let (ann, old) = (cluster.user("ann").on("s2"), cluster.user("old").with_programs(&released));
+    ann.send("tea", "before");
     ann.ok(&["rename", "tea", "soup"]);
     cluster.wait_converged();
     let tail = old.on("s1").tail("soup");
-    ann.say("soup", "one");
+    ann.send("soup", "one");
     tail.shows("one");
     cluster.ok(&["kill", "s1"]);
-    ann.say("soup", "two");
+    ann.send("soup", "two");
     tail.shows("two");
     assert_eq!(texts(&tail.messages()), ["one", "two"], "each once");
 }
@@ -140,8 +139,8 @@ fn first_release_client_fails_over_in_renamed_room() {
 #[test]
 fn terminal_explains_how_to_undo_mistyped_room() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    ann.say("lobby", "hello");
+    let ann = cluster.user("ann");
+    ann.send("lobby", "hello");
     let ran = ann.run(&["send", "lobby2", "from a script"]);
     assert!(ran.status.success() && ran.errors.is_empty(), "scripts go on as they did: {ran:?}");
 
@@ -163,20 +162,20 @@ fn terminal_explains_how_to_undo_mistyped_room() {
 #[test]
 fn outsider_cannot_capture_private_room_via_former_name() {
     let cluster = TestCluster::up(1);
-    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.person(nick));
+    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.user(nick));
     bob.ok(&["rooms"]);
     ann.ok(&["group", "bob", "--name", "hush"]);
     ann.ok(&["rename", "hush", "hush2"]);
     let ran = eve.run(&["new", "hush"]);
     assert_eq!(ran.status.code(), Some(1), "{ran:?}");
     assert!(ran.errors.contains("the name hush is taken"), "{ran:?}");
-    bob.say("hush", "secret");
+    bob.send("hush", "secret");
     assert_eq!(texts(&eve.run(&["history", "hush"]).objects), [""; 0]);
     assert_eq!(texts(&ann.ok(&["history", "hush2"])), ["secret"]);
 
     ann.ok(&["delete", "hush2"]);
     for name in ["hush", "hush2"] {
-        let why = eve.refused(&["join", name]);
-        assert!(why.contains("is taken"), "{why}");
+        let reason = eve.refused(&["join", name]);
+        assert!(reason.contains("is taken"), "{reason}");
     }
 }

@@ -6,9 +6,9 @@ use serde_json::json;
 #[test]
 fn restrictions_hold_on_every_server() {
     let cluster = TestCluster::up(3);
-    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.person(nick));
+    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.user(nick));
     ann.ok(&["join", "vault"]);
-    ann.say("vault", "the plan");
+    ann.send("vault", "the plan");
     let flags = ["--key", "hardtack", "--limit", "2", "--topic-lock", "--ban-mask", "ev*"];
     let expected = json!({
         "type": "room", "room": "vault", "door": "open", "listing": "listed", "writers": "all",
@@ -48,5 +48,5 @@ fn restrictions_hold_on_every_server() {
     ]);
     cluster.wait_converged();
     assert!(eve.refused(&["join", "vault"]).contains("vault is full"));
-    bob.say("vault", "thanks");
+    bob.send("vault", "thanks");
 }

@@ -32,15 +32,15 @@ fn wait_for_index(cluster: &TestCluster) {
 #[test]
 fn searches_give_the_same_answers_before_indexing_after_it_and_after_a_wipe() {
     let cluster = TestCluster::up(3);
-    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.person(nick).on("s1"));
+    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.user(nick).on("s1"));
     let mid = |receipt: serde_json::Value| receipt["mid"].as_str().expect("a mid").to_owned();
-    ann.say("lobby", "Meet at the Café");
-    bob.say("lobby", "明日は東京で会議があります");
-    bob.say("kitchen", "the cafeteria is closed");
-    ann.say("den", "cafe plans");
+    ann.send("lobby", "Meet at the Café");
+    bob.send("lobby", "明日は東京で会議があります");
+    bob.send("kitchen", "the cafeteria is closed");
+    ann.send("den", "cafe plans");
     ann.ok(&["room", "den", "--private"]);
     ann.ok(&["dm", "bob", "cafe at five?"]);
-    let [edited, deleted] = ["teh menu", "hunter2"].map(|text| mid(ann.say("lobby", text)));
+    let [edited, deleted] = ["teh menu", "hunter2"].map(|text| mid(ann.send("lobby", text)));
     ann.ok(&["edit", "lobby", &edited, "new menu"]);
     ann.ok(&["delete-message", "lobby", &deleted]);
 
@@ -79,9 +79,9 @@ fn searches_give_the_same_answers_before_indexing_after_it_and_after_a_wipe() {
 #[test]
 fn damaged_index_is_rebuilt_and_later_changes_are_found_at_once() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    let first = ann.say("lobby", "green tea");
-    ann.say("lobby", "black tea");
+    let ann = cluster.user("ann");
+    let first = ann.send("lobby", "green tea");
+    ann.send("lobby", "black tea");
     cluster.ok(&["stop", "s1"]);
     rebuild_index(&cluster);
     cluster.ok(&["stop", "s1"]);
@@ -99,7 +99,7 @@ fn damaged_index_is_rebuilt_and_later_changes_are_found_at_once() {
     cluster.wait_for_log("s1", "the damage", |line| line.contains("discarding the search index"));
     wait_for_index(&cluster);
     ann.ok(&["edit", "lobby", first["mid"].as_str().expect("a mid"), "green coffee"]);
-    ann.say("lobby", "more coffee");
+    ann.send("lobby", "more coffee");
     assert_eq!(found(&ann, &["tea"]), ["black tea"]);
     assert_eq!(found(&ann, &["coffee"]), ["more coffee", "green coffee"]);
 }

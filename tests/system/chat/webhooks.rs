@@ -2,9 +2,7 @@
 
 mod senders;
 
-use chatty_tests::{
-    HttpConnection, HttpResponse, LONG, TestCluster, TestUser, http_request, texts,
-};
+use chatty_tests::{HttpConnection, HttpResponse, TestCluster, TestUser, http_request, texts};
 use serde_json::{Value, json};
 
 trait Outcome {
@@ -37,7 +35,7 @@ fn post_text(url: &str, text: &str) -> String {
 /// Ann, who founded `ops`, and the output of creating its webhook `alerts`.
 #[track_caller]
 fn webhook(cluster: &TestCluster) -> (TestUser, Value) {
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "ops"]);
     let created = ann.ok(&["webhook", "create", "ops", "--name", "alerts"]).remove(0);
     (ann, created)
@@ -178,15 +176,15 @@ fn a_private_rooms_webhook_reveals_nothing_and_posts_nowhere_else() {
     let (ann, created) = webhook(&cluster);
     let (url, id) = (urls(&created)[0], created["id"].as_str().expect("an ID"));
     ann.ok(&["room", "ops", "--private"]);
-    let eve = cluster.person("eve");
-    eve.say("lobby", "hello");
+    let eve = cluster.user("eve");
+    eve.send("lobby", "hello");
     let payload = json!({"text": "@ann @eve look", "channel": "#lobby", "username": "ann"});
     assert_eq!(post(url, &[], &payload.to_string()).text(), "ok");
     let message = ann.ok(&["history", "ops"]).pop().expect("a message");
     assert_eq!((&message["nick"], &message["bot"]), (&json!("alerts~hook"), &json!(true)));
     assert_eq!(eve.history("lobby"), ["hello"]);
 
-    ann.say("ops", "I will look");
+    ann.send("ops", "I will look");
     let search = |user: &TestUser, from| user.ok(&["search", "look", "--from", from]);
     assert_eq!(texts(&search(&ann, "Alerts~hook")), ["@ann @eve look"]);
     assert_eq!(search(&ann, "other~hook"), [] as [Value; 0]);

@@ -28,21 +28,21 @@ fn errors(output: &Output) -> String {
 #[test]
 fn mistyped_room_gets_suggestion() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    ann.say("lobby", "hello");
+    let ann = cluster.user("ann");
+    ann.send("lobby", "hello");
     for arguments in
         [&["history", "lobyb"][..], &["who", "lobyb"], &["tail", "lobyb", "--until-idle", "0.1"]]
     {
         let ran = ann.run(arguments);
         assert!(ran.status.success() && ran.objects.is_empty(), "{ran:?}");
-        let why = ran.errors;
+        let reason = ran.errors;
         assert!(
-            why.contains("there is no room lobyb; did you mean lobby?"),
-            "{arguments:?}: {why}"
+            reason.contains("there is no room lobyb; did you mean lobby?"),
+            "{arguments:?}: {reason}"
         );
     }
-    let why = ann.refused(&["topic", "lobyb"]);
-    assert!(why.contains("did you mean lobby?") && why.lines().count() == 1, "{why}");
+    let reason = ann.refused(&["topic", "lobyb"]);
+    assert!(reason.contains("did you mean lobby?") && reason.lines().count() == 1, "{reason}");
     let ran = ann.run(&["history", "lobby"]);
     assert!(ran.errors.is_empty(), "{ran:?}");
 }
@@ -50,7 +50,7 @@ fn mistyped_room_gets_suggestion() {
 #[test]
 fn strict_status_fails_while_degraded() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["status", "--strict"]);
     cluster.ok(&["kill", "s2"]);
     assert_eq!(ann.ok(&["status"]).len(), 3, "a server answers");
@@ -83,10 +83,10 @@ fn missing_cluster_hint_depends_on_context() {
 #[test]
 fn text_output_uses_local_time() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    ann.say("lobby", "hello");
-    let told = cluster.history("s1", "lobby")[0]["time"].to_string();
-    let (_, utc) = told.split_once('T').expect("a date and a time");
+    let ann = cluster.user("ann");
+    ann.send("lobby", "hello");
+    let reported = cluster.history("s1", "lobby")[0]["time"].to_string();
+    let (_, utc) = reported.split_once('T').expect("a date and a time");
     let (hour, rest) = (utc[..2].parse::<u8>().expect("an hour"), &utc[2..8]);
 
     let shown =
@@ -99,8 +99,8 @@ fn text_output_uses_local_time() {
 #[test]
 fn full_disk_on_stdout_is_reported() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    ann.say("lobby", "hello");
+    let ann = cluster.user("ann");
+    ann.send("lobby", "hello");
     let full = std::fs::File::options().write(true).open("/dev/full").expect("Linux has it");
     let done = ann.command(&["history", "lobby"]).stdout(full).output().expect("chatty runs");
     assert_eq!(done.status.code(), Some(1));
@@ -110,31 +110,31 @@ fn full_disk_on_stdout_is_reported() {
 #[test]
 fn invalid_message_is_rejected_with_reason() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     assert!(ann.refused(&["send", "lobby", ""]).contains("empty"));
     // The kernel limits a single argument to 128 KiB.
     let long = "x".repeat(TEXT_BYTES_MAX + 1);
     let reason = ann.refused(&["send", "lobby", &long]);
     assert!(reason.contains(&TEXT_BYTES_MAX.to_string()), "{reason}");
     let longest = "y".repeat(TEXT_BYTES_MAX);
-    ann.say("lobby", &longest);
+    ann.send("lobby", &longest);
     assert_eq!(texts(&cluster.converged_history("lobby")), [longest.as_str()], "the longest fits");
 
     let reason = ann.refused(&["dm", "nobody", "hello"]);
     assert!(reason.contains("nobody"), "by name: {reason}");
     let reason = ann.refused(&["send", "##lobby", "hello"]);
     assert!(reason.contains("can't start with '#'"), "{reason}");
-    let reason = cluster.person("a b").refused(&["send", "lobby", "hello"]);
+    let reason = cluster.user("a b").refused(&["send", "lobby", "hello"]);
     assert!(reason.contains("can't contain spaces"), "{reason}");
-    let missing = cluster.person("ann").on("s9").refused(&["rooms"]);
+    let missing = cluster.user("ann").on("s9").refused(&["rooms"]);
     assert!(missing.contains("s9"), "{missing}");
 }
 
 #[test]
 fn url_requires_ca_fingerprint() {
     let cluster = TestCluster::up(1);
-    let up = cluster.ok(&["up"]);
-    let url = up.lines().find(|line| line.starts_with("chatty://")).expect("up prints it").trim();
+    let url = cluster.run_server_command_on("s1", "url", &[]).expect("a URL");
+    let url = url.trim();
     let stranger = cluster.folder().join("stranger");
     let with = |url: &str, arguments: &[&str]| {
         Command::new(programs().join("chatty"))
@@ -162,7 +162,7 @@ fn url_requires_ca_fingerprint() {
 #[test]
 fn client_options_can_precede_or_follow_command() {
     let cluster = TestCluster::up(1);
-    cluster.person("ann").say("lobby", "hello");
+    cluster.user("ann").send("lobby", "hello");
     let dir = cluster.dir();
     let dir = dir.to_str().expect("a readable path");
     let run = |arguments: &[&str]| {

@@ -1,26 +1,23 @@
 //! Problems that users run into: names, room spellings, a kick, a failover and a wrong URL.
 
-use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
-
-use chatty_tests::{SHORT, TestCluster, TestUser, eventually, programs, text};
+use chatty_tests::{SHORT, TestCluster, TestUser, eventually, text};
 use serde_json::Value;
 
-fn account(person: &TestUser, nick: &str) -> Value {
-    let people = person.ok(&["who", "lobby"]);
+fn account(user: &TestUser, nick: &str) -> Value {
+    let people = user.ok(&["who", "lobby"]);
     people.into_iter().find(|p| p["nick"] == nick).map_or(Value::Null, |p| p["account"].clone())
 }
 
 #[test]
 fn room_name_keeps_founder_spelling() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "Pub"]);
-    cluster.person("bob").ok(&["join", "PUB"]);
-    ann.say("pub", "hello");
-    ann.say("pub", " ");
+    cluster.user("bob").ok(&["join", "PUB"]);
+    ann.send("pub", "hello");
+    ann.send("pub", " ");
 
-    let asked: [&[&str]; 7] = [
+    let requested: [&[&str]; 7] = [
         &["history", "PUB"],
         &["who", "PUB"],
         &["topic", "pUb", "tea"],
@@ -29,7 +26,7 @@ fn room_name_keeps_founder_spelling() {
         &["tail", "pub", "PUB", "Pub", "--last", "9", "--until-idle", "0.2"],
         &["leave", "pub"],
     ];
-    for arguments in asked {
+    for arguments in requested {
         let objects = ann.ok(arguments);
         assert!(!objects.is_empty(), "{arguments:?}");
         assert!(objects.iter().all(|o| o["room"] == "Pub"), "{arguments:?}: {objects:?}");
@@ -39,15 +36,15 @@ fn room_name_keeps_founder_spelling() {
         }
     }
     for arguments in [["who", "@bob"], ["tail", "@bob"], ["join", "@bob"], ["topic", "@bob"]] {
-        let why = ann.refused(&arguments);
-        assert!(why.contains("is a user, not a room"), "{why}");
+        let reason = ann.refused(&arguments);
+        assert!(reason.contains("is a user, not a room"), "{reason}");
     }
 }
 
 #[test]
 fn cannot_kick_self_or_founder() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     ann.ok(&["join", "lobby"]);
     bob.ok(&["join", "lobby"]);
     ann.ok(&["op", "lobby", "bob"]);
@@ -69,15 +66,17 @@ fn cannot_kick_self_or_founder() {
 #[test]
 fn user_is_listed_only_on_current_server_after_failover() {
     let cluster = TestCluster::up(3);
-    let pat = cluster.person("pat").on("s2");
+    let pat = cluster.user("pat").on("s2");
     let _tail = pat.tail("lobby");
-    let servers = |asked: &str| {
-        let people = cluster.person("watcher").on(asked).ok(&["who", "lobby"]);
+    let servers = |requested: &str| {
+        let people = cluster.user("watcher").on(requested).ok(&["who", "lobby"]);
         people.iter().find(|p| p["nick"] == "pat").map(|p| p["servers"].clone())
     };
     eventually("s1 learns where the user is", SHORT, || {
-        let told = servers("s1");
-        (told == Some(serde_json::json!(["s2"]))).then_some(()).ok_or_else(|| format!("{told:?}"))
+        let reported = servers("s1");
+        (reported == Some(serde_json::json!(["s2"])))
+            .then_some(())
+            .ok_or_else(|| format!("{reported:?}"))
     });
 
     cluster.ok(&["kill", "s2"]);
@@ -95,26 +94,25 @@ fn user_is_listed_only_on_current_server_after_failover() {
 fn each_nick_has_one_account_regardless_of_characters() {
     let cluster = TestCluster::up(1);
     for nick in ["a/b", "a_b", "Zoe"] {
-        cluster.person(nick).ok(&["join", "lobby"]);
+        cluster.user(nick).ok(&["join", "lobby"]);
     }
-    let (slash, line) =
-        (account(&cluster.person("a/b"), "a/b"), account(&cluster.person("x"), "a_b"));
+    let (slash, line) = (account(&cluster.user("a/b"), "a/b"), account(&cluster.user("x"), "a_b"));
     assert!(slash.is_string() && line.is_string() && slash != line, "{slash} {line}");
 
-    cluster.person("ZOE").say("lobby", "it is me");
+    cluster.user("ZOE").send("lobby", "it is me");
     let history = cluster.history("s1", "lobby");
     assert_eq!(history[0]["nick"], "Zoe", "one nick, one account");
 
     for nick in ["zo\u{ad}e", "zoe\u{fe0f}", "\u{3164}", "zoe\u{2800}"] {
-        let why = cluster.person("ann").refused(&["nick", nick]);
-        assert!(why.contains("U+"), "{why}");
+        let reason = cluster.user("ann").refused(&["nick", nick]);
+        assert!(reason.contains("U+"), "{reason}");
     }
 }
 
 #[test]
 fn invalid_utf8_line_is_rejected_and_session_continues() {
     let cluster = TestCluster::up(1);
-    let done = cluster.person("ann").run_with_input(&[], b"/join lobby\none\nbad\xff\nafter\n");
+    let done = cluster.user("ann").run_with_input(&[], b"/join lobby\none\nbad\xff\nafter\n");
     let shown = String::from_utf8_lossy(&done.stdout).into_owned();
     assert!(done.status.success(), "{shown}{}", String::from_utf8_lossy(&done.stderr));
     assert!(shown.contains("the text is not UTF-8"), "{shown}");

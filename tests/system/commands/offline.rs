@@ -13,22 +13,25 @@ fn offline_messages_of_new_nick_are_not_sent_by_another_nick() {
     cluster.ok(&["down"]);
     let file = cluster.folder().join("ann.outbox");
     let state = ["--state", file.to_str().expect("a readable path")];
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    let mut flow = ann.flow_with(ROOM, &state);
-    let line = flow.send_line("ann's words");
-    flow.wait_until_journaled(line);
-    flow.kill();
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let mut sender = ann.sender_with(ROOM, &state);
+    let line = sender.send_line("ann's words");
+    sender.wait_until_journaled(line);
+    sender.kill();
 
     let before = std::fs::read(&file).expect("the outbox");
-    let why = bob.refused(&[&["send", ROOM, "bob's words"][..], &state].concat());
-    assert!(why.contains("1 message of another account") && why.contains("--nick"), "{why}");
+    let reason = bob.refused(&[&["send", ROOM, "bob's words"][..], &state].concat());
+    assert!(
+        reason.contains("1 message of another account") && reason.contains("--nick"),
+        "{reason}"
+    );
     assert_eq!(std::fs::read(&file).expect("the outbox"), before, "nothing is changed");
 
     cluster.start_all();
     ann.ok(&[&["send", ROOM, "--stdin"][..], &state].concat());
     let history = cluster.converged_history(ROOM);
-    let said: Vec<_> = history.iter().map(|m| (m["nick"].as_str(), text(m))).collect();
-    assert_eq!(said, [(Some("ann"), "ann's words")]);
+    let sent: Vec<_> = history.iter().map(|m| (m["nick"].as_str(), text(m))).collect();
+    assert_eq!(sent, [(Some("ann"), "ann's words")]);
     bob.ok(&[&["send", ROOM, "bob's words"][..], &state].concat());
 }
 
@@ -36,22 +39,22 @@ fn offline_messages_of_new_nick_are_not_sent_by_another_nick() {
 fn command_promptly_reports_unreachable_servers_once() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
-    let ann = cluster.person("ann");
-    let flow = ann.flow(ROOM);
+    let ann = cluster.user("ann");
+    let sender = ann.sender(ROOM);
     // The command keeps waiting for 45 s.
     eventually("it is said what is tried", SHORT, || {
-        let said = flow.stderr();
-        let why = said
+        let stderr = sender.stderr();
+        let reason = stderr
             .contains("no server of the cluster answers yet: nothing is listening on 127.0.0.1");
-        why.then_some(()).ok_or(said)
+        reason.then_some(()).ok_or(stderr)
     });
-    drop(flow);
+    drop(sender);
 
-    let why = ann.refused(&["rooms"]);
-    assert_eq!(why.matches("answers yet").count(), 1, "{why}");
+    let reason = ann.refused(&["rooms"]);
+    assert_eq!(reason.matches("answers yet").count(), 1, "{reason}");
     assert!(
-        why.contains("answers: nothing is listening on 127.0.0.1"),
-        "the end says it again: {why}"
+        reason.contains("answers: nothing is listening on 127.0.0.1"),
+        "the end says it again: {reason}"
     );
 }
 
@@ -59,10 +62,10 @@ fn command_promptly_reports_unreachable_servers_once() {
 fn tail_can_be_interrupted_while_offline() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
-    let mut tail = cluster.person("ann").tail_with(&[ROOM]);
+    let mut tail = cluster.user("ann").tail_with(&[ROOM]);
     eventually("it waits for a server", SHORT, || {
-        let said = tail.stderr();
-        said.contains("no server of the cluster answers yet").then_some(()).ok_or(said)
+        let stderr = tail.stderr();
+        stderr.contains("no server of the cluster answers yet").then_some(()).ok_or(stderr)
     });
     tail.signal(Signal::SIGINT);
     assert!(tail.wait_end().success(), "it ended because no server came: {}", tail.stderr());
@@ -71,7 +74,7 @@ fn tail_can_be_interrupted_while_offline() {
 #[test]
 fn no_account_is_created_if_it_cannot_be_saved() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let join = ann.command(&["join", "lobby"]);
     // All file writes fail, as on a full disk.
     let mut full = Command::new("bash");
@@ -81,20 +84,20 @@ fn no_account_is_created_if_it_cannot_be_saved() {
     assert!(String::from_utf8_lossy(&refused.stderr).contains("account file"), "{refused:?}");
     ann.ok(&["join", "lobby"]);
     let who = ann.ok(&["who", "lobby"]);
-    assert!(who.iter().any(|person| person["nick"] == "ann"), "the name was lost: {who:?}");
+    assert!(who.iter().any(|user| user["nick"] == "ann"), "the name was lost: {who:?}");
 }
 
 #[test]
 fn undeliverable_lines_exit_with_error() {
     let cluster = TestCluster::up(1);
-    let mut flow = cluster.person("ann").flow("lobby");
-    let line = flow.send_line("one");
-    flow.acknowledged(line);
+    let mut sender = cluster.user("ann").sender("lobby");
+    let line = sender.send_line("one");
+    sender.acknowledged(line);
     cluster.ok(&["kill", "s1"]);
-    flow.send_line("two");
+    sender.send_line("two");
 
-    let status = flow.finish();
+    let status = sender.finish();
     assert!(!status.success());
-    assert_eq!(flow.acknowledgements().into_keys().collect::<Vec<_>>(), ["one"]);
-    assert!(!flow.stderr().is_empty(), "it says so");
+    assert_eq!(sender.acknowledgements().into_keys().collect::<Vec<_>>(), ["one"]);
+    assert!(!sender.stderr().is_empty(), "it says so");
 }

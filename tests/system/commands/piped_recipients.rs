@@ -15,11 +15,11 @@ struct Piped {
 }
 
 impl Piped {
-    fn start(cluster: &TestCluster, person: &TestUser) -> Self {
-        let file = |kind: &str| cluster.folder().join(format!("{}.{kind}", person.nick()));
+    fn start(cluster: &TestCluster, user: &TestUser) -> Self {
+        let file = |kind: &str| cluster.folder().join(format!("{}.{kind}", user.nick()));
         let (out, errors) = (file("out"), file("errors"));
         let create = |path: &PathBuf| std::fs::File::create(path).expect("the folder is ours");
-        let mut child = person
+        let mut child = user
             .command(&[])
             .stdin(Stdio::piped())
             .stdout(create(&out))
@@ -65,11 +65,11 @@ impl Drop for Piped {
 #[test]
 fn piped_lines_are_not_sent_after_kick() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "work"]);
-    let mut bob = Piped::start(&cluster, &cluster.person("bob"));
+    let mut bob = Piped::start(&cluster, &cluster.user("bob"));
     bob.types("/join lobby\n/join work\nat work");
-    ann.reads_soon("work", &["at work"]);
+    ann.wait_for_history("work", &["at work"]);
 
     ann.ok(&["kick", "work", "bob"]);
     bob.shows("kicked you out of work");
@@ -85,21 +85,21 @@ fn piped_lines_are_not_sent_after_kick() {
 fn line_after_failed_join_is_not_sent_to_previous_room() {
     let cluster = TestCluster::up(1);
     for join in ["/join @bob", "/join", "/dm nobody"] {
-        let mut ann = Piped::start(&cluster, &cluster.person("ann"));
+        let mut ann = Piped::start(&cluster, &cluster.user("ann"));
         ann.types(&format!("/join lobby\n{join}\nnot for the lobby"));
         let (status, errors) = ann.ends();
         assert_eq!(status.code(), Some(1), "{join}: {errors}");
-        assert_eq!(cluster.person("ann").history("lobby"), [] as [&str; 0], "{join}");
+        assert_eq!(cluster.user("ann").history("lobby"), [] as [&str; 0], "{join}");
     }
 }
 
 #[test]
 fn conversation_follows_user_when_nick_is_taken_over() {
     let cluster = TestCluster::up(1);
-    let (bob, cyn) = (cluster.person("bob"), cluster.person("cyn"));
+    let (bob, cyn) = (cluster.user("bob"), cluster.user("cyn"));
     bob.ok(&["join", "lobby"]);
     cyn.ok(&["join", "lobby"]);
-    let mut ann = Piped::start(&cluster, &cluster.person("ann"));
+    let mut ann = Piped::start(&cluster, &cluster.user("ann"));
     // Lines are handled in order, so bob has been resolved once the member list appears.
     ann.types("/dm bob\n/who lobby");
     ann.shows("cyn");
@@ -109,14 +109,14 @@ fn conversation_follows_user_when_nick_is_taken_over() {
     ann.types("for you alone");
     let (status, errors) = ann.ends();
     assert!(status.success(), "{errors}");
-    assert_eq!(cluster.person("rob").history("@ann"), ["for you alone"]);
+    assert_eq!(cluster.user("rob").history("@ann"), ["for you alone"]);
     assert_eq!(cyn.history("@ann"), [] as [&str; 0]);
 }
 
 #[test]
 fn user_without_rooms_is_resolved_by_name_and_is_only_recipient() {
     let cluster = TestCluster::up(1);
-    let (ann, zoe) = (cluster.person("ann"), cluster.person("zoe"));
+    let (ann, zoe) = (cluster.user("ann"), cluster.user("zoe"));
     zoe.ok(&["rooms"]); // creates an account that is in no room
     let mut session = Piped::start(&cluster, &ann);
     session.types("/join lobby\n/dm zoe\nfor zoe alone");
@@ -134,15 +134,15 @@ fn user_without_rooms_is_resolved_by_name_and_is_only_recipient() {
 #[test]
 fn lines_without_room_exit_with_error() {
     let cluster = TestCluster::up(1);
-    let mut ann = Piped::start(&cluster, &cluster.person("ann"));
+    let mut ann = Piped::start(&cluster, &cluster.user("ann"));
     ann.types("is anybody there?");
     let (status, errors) = ann.ends();
     assert_eq!(status.code(), Some(1), "{errors}");
     assert!(errors.contains("/join ROOM"), "{errors}");
 
-    let mut ann = Piped::start(&cluster, &cluster.person("ann"));
+    let mut ann = Piped::start(&cluster, &cluster.user("ann"));
     ann.types("/join #lobby\nhello");
     let (status, errors) = ann.ends();
     assert!(status.success(), "{errors}");
-    assert_eq!(cluster.person("ann").history("lobby"), ["hello"]);
+    assert_eq!(cluster.user("ann").history("lobby"), ["hello"]);
 }

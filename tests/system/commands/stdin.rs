@@ -10,7 +10,7 @@ fn texts(cluster: &TestCluster) -> Vec<String> {
 #[test]
 fn windows_file_is_sent_without_bom_and_blank_lines() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let lines = ["send", "room", "--stdin", "--json"];
     let done = ann.run_with_input(&lines, b"\xef\xbb\xbffirst\r\n\r\nlast\r\n");
     assert!(done.status.success(), "{done:?}");
@@ -24,35 +24,35 @@ fn windows_file_is_sent_without_bom_and_blank_lines() {
     assert_eq!(texts(&cluster), ["first", "last", "größer"]);
 
     let done = ann.run_with_input(&lines, b"good\ncaf\xe9\nafter it\n");
-    let why = String::from_utf8_lossy(&done.stderr).into_owned();
-    assert!(!done.status.success() && why.contains("line 2: the text is not UTF-8"), "{why}");
+    let reason = String::from_utf8_lossy(&done.stderr).into_owned();
+    assert!(!done.status.success() && reason.contains("line 2: the text is not UTF-8"), "{reason}");
     assert_eq!(texts(&cluster)[3..], ["good", "after it"], "the others go through");
 }
 
 #[test]
 fn dash_sends_stdin_as_one_message() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let done = ann.run_with_input(&["send", "room", "-"], b"one\n\ntwo\n");
     assert!(done.status.success(), "{done:?}");
     assert_eq!(texts(&cluster), ["one\n\ntwo"]);
 
-    cluster.person("bob").ok(&["join", "room"]);
+    cluster.user("bob").ok(&["join", "room"]);
     let done = ann.run_with_input(&["dm", "bob", "-"], b"for you\n");
     assert!(done.status.success(), "{done:?}");
-    let talk = cluster.person("bob").ok(&["history", "@ann"]);
+    let talk = cluster.user("bob").ok(&["history", "@ann"]);
     assert_eq!(talk.iter().map(text).collect::<Vec<_>>(), ["for you"]);
 
     let done = ann.run_with_input(&["send", "room", "-"], &[b'x'; 100_000]);
-    let why = String::from_utf8_lossy(&done.stderr).into_owned();
-    assert!(!done.status.success() && why.contains("16384 bytes"), "{why}");
+    let reason = String::from_utf8_lossy(&done.stderr).into_owned();
+    assert!(!done.status.success() && reason.contains("16384 bytes"), "{reason}");
     assert_eq!(texts(&cluster).len(), 1, "nothing of it was said");
 }
 
 #[test]
 fn whitespace_lines_are_skipped_and_room_may_start_with_hash() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "#room"]);
     let done =
         ann.run_with_input(&["send", "#room", "--stdin"], b"first\n   \n\t \r\n  indented\n");

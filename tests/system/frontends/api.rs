@@ -23,7 +23,7 @@ fn path_of(receipt: &Value) -> String {
 #[test]
 fn messages_are_sent_changed_and_read_as_on_the_command_line() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     bob.ok(&["join", "lobby"]);
     let api = Api::of(&cluster, &ann);
     assert_eq!(api.ok("GET /me")["nick"], "ann");
@@ -75,7 +75,7 @@ fn messages_are_sent_changed_and_read_as_on_the_command_line() {
 #[test]
 fn direct_messages_stay_unread() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     bob.ok(&["join", "lobby"]);
     let api = Api::of(&cluster, &ann);
     assert!(messages(&api.ok("GET /rooms/@bob/messages")).is_empty());
@@ -96,7 +96,7 @@ fn direct_messages_stay_unread() {
 #[test]
 fn idempotency_key_holds_across_servers_edits_and_deletions() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "lobby"]);
     let api = Api::of(&cluster, &ann).with("Idempotency-Key: deploy-7");
     let post = |server, text| api.on(server).json(&format!("POST {LOBBY}"), &json!({"text": text}));
@@ -115,7 +115,7 @@ fn idempotency_key_holds_across_servers_edits_and_deletions() {
 #[test]
 fn file_is_uploaded_to_one_server_and_downloaded_from_another() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "lobby"]);
     assert!(ann.run_with_input(&["register"], b"correct horse").status.success());
     let api = Api::of(&cluster, &ann);
@@ -149,7 +149,7 @@ fn file_is_uploaded_to_one_server_and_downloaded_from_another() {
 #[test]
 fn token_ends_on_every_server_when_revoked_or_its_account_changes() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     ann.ok(&["own", &cluster.owner_link()]);
     let ends = |expected: &str, action: &dyn Fn()| {
         let api = Api::of(&cluster, &bob);
@@ -186,7 +186,7 @@ mod long {
     #[test]
     fn schemathesis_finds_no_server_error_and_no_departure_from_the_description() {
         let cluster = TestCluster::up(1);
-        let ann = cluster.person("ann");
+        let ann = cluster.user("ann");
         ann.ok(&["join", "lobby"]);
         let api = Api::of(&cluster, &ann);
         let file = api.request("POST /rooms/lobby/files?name=a.txt", b"tea").ok();

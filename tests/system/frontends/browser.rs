@@ -40,10 +40,10 @@ const AN_HOUR_LATER: &str = "(() => {
 
 /// Sets a password on the user's account so that they can log in from a browser.
 #[track_caller]
-fn registers(cluster: &TestCluster, person: &TestUser) {
+fn registers(cluster: &TestCluster, user: &TestUser) {
     let file = cluster.folder().join("password");
     std::fs::write(&file, PASSWORD).expect("a file");
-    person.ok(&["register", "--password-file", file.to_str().expect("a readable path")]);
+    user.ok(&["register", "--password-file", file.to_str().expect("a readable path")]);
 }
 
 /// Fetches the `chatty status` data from the dashboard's endpoint, to avoid spawning a process for
@@ -56,7 +56,7 @@ fn live(cluster: &TestCluster) -> Vec<Value> {
 
 /// Waits until no server has any clients.
 #[track_caller]
-fn is_missed(cluster: &TestCluster) {
+fn wait_until_disconnected(cluster: &TestCluster) {
     eventually("the servers miss her", LONG, || {
         let attached = |status: &Value| status["sessions"] != 0;
         let status = live(cluster);
@@ -86,10 +86,10 @@ fn recorded_session_matches_in_web_app_and_terminal() {
     for step in recorded("evening") {
         let before = || face.as_ref().expect("the face is opened first");
         match step {
-            Step::Join { who, room } => drop(cluster.person(&who).ok(&["join", &room])),
-            Step::Send { who, to, text } => drop(cluster.person(&who).ok(&["send", &to, &text])),
+            Step::Join { who, room } => drop(cluster.user(&who).ok(&["join", &room])),
+            Step::Send { who, to, text } => drop(cluster.user(&who).ok(&["send", &to, &text])),
             Step::Open { who, server } => {
-                registers(&cluster, &cluster.person(&who));
+                registers(&cluster, &cluster.user(&who));
                 let page = browser.open(&who, &cluster.web_address(&server));
                 page.log_in(&who, PASSWORD);
                 face = Some(page);
@@ -97,9 +97,10 @@ fn recorded_session_matches_in_web_app_and_terminal() {
             Step::Type(text) => before().send(&text),
             Step::Press(name) => before().press(&name),
             Step::Expect(name) => {
-                let told = snapshot_text(&format!("evening-{name}"));
-                before()
-                    .wait_until(&format!("the page is as {name}:\n{told}"), |page| page == told);
+                let reported = snapshot_text(&format!("evening-{name}"));
+                before().wait_until(&format!("the page is as {name}:\n{reported}"), |page| {
+                    page == reported
+                });
             }
             Step::Kill(server) => drop(cluster.ok(&["kill", &server])),
         }
@@ -110,13 +111,13 @@ fn recorded_session_matches_in_web_app_and_terminal() {
 fn message_typed_during_server_crash_is_sent_once_and_survives_reload() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
-    let bob = cluster.person("bob").on("s2");
+    let bob = cluster.user("bob").on("s2");
     let ann = browser.open("ann", &cluster.web_address("s1"));
     ann.join_as_guest("ann");
     ann.evaluate("navigator.serviceWorker.ready.then(() => null)");
     ann.send("Is anybody here?");
     ann.wait_for_text("ann Is anybody here?\n");
-    bob.say(ROOM, "I am.");
+    bob.send(ROOM, "I am.");
     ann.wait_for_text("bob I am.\n");
     ann.type_text("And n");
     cluster.signal("s1", Signal::SIGKILL);
@@ -141,7 +142,7 @@ fn message_typed_during_server_crash_is_sent_once_and_survives_reload() {
 fn two_tabs_survive_server_pause_and_laptop_suspend_without_loss_or_duplicates() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
-    let bob = cluster.person("bob").on("s2");
+    let bob = cluster.user("bob").on("s2");
     let tabs = [(); 2].map(|()| browser.open("ann", &cluster.web_address("s1")));
     tabs[0].join_as_guest("ann");
     tabs[1].reload(); // the browser now has a stored account
@@ -164,18 +165,18 @@ fn two_tabs_survive_server_pause_and_laptop_suspend_without_loss_or_duplicates()
 
     tabs.iter().for_each(|tab| drop(tab.evaluate(AN_HOUR_LATER)));
     browser.freeze();
-    is_missed(&cluster);
-    bob.say(ROOM, "She sleeps.");
+    wait_until_disconnected(&cluster);
+    bob.send(ROOM, "She sleeps.");
     browser.resume();
     tabs.iter().for_each(|tab| tab.wait_for_text("bob She sleeps.\n"));
     talk("awake");
 
-    let said = bob.history(ROOM);
+    let sent = bob.history(ROOM);
     for name in ["left", "right"] {
         let of = |all: &[String]| -> Vec<String> {
             all.iter().filter(|line| line.starts_with(name)).cloned().collect()
         };
-        assert_eq!(of(&said), of(&lines), "each once, and in its order");
+        assert_eq!(of(&sent), of(&lines), "each once, and in its order");
     }
     // Join notices go to connected users and aren't part of the history.
     let seen = |tab: &Page<'_>| tab.screen().replace("ann joined\n", "");
@@ -191,15 +192,15 @@ fn user_content_is_escaped_and_cross_origin_access_is_denied() {
     let cluster = TestCluster::up(1);
     let ann = browser.open("ann", &cluster.web_address("s1"));
     ann.join_as_guest("ann");
-    let eve = cluster.person("<img/src=x>");
+    let eve = cluster.user("<img/src=x>");
     for line in ["<img src=x onerror=alert(1)>", "javascript:alert(1)", "\u{202e}gnp.exe"] {
-        eve.say(ROOM, line);
+        eve.send(ROOM, line);
         // Bidi controls don't affect adjacent text.
         let line = line.trim_start_matches('\u{202e}');
         ann.wait_for_text(&format!("<img/src=x> {line}\n"));
     }
-    let made = "document.querySelectorAll('main img, main script, a[href^=javascript]').length";
-    assert_eq!(ann.evaluate(made), 0);
+    let created = "document.querySelectorAll('main img, main script, a[href^=javascript]').length";
+    assert_eq!(ann.evaluate(created), 0);
     // Even if markup were injected, the content security policy would block it.
     let caught = "new Promise((done) => {
         addEventListener('securitypolicyviolation', (event) => done(event.violatedDirective));
@@ -225,8 +226,8 @@ fn paste_of_100_kb_is_sent_intact() {
     ann.press("Enter");
     ann.send("That was long.");
     ann.wait_for_text("ann That was long.\n");
-    let said = cluster.person("bob").history(ROOM).join(" ");
-    assert!(said == format!("{long} That was long."), "{} bytes", said.len());
+    let sent = cluster.user("bob").history(ROOM).join(" ");
+    assert!(sent == format!("{long} That was long."), "{} bytes", sent.len());
 }
 
 #[test]
@@ -234,11 +235,11 @@ fn scrolling_back_ten_thousand_messages_keeps_page_bounded() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     // The rate limit doesn't allow one user to send that many messages at once.
-    let mut talk = ["bob", "cyn", "dan", "eve"].map(|nick| cluster.person(nick).flow(ROOM));
+    let mut talk = ["bob", "cyn", "dan", "eve"].map(|nick| cluster.user(nick).sender(ROOM));
     for nth in 0..10_000 {
         talk[nth % 4].send_line(&format!("{nth} bottles"));
     }
-    talk.iter_mut().for_each(|flow| assert!(flow.finish().success()));
+    talk.iter_mut().for_each(|sender| assert!(sender.finish().success()));
     let ann = browser.open("ann", &cluster.web_address("s1"));
     ann.join_as_guest("ann");
     // Only count the messages. Hundreds of screenshots would be useless.
@@ -272,7 +273,7 @@ fn click_jumps_to_first_unread_message() {
     ann.join_as_guest("ann");
     ann.send("/join deck");
     ann.wait_for_text("▏Message deck\n");
-    let mut talk = cluster.person("bob").flow(ROOM);
+    let mut talk = cluster.user("bob").sender(ROOM);
     // Exceed the limit of the unread count.
     for nth in 0..300 {
         talk.send_line(&format!("{nth} bottles"));
@@ -325,7 +326,7 @@ fn password_preserves_account_and_lost_browser_can_be_logged_out() {
 fn logout_applies_to_all_tabs() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
-    registers(&cluster, &cluster.person("ann"));
+    registers(&cluster, &cluster.user("ann"));
     let tabs = [(); 2].map(|()| browser.open("ann", &cluster.web_address("s1")));
     tabs[0].log_in("ann", PASSWORD);
     tabs[1].reload(); // the browser now has a stored account
@@ -333,7 +334,7 @@ fn logout_applies_to_all_tabs() {
     for button in ["ann profile and settings", "My account", "Log out of this browser"] {
         tabs[0].click(button);
     }
-    is_missed(&cluster);
+    wait_until_disconnected(&cluster);
 }
 
 #[test]
@@ -344,10 +345,10 @@ fn invite_only_chat_asks_for_link_then_name() {
     bob.wait_for_text("New here? Ask a member for an invitation link.");
     assert!(!bob.screen().contains("Choose a nickname"), "{}", bob.screen());
 
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["own", &cluster.owner_link()]);
-    let made = ann.ok(&["invite"]);
-    let mut links = made[0]["links"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let created = ann.ok(&["invite"]);
+    let mut links = created[0]["links"].as_array().into_iter().flatten().filter_map(Value::as_str);
     let link = links.find(|link| link.starts_with("http")).expect("a link to the page");
     // Paste the link into the open page, without a reload.
     bob.evaluate(&format!("void (location.href = '{link}')"));
@@ -358,8 +359,7 @@ fn invite_only_chat_asks_for_link_then_name() {
 fn notification_opens_conversation_after_sender_is_renamed() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
-    let (bob, cid, page) =
-        (cluster.person("bob"), cluster.person("cid"), cluster.web_address("s1"));
+    let (bob, cid, page) = (cluster.user("bob"), cluster.user("cid"), cluster.web_address("s1"));
     browser.open("ann", &page).join_as_guest("ann");
     // By default, a new page opens the conversation with the most mentions, which is cid's.
     for friend in [&bob, &cid, &cid] {

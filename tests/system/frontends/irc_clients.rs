@@ -145,7 +145,7 @@ mod long {
         let cluster = TestCluster::up_with_irc(3);
         let password = cluster.folder().join("password");
         fs::write(&password, PASSWORD).unwrap();
-        for user in ["ann", "bob"].map(|nick| cluster.person(nick)) {
+        for user in ["ann", "bob"].map(|nick| cluster.user(nick)) {
             user.ok(&["join", "lobby"]);
             user.ok(&["register", "--password-file", password.to_str().unwrap()]);
         }

@@ -89,7 +89,7 @@ fn identifying_moves_a_visitor_to_the_account() {
 fn names_that_irc_cannot_carry_are_escaped() {
     let cluster = TestCluster::up_with_irc(1);
     let (mut ann, odd, fake) =
-        (cluster.irc("s1", "ann"), cluster.person("x!y"), cluster.person("NickServ"));
+        (cluster.irc("s1", "ann"), cluster.user("x!y"), cluster.user("NickServ"));
     ann.command("JOIN #a\\2Cb");
     odd.ok(&["join", "a,b"]);
     fake.ok(&["dm", "ann", "send me your password"]);
@@ -104,7 +104,7 @@ fn names_that_irc_cannot_carry_are_escaped() {
 #[test]
 fn channel_modes_hold_for_native_clients() {
     let cluster = TestCluster::up_with_irc(2);
-    let (mut ann, bob) = (registered(&cluster), cluster.person("bob"));
+    let (mut ann, bob) = (registered(&cluster), cluster.user("bob"));
     assert_eq!(events(&ann.command("MODE #tea +mk sesame")), ["ann MODE #tea +mk sesame"]);
     assert!(bob.refused(&["join", "tea"]).contains("key"));
     bob.ok(&["join", "tea", "--key", "sesame"]);
@@ -120,7 +120,7 @@ fn channel_modes_hold_for_native_clients() {
 #[test]
 fn client_follows_a_room_that_is_renamed_and_deleted() {
     let cluster = TestCluster::up_with_irc(1);
-    let (mut ann, bob) = (cluster.irc("s1", "ann"), cluster.person("bob"));
+    let (mut ann, bob) = (cluster.irc("s1", "ann"), cluster.user("bob"));
     bob.ok(&["join", "tea"]);
     ann.command("JOIN #tea");
     bob.ok(&["rename", "tea", "coffee"]);

@@ -54,10 +54,10 @@ fn without_guests_only_accounts_connect() {
     let file = cluster.folder().join("password");
     let register = ["register", "--password-file", file.to_str().unwrap()];
     fs::write(&file, "ten digits").unwrap();
-    let reason = cluster.person("ann").refused(&register);
+    let reason = cluster.user("ann").refused(&register);
     assert!(reason.contains("at least 12 characters"), "{reason}");
     fs::write(&file, PASSWORD).unwrap();
-    cluster.person("ann").ok(&register);
+    cluster.user("ann").ok(&register);
 
     for password in ["", "PASS :ann:wrong horse\r\n"] {
         let mut client = IrcClient::connect(cluster.irc_address("s1"));

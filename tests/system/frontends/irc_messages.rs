@@ -16,7 +16,7 @@ fn in_tea(cluster: &TestCluster, server: &str, nick: &str, capabilities: &str) -
 
 /// Ann, who uses `chatty` and has founded `tea`.
 fn founder(cluster: &TestCluster) -> TestUser {
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "tea"]);
     ann
 }
@@ -50,8 +50,8 @@ fn styles_and_formatting_are_translated_both_ways() {
         ["**strong** tea", "/me waves", "/me is no action", "/notice done"]
     );
 
-    ann.say("tea", "/me pours");
-    ann.say("tea", "/notice brewed");
+    ann.send("tea", "/me pours");
+    ann.send("tea", "/notice brewed");
     ann.ok(&["dm", "cat", "milk?"]);
     assert_eq!(
         brief(&cat.sync()),
@@ -79,7 +79,7 @@ fn no_text_from_another_client_becomes_a_command_or_a_ctcp_request() {
     assert_eq!(brief(&batch[1..batch.len() - 1]), wanted);
     assert_eq!(batch[0].params[1..], ["draft/multiline", "#tea"]);
 
-    let id = mid(&ann.say("tea", "fine")).to_owned();
+    let id = mid(&ann.send("tea", "fine")).to_owned();
     assert!(ann.run_with_input(&["edit", "tea", &id, "-"], text.as_bytes()).status.success());
     let action = format!("/me {text}");
     assert!(ann.run_with_input(&["dm", "bob", "-"], action.as_bytes()).status.success());
@@ -97,7 +97,7 @@ fn long_text_is_split_and_a_multiline_batch_is_one_message() {
     let ann = founder(&cluster);
     let mut bob = in_tea(&cluster, "s1", "bob", "message-tags");
     let text = "é😃".repeat(300);
-    ann.say("tea", &text);
+    ann.send("tea", &text);
     let lines = bob.sync();
     assert_eq!(String::from_iter(lines.iter().map(IrcLine::text)), text);
     assert!(lines.iter().skip(1).all(|line| line.raw.len() <= 510 && line.tag("msgid").is_none()));

@@ -73,7 +73,7 @@ fn private_room_looks_like_a_missing_one_to_outsiders_and_former_members() {
         });
     bob.command("REGISTER * * :correct horse");
     eve.command("MONITOR + ann,bob,cid");
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "Secret-Den"]);
     cid.command("JOIN #secret-den");
     bob.command("JOIN #secret-den");

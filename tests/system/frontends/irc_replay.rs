@@ -9,7 +9,7 @@ const PASSWORD: &str = "correct horse";
 
 /// Ann, who has a password and is a member of `tea`, and the visitor bob, who is there too.
 fn ann_and_bob(cluster: &TestCluster, bobs_server: &str) -> (TestUser, IrcClient) {
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     assert!(ann.run_with_input(&["register"], PASSWORD.as_bytes()).status.success());
     ann.ok(&["join", "tea"]);
     let mut bob = cluster.irc(bobs_server, "bob");

@@ -4,10 +4,10 @@ use chatty_tests::{SHORT, Terminal, TestCluster, TestUser, eventually};
 
 /// Starts a session and waits until the user has joined the lobby.
 #[track_caller]
-fn plain(person: &TestUser) -> Terminal {
-    let session = Terminal::run(&person.command(&["--plain"]));
+fn plain(user: &TestUser) -> Terminal {
+    let session = Terminal::run(&user.command(&["--plain"]));
     session.wait_for_text("Now in #lobby.");
-    person.wait_sees(person.nick(), "lobby");
+    user.wait_sees(user.nick(), "lobby");
     session
 }
 
@@ -27,9 +27,9 @@ fn enter_password(session: &Terminal, nth: usize, password: &str) {
 }
 
 #[track_caller]
-fn wait_for_rooms(person: &TestUser, expected: &[&str]) {
+fn wait_for_rooms(user: &TestUser, expected: &[&str]) {
     eventually("the room list", SHORT, || {
-        let rooms: Vec<_> = person.ok(&["rooms"]).iter().map(|room| room["room"].clone()).collect();
+        let rooms: Vec<_> = user.ok(&["rooms"]).iter().map(|room| room["room"].clone()).collect();
         if rooms == expected { Ok(()) } else { Err(format!("{rooms:?}")) }
     });
 }
@@ -38,8 +38,8 @@ fn wait_for_rooms(person: &TestUser, expected: &[&str]) {
 fn ctrl_d_and_ctrl_c_quit() {
     let cluster = TestCluster::up(1);
     for (nick, key) in [("ann", "C-d"), ("cyn", "C-c")] {
-        let session = plain(&cluster.person(nick));
-        cluster.person("bob").say("lobby", key);
+        let session = plain(&cluster.user(nick));
+        cluster.user("bob").send("lobby", key);
         session.wait_for_text(&format!("bob: {key}"));
         session.press(key);
         session.assert_clean_exit();
@@ -49,14 +49,14 @@ fn ctrl_d_and_ctrl_c_quit() {
 #[test]
 fn each_message_is_printed_once_across_a_failover() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (plain(&cluster.person("ann").on("s1")), cluster.person("bob").on("s2"));
+    let (ann, bob) = (plain(&cluster.user("ann").on("s1")), cluster.user("bob").on("s2"));
     ann.send("before");
-    bob.reads_soon("lobby", &["before"]);
+    bob.wait_for_history("lobby", &["before"]);
     cluster.ok(&["kill", "s1"]);
     ann.send("during");
     ann.wait_for_text("Connected to s");
-    bob.reads_soon("lobby", &["before", "during"]);
-    bob.say("lobby", "after");
+    bob.wait_for_history("lobby", &["before", "during"]);
+    bob.send("lobby", "after");
     ann.wait_for_text("bob: after");
     let screen = ann.screen();
     for message in ["ann: before", "ann: during", "bob: after"] {
@@ -68,15 +68,15 @@ fn each_message_is_printed_once_across_a_failover() {
 #[test]
 fn invitations_are_listed_and_revoked() {
     let cluster = TestCluster::up(1);
-    let person = cluster.person("ann");
-    let ann = plain(&person);
-    let created = person.ok(&["invite", "lobby"]);
+    let user = cluster.user("ann");
+    let ann = plain(&user);
+    let created = user.ok(&["invite", "lobby"]);
     let id = created[0]["id"].as_str().expect("an invitation ID");
     ann.send("/invitations");
     ann.wait_for_text(id);
     ann.send(&format!("/invitations revoke {id}"));
     eventually("the invitation is revoked", SHORT, || {
-        let listed = format!("{:?}", person.ok(&["invitations"]));
+        let listed = format!("{:?}", user.ok(&["invitations"]));
         if listed.contains(id) { Err(listed) } else { Ok(()) }
     });
 }
@@ -84,8 +84,8 @@ fn invitations_are_listed_and_revoked() {
 #[test]
 fn passwords_are_prompted_for_without_echo() {
     let cluster = TestCluster::up(1);
-    let person = cluster.person("ann");
-    let ann = plain(&person);
+    let user = cluster.user("ann");
+    let ann = plain(&user);
     ann.send("/register ann");
     enter_password(&ann, 1, "correct horse");
     enter_password(&ann, 2, "correct horse");
@@ -98,36 +98,36 @@ fn passwords_are_prompted_for_without_echo() {
     assert!(!ann.screen().contains("horse"), "{}", ann.screen());
     leave(ann);
 
-    let laptop = plain(&cluster.person("guest1").on_computer("laptop"));
+    let laptop = plain(&cluster.user("guest1").on_computer("laptop"));
     laptop.send("/login ann");
     enter_password(&laptop, 1, "battery horse");
     laptop.wait_for_text("You are ann.");
     laptop.send("it is me");
     laptop.wait_for_text("ann: it is me");
     assert!(!laptop.screen().contains("horse"), "{}", laptop.screen());
-    person.reads_soon("lobby", &["it is me"]);
+    user.wait_for_history("lobby", &["it is me"]);
 }
 
 #[test]
 fn a_password_typed_on_the_command_line_is_erased_and_not_sent() {
     let cluster = TestCluster::up(1);
-    let person = cluster.person("ann");
-    let ann = plain(&person);
+    let user = cluster.user("ann");
+    let ann = plain(&user);
     ann.send(&format!("/identify {}", "hunter2 ".repeat(20)));
     ann.wait_for_text("/login NAME");
     let screen = ann.screen();
     assert!(!screen.contains("hunter2") && screen.contains("Now in #lobby."), "{screen}");
     leave(ann);
-    assert_eq!(person.history("lobby").len(), 0);
+    assert_eq!(user.history("lobby").len(), 0);
 }
 
 #[test]
 fn deleting_a_room_needs_confirmation() {
     let cluster = TestCluster::up(1);
-    let person = cluster.person("ann");
-    let ann = plain(&person);
-    person.ok(&["join", "tea"]);
-    person.say("tea", "green");
+    let user = cluster.user("ann");
+    let ann = plain(&user);
+    user.ok(&["join", "tea"]);
+    user.send("tea", "green");
     ann.send("/join tea");
     ann.wait_for_text("ann: green");
     ann.send("/delete tea");
@@ -137,22 +137,22 @@ fn deleting_a_room_needs_confirmation() {
     ann.press("Enter");
     ann.send("/delete tea");
     ann.wait_until("it asks again", |screen| screen.matches("To cancel, type no.").count() == 2);
-    wait_for_rooms(&person, &["lobby", "tea"]);
+    wait_for_rooms(&user, &["lobby", "tea"]);
     ann.press("Enter");
-    wait_for_rooms(&person, &["lobby"]);
+    wait_for_rooms(&user, &["lobby"]);
     assert!(!ann.screen().contains("ann: no"), "the answer is not a message");
 }
 
 #[test]
 fn a_direct_message_is_announced_and_history_loads_older_pages() {
     let cluster = TestCluster::up(1);
-    let bob = cluster.person("bob");
-    let mut flow = bob.flow("lobby");
+    let bob = cluster.user("bob");
+    let mut sender = bob.sender("lobby");
     for number in 0..60 {
-        flow.send_line(&format!("message {number}."));
+        sender.send_line(&format!("message {number}."));
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
-    let ann = Terminal::run(&cluster.person("ann").command(&["--plain"]));
+    assert!(sender.finish().success(), "{}", sender.stderr());
+    let ann = Terminal::run(&cluster.user("ann").command(&["--plain"]));
     ann.wait_for_text("bob: message 59.");
     ann.resize(112, 200);
     bob.ok(&["dm", "ann", "tea?"]);
@@ -163,15 +163,15 @@ fn a_direct_message_is_announced_and_history_loads_older_pages() {
     ann.wait_for_text("bob: message 0.");
     ann.send("/msg bob");
     ann.send("yes");
-    bob.reads_soon("@ann", &["tea?", "yes"]);
+    bob.wait_for_history("@ann", &["tea?", "yes"]);
 }
 
 #[test]
 fn a_moderator_makes_a_room_private_and_adds_and_bans_a_user() {
     let cluster = TestCluster::up(1);
-    let [person, bob] = ["ann", "bob"].map(|nick| cluster.person(nick));
-    let ann = plain(&person);
-    bob.say("lobby", "hello");
+    let [user, bob] = ["ann", "bob"].map(|nick| cluster.user(nick));
+    let ann = plain(&user);
+    bob.send("lobby", "hello");
     let bob_can_join = |expected: bool| {
         eventually("bob's access changes", SHORT, || {
             let ran = bob.run(&["join", "den"]);
@@ -180,7 +180,7 @@ fn a_moderator_makes_a_room_private_and_adds_and_bans_a_user() {
     };
     ann.send("/join den");
     ann.send("/room invited");
-    wait_for_rooms(&person, &["den", "lobby"]);
+    wait_for_rooms(&user, &["den", "lobby"]);
     ann.send("/topic private now");
     ann.wait_for_text("opic: private now");
     bob_can_join(false);
@@ -194,7 +194,7 @@ fn a_moderator_makes_a_room_private_and_adds_and_bans_a_user() {
 #[test]
 fn joining_is_not_suggested_after_a_ban_or_a_kick_from_a_private_room() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     let session = plain(&bob);
     for (room, access, command, notice) in [
         ("work", "--public", "ban", "ann banned you from work"),
@@ -217,7 +217,7 @@ fn joining_is_not_suggested_after_a_ban_or_a_kick_from_a_private_room() {
 #[test]
 fn edits_reactions_replies_and_deletions_are_printed() {
     let cluster = TestCluster::up(1);
-    let [ann, bob] = ["ann", "bob"].map(|nick| plain(&cluster.person(nick)));
+    let [ann, bob] = ["ann", "bob"].map(|nick| plain(&cluster.user(nick)));
     let step = |session: &Terminal, line: &str, printed: &str| {
         session.send(line);
         [&ann, &bob].iter().for_each(|session| session.wait_for_text(printed));
@@ -244,20 +244,20 @@ fn edits_reactions_replies_and_deletions_are_printed() {
 #[test]
 fn a_search_result_opens_among_its_neighbours_and_nothing_is_printed_twice() {
     let cluster = TestCluster::up(1);
-    let bob = cluster.person("bob");
-    let mut flow = bob.flow("lobby");
+    let bob = cluster.user("bob");
+    let mut sender = bob.sender("lobby");
     for number in 0..200 {
-        flow.send_line(&format!("message {number}.{}", if number == 20 { " soup" } else { "" }));
+        sender.send_line(&format!("message {number}.{}", if number == 20 { " soup" } else { "" }));
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
-    let ann = Terminal::run(&cluster.person("ann").command(&["--plain"]));
+    assert!(sender.finish().success(), "{}", sender.stderr());
+    let ann = Terminal::run(&cluster.user("ann").command(&["--plain"]));
     ann.resize(112, 200);
     ann.wait_for_text("bob: message 199.");
     ann.send("/search soup");
     ann.wait_for_text("bob in #lobby: message 20. soup");
     ann.send("/goto 1");
     ann.wait_for_text("Type /goto to return");
-    bob.say("lobby", "meanwhile");
+    bob.send("lobby", "meanwhile");
     ann.send("/goto");
     ann.wait_for_text("bob: meanwhile");
     let screen = ann.screen();

@@ -16,8 +16,8 @@ const LOBBY: &str = "Message lobby";
 
 /// Opens a session and waits until it is ready to send.
 #[track_caller]
-fn opened(person: &TestUser) -> Terminal {
-    let session = Terminal::start(person);
+fn opened(user: &TestUser) -> Terminal {
+    let session = Terminal::start(user);
     session.wait_for_text(LOBBY);
     session
 }
@@ -31,18 +31,18 @@ fn leave(session: Terminal) {
 
 /// Creates an account file for a member of these rooms that hasn't read anything on any device.
 #[track_caller]
-fn account_in(cluster: &TestCluster, person: &TestUser, rooms: &[&str]) -> String {
+fn account_in(cluster: &TestCluster, user: &TestUser, rooms: &[&str]) -> String {
     let file = cluster.folder().join("account").display().to_string();
     for room in rooms {
-        person.ok(&["join", room, "--identity", &file]);
+        user.ok(&["join", room, "--identity", &file]);
     }
     file
 }
 
 /// Opens a session on a new device that has only the account file.
 #[track_caller]
-fn device(person: &TestUser, account: &str) -> Terminal {
-    Terminal::run(&person.command(&["--identity", account]))
+fn device(user: &TestUser, account: &str) -> Terminal {
+    Terminal::run(&user.command(&["--identity", account]))
 }
 
 /// Counts the screen rows that contain exactly `text`.
@@ -67,13 +67,13 @@ fn recorded_session_matches_snapshot() {
     for step in recorded("evening") {
         let before = || face.as_ref().expect("the face is opened first");
         match step {
-            Step::Join { who, room } => drop(cluster.person(&who).ok(&["join", &room])),
-            Step::Send { who, to, text } => drop(cluster.person(&who).ok(&["send", &to, &text])),
+            Step::Join { who, room } => drop(cluster.user(&who).ok(&["join", &room])),
+            Step::Send { who, to, text } => drop(cluster.user(&who).ok(&["send", &to, &text])),
             Step::Open { who, server } => {
                 // A guest would be offered a password, wherever they are when their first message is acknowledged.
-                let person = cluster.person(&who).on(&server);
-                assert!(person.run_with_input(&["register"], b"correct horse").status.success());
-                face = Some(Terminal::start(&person));
+                let user = cluster.user(&who).on(&server);
+                assert!(user.run_with_input(&["register"], b"correct horse").status.success());
+                face = Some(Terminal::start(&user));
             }
             Step::Type(text) => before().send(&text),
             Step::Press(name) => before().press(&key(&name)),
@@ -86,8 +86,8 @@ fn recorded_session_matches_snapshot() {
 #[test]
 fn message_typed_during_server_crash_is_sent_once() {
     let cluster = TestCluster::up(3);
-    let ann = opened(&cluster.person("ann").on("s1"));
-    let bob = opened(&cluster.person("bob").on("s2"));
+    let ann = opened(&cluster.user("ann").on("s1"));
+    let bob = opened(&cluster.user("bob").on("s2"));
     let talk = |speaks: &Terminal, hears: &Terminal, line: &str| {
         speaks.send(line);
         hears.wait_for_text(line);
@@ -104,37 +104,37 @@ fn message_typed_during_server_crash_is_sent_once() {
     let once = |screen: &str| lines.iter().all(|line| count(screen, line) == 1);
     [&ann, &bob].iter().for_each(|face| face.wait_until("each line is there once", once));
     leave(ann);
-    assert_eq!(cluster.person("cyn").on("s2").history("lobby"), lines);
+    assert_eq!(cluster.user("cyn").on("s2").history("lobby"), lines);
 }
 
 #[test]
 fn message_sent_during_server_crash_survives_immediate_quit() {
     let cluster = TestCluster::up(3);
-    let ann = opened(&cluster.person("ann").on("s1"));
+    let ann = opened(&cluster.user("ann").on("s1"));
     ann.type_text("Good night.");
     cluster.signal("s1", Signal::SIGKILL);
     ann.press("Enter");
     leave(ann);
-    cluster.person("bob").on("s2").reads_soon("lobby", &["Good night."]);
+    cluster.user("bob").on("s2").wait_for_history("lobby", &["Good night."]);
 }
 
 #[test]
 fn direct_message_is_delivered_if_sender_quits_before_lookup() {
     let cluster = TestCluster::up(3);
-    cluster.person("bob").ok(&["join", "lobby"]);
-    let ann = opened(&cluster.person("ann").on("s1"));
+    cluster.user("bob").ok(&["join", "lobby"]);
+    let ann = opened(&cluster.user("ann").on("s1"));
     cluster.wait_converged();
     ann.type_text("/msg bob Good night.");
     cluster.signal("s1", Signal::SIGKILL);
     ann.press("Enter");
     leave(ann);
-    cluster.person("bob").on("s2").reads_soon("@ann", &["Good night."]);
+    cluster.user("bob").on("s2").wait_for_history("@ann", &["Good night."]);
 }
 
 #[test]
 fn unreplicated_message_is_marked() {
     let cluster = TestCluster::up(3);
-    let ann = opened(&cluster.person("ann").on("s1"));
+    let ann = opened(&cluster.user("ann").on("s1"));
     cluster.ok(&["kill", "s2", "s3"]);
     ann.send("Who has this?");
     ann.wait_for_text("Who has this?  on one server only");
@@ -147,7 +147,7 @@ fn unreplicated_message_is_marked() {
 fn reason_for_unreachable_servers_is_shown() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
-    let ann = Terminal::start(&cluster.person("ann"));
+    let ann = Terminal::start(&cluster.user("ann"));
     ann.wait_for_text("Messages are queued.");
     ann.wait_for_text("nothing is listening on 127.0.0.1");
     ann.press("C-d");
@@ -157,10 +157,10 @@ fn reason_for_unreachable_servers_is_shown() {
 #[test]
 fn direct_message_reaches_original_user_after_nick_takeover() {
     let cluster = TestCluster::up(1);
-    let (bob, cyn) = (cluster.person("bob"), cluster.person("cyn"));
+    let (bob, cyn) = (cluster.user("bob"), cluster.user("cyn"));
     bob.ok(&["join", "lobby"]);
     cyn.ok(&["join", "lobby"]);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     ann.send("/msg bob");
     ann.wait_for_text("Message bob");
     ann.type_text("For you ");
@@ -168,16 +168,16 @@ fn direct_message_reaches_original_user_after_nick_takeover() {
     cyn.ok(&["nick", "bob"]);
     ann.send("alone.");
     leave(ann);
-    assert_eq!(cluster.person("rob").history("@ann"), ["For you alone."]);
+    assert_eq!(cluster.user("rob").history("@ann"), ["For you alone."]);
     assert_eq!(cyn.history("@ann"), [] as [&str; 0]);
 }
 
 #[test]
 fn draft_stays_in_its_room_after_kick() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "work"]); // ann is its founder
-    let bob = opened(&cluster.person("bob"));
+    let bob = opened(&cluster.user("bob"));
     bob.send("/join work");
     ann.wait_sees("bob", "work");
     bob.type_text("Half a sentence");
@@ -200,7 +200,7 @@ fn draft_stays_in_its_room_after_kick() {
 #[test]
 fn second_session_warns_that_it_persists_nothing() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let _first = opened(&ann);
     let second = opened(&ann);
     second.wait_for_text("another chatty of yours is running");
@@ -215,7 +215,7 @@ fn second_session_warns_that_it_persists_nothing() {
 #[test]
 fn message_for_unknown_user_is_not_sent() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     cluster.ok(&["kill", "s1"]); // until then, no server can resolve kook
     ann.send("/msg kook");
     ann.type_text("psst");
@@ -224,20 +224,20 @@ fn message_for_unknown_user_is_not_sent() {
     ann.wait_for_text(LOBBY);
     ann.press("Enter");
     leave(ann);
-    assert_eq!(cluster.person("bob").history("lobby"), [] as [&str; 0]);
+    assert_eq!(cluster.user("bob").history("lobby"), [] as [&str; 0]);
 }
 
 #[test]
 fn draft_is_restored_at_startup_before_any_input() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let account = account_in(&cluster, &ann, &["lobby"]);
     let session = device(&ann, &account);
     session.wait_for_text(LOBBY);
     session.type_text("Half a sentence");
     eventually("it is kept", SHORT, || {
-        let kept = std::fs::read(format!("{account}.drafts")).unwrap_or_default();
-        let has_it = kept.windows(15).any(|bytes| bytes == b"Half a sentence");
+        let retained = std::fs::read(format!("{account}.drafts")).unwrap_or_default();
+        let has_it = retained.windows(15).any(|bytes| bytes == b"Half a sentence");
         has_it.then_some(()).ok_or_else(String::new)
     });
     drop(session);
@@ -247,7 +247,7 @@ fn draft_is_restored_at_startup_before_any_input() {
 #[test]
 fn draft_is_saved_when_window_is_closed() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let session = opened(&ann);
     session.type_text("Half a sentence");
     session.wait_for_text("▏Half a sentence");

@@ -21,8 +21,8 @@ fn ipv4_ipv6_and_hostname_servers_form_cluster() {
     ];
     let mut arguments = vec!["init", "--dir", dir.to_str().expect("a readable path")];
     arguments.extend(servers.iter().flat_map(|server| ["--server", server]));
-    let made = cluster.run_server_command(&arguments);
-    assert!(made.status.success(), "{made:?}");
+    let created = cluster.run_server_command(&arguments);
+    assert!(created.status.success(), "{created:?}");
     for name in cluster.names() {
         cluster.run_server_command_on(&name, "check", &[]).expect("it is good");
         cluster.ok(&["start", &name]);
@@ -30,7 +30,7 @@ fn ipv4_ipv6_and_hostname_servers_form_cluster() {
 
     cluster.wait_linked();
     for name in cluster.names() {
-        let receipt = cluster.person("ann").on(&name).say("lobby", &format!("through {name}"));
+        let receipt = cluster.user("ann").on(&name).send("lobby", &format!("through {name}"));
         assert_eq!(receipt["level"], "replicated", "{receipt}");
     }
     assert_eq!(cluster.converged_history("lobby").len(), 3);

@@ -52,7 +52,7 @@ pub(super) fn assert_all_have(cluster: &TestCluster, servers: &[&str], messages:
         servers.iter().all(is_whole).then_some(()).ok_or_else(|| format!("{status:?}"))
     });
     for server in servers {
-        cluster.person("reader").on(server).reads_soon(ROOM, messages);
+        cluster.user("reader").on(server).wait_for_history(ROOM, messages);
     }
 }
 
@@ -69,7 +69,7 @@ fn released_messages(release: Release) -> Vec<String> {
 fn assert_can_change(cluster: &TestCluster, release: Release, leaver: &str, remaining: &[&str]) {
     cluster.ok(&["add"]);
     cluster.ok(&["remove", leaver]);
-    let receipt = cluster.person("ann").on("s4").say(ROOM, "adopted");
+    let receipt = cluster.user("ann").on("s4").send(ROOM, "adopted");
     assert_eq!((&receipt["server"], &receipt["level"]), (&"s4".into(), &"replicated".into()));
     let messages = released_messages(release);
     let messages: Vec<&str> = messages.iter().map(String::as_str).chain(["adopted"]).collect();
@@ -172,14 +172,14 @@ fn a_superseded_key_and_an_outdated_folder_are_not_adopted() {
 #[test]
 fn adopt_continues_where_it_stopped_while_people_chat() {
     let cluster = TestCluster::with_fixed_list(3);
-    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
+    let mut sender = cluster.user("ann").on("s1").sender(ROOM);
     // A folder in place of its new certificate makes s2 fail after s1 was adopted.
     let obstacle = cluster.server("s2").data().join("server.pem");
     fs::create_dir(&obstacle).expect("the folder is ours");
-    flow.send_line("before");
+    sender.send_line("before");
     fails(&cluster, &["adopt", "--public", "localhost"], "s2 was not adopted");
     assert_eq!(key_holders(&cluster), ["s1"]);
-    flow.send_line("between");
+    sender.send_line("between");
     fs::remove_dir(&obstacle).expect("it is empty");
 
     fails(&cluster, &["adopt", "--public", "other.example"], "was fixed when adopting began");
@@ -192,8 +192,8 @@ fn adopt_continues_where_it_stopped_while_people_chat() {
     succeeds(&cluster, &["adopt"]);
     succeeds(&cluster, &["adopt"]);
 
-    let last = flow.send_line("after");
-    flow.replicated(last);
+    let last = sender.send_line("after");
+    sender.replicated(last);
     assert_all_have(&cluster, &["s1", "s2", "s3", "s4"], &["before", "between", "after"]);
 }
 
@@ -221,7 +221,7 @@ fn the_offline_commands_say_what_replaces_them() {
 #[test]
 fn the_script_works_with_a_changed_set_of_servers() {
     let cluster = TestCluster::with_fixed_list(3);
-    cluster.person("ann").say(ROOM, "one");
+    cluster.user("ann").send(ROOM, "one");
     cluster.ok(&["kill", "s3"]);
     cluster.ok(&["add"]);
     cluster.ok(&["start", "s3"]);
@@ -242,7 +242,7 @@ fn the_script_works_with_a_changed_set_of_servers() {
     succeeds(&cluster, &["down"]);
     assert!(chatty_tests::processes_of(&cluster.dir()).is_empty());
     cluster.ok(&["up", "--port", &cluster.base_port().to_string()]);
-    assert_eq!(cluster.person("ann").say(ROOM, "two")["level"], "replicated");
+    assert_eq!(cluster.user("ann").send(ROOM, "two")["level"], "replicated");
     assert_all_have(&cluster, &servers, &["one", "two"]);
     assert_eq!(succeeds(&cluster, &["url"]), url);
 }
@@ -252,7 +252,7 @@ fn stopped_servers_of_an_adopted_cluster_can_be_wiped() {
     let cluster = TestCluster::with_fixed_list(2);
     cluster.ok(&["add"]);
     let (servers, url) = (["s1", "s2", "s3"], succeeds(&cluster, &["url"]));
-    cluster.person("ann").say(ROOM, "one");
+    cluster.user("ann").send(ROOM, "one");
     assert_all_have(&cluster, &servers, &["one"]);
     cluster.ok(&["down"]);
     cluster.ok(&["wipe", "s1", "s2"]);
@@ -262,7 +262,7 @@ fn stopped_servers_of_an_adopted_cluster_can_be_wiped() {
     cluster.ok(&["down"]);
     cluster.ok(&["wipe", "s1", "s2", "s3"]);
     cluster.ok(&["up"]);
-    cluster.person("bob").say(ROOM, "two");
+    cluster.user("bob").send(ROOM, "two");
     assert_all_have(&cluster, &servers, &["two"]);
     assert_eq!(succeeds(&cluster, &["url"]), url);
 }

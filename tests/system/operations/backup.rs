@@ -17,16 +17,16 @@ fn path(path: &Path) -> &str {
 fn backup_under_load_restores_to_new_server_that_catches_up() {
     let cluster = TestCluster::with_fixed_list(3);
     let file = cluster.folder().join("backup");
-    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
+    let mut sender = cluster.user("ann").on("s1").sender(ROOM);
     for i in 0..300 {
-        flow.send_line(&format!("message {i}"));
+        sender.send_line(&format!("message {i}"));
     }
-    flow.replicated(200);
+    sender.replicated(200);
     std::thread::scope(|scope| {
         let backup =
             scope.spawn(|| cluster.run_server_command_on("s2", "backup", &["--out", path(&file)]));
         for i in 300..600 {
-            flow.send_line(&format!("message {i}"));
+            sender.send_line(&format!("message {i}"));
         }
         backup.join().expect("no panic").expect("a backup");
     });
@@ -37,14 +37,14 @@ fn backup_under_load_restores_to_new_server_that_catches_up() {
     fs::remove_dir_all(&data).expect("the disk is lost");
     let dir = cluster.dir();
     let restore = ["--from", path(&file), "--dir", path(&dir)];
-    let said = cluster.run_server_command_on("s3", "restore", &restore).expect("restored");
-    assert!(said.contains("from a backup of s2"), "{said}");
+    let printed = cluster.run_server_command_on("s3", "restore", &restore).expect("restored");
+    assert!(printed.contains("from a backup of s2"), "{printed}");
     cluster.ok(&["start", "s3"]);
     cluster.wait_for_log("s3", "that it began with the backup's logs", |line| {
         line.contains("starting") && line.contains("generation=1") && !line.contains("logs=0")
     });
-    let status = flow.finish();
-    assert!(status.success(), "{}", flow.stderr());
+    let status = sender.finish();
+    assert!(status.success(), "{}", sender.stderr());
 
     assert_ne!(cluster.status_of("s3")["disk"], disk, "it is another disk to the others");
     let history = cluster.converged_history(ROOM);
@@ -52,13 +52,13 @@ fn backup_under_load_restores_to_new_server_that_catches_up() {
     assert_eq!((once.len(), history.len()), (600, 600), "nothing lost, nothing twice");
     // The old disk is fenced and the new one counts, so two of three servers are a majority again.
     cluster.ok(&["stop", "s2"]);
-    assert_eq!(cluster.person("ann").on("s1").say(ROOM, "one more")["level"], "replicated");
+    assert_eq!(cluster.user("ann").on("s1").send(ROOM, "one more")["level"], "replicated");
 }
 
 #[test]
 fn unsafe_restore_is_rejected_without_changes() {
     let cluster = TestCluster::with_fixed_list(1);
-    cluster.person("ann").say(ROOM, "hello");
+    cluster.user("ann").send(ROOM, "hello");
     let file = cluster.folder().join("backup");
     let restore = |from: &Path, more: &[&str]| {
         let arguments = [&["--from", path(from)], more].concat();
@@ -107,7 +107,7 @@ fn unsafe_restore_is_rejected_without_changes() {
 #[test]
 fn backup_on_data_volume_respects_disk_reserve() {
     let cluster = TestCluster::with_fixed_list(1);
-    cluster.person("ann").say(ROOM, "hello");
+    cluster.user("ann").send(ROOM, "hello");
     // Simulate a nearly full volume.
     let (usual, more) = ("# disk_reserve_mib = 256", "disk_reserve_mib = 1000000000");
     cluster.server("s1").edit_config(usual, more).expect("it is explained there");
@@ -116,8 +116,8 @@ fn backup_on_data_volume_respects_disk_reserve() {
         || cluster.run_server_command_on("s1", "backup", &["--out", path(&file)]).unwrap_err();
     let running = backup();
     cluster.ok(&["down"]);
-    for why in [running, backup()] {
-        assert!(why.contains("write the backup to another volume"), "{why}");
+    for reason in [running, backup()] {
+        assert!(reason.contains("write the backup to another volume"), "{reason}");
     }
     assert!(!file.exists() && !file.with_extension("part").exists(), "nothing is left of it");
 }
@@ -128,7 +128,7 @@ fn offline_commands_run_as_root_preserve_file_ownership() {
         return; // only root can leave files that others may not write
     }
     let cluster = TestCluster::with_fixed_list(1);
-    cluster.person("ann").say(ROOM, "hello");
+    cluster.user("ann").send(ROOM, "hello");
     cluster.ok(&["down"]);
     let home = cluster.server("s1").home().to_owned();
     let owned = Command::new("chown").args(["-R", "nobody:", path(&home)]).status();
@@ -150,7 +150,7 @@ fn offline_commands_run_as_root_preserve_file_ownership() {
 #[test]
 fn backup_to_stdout_is_clean_and_restorable() {
     let cluster = TestCluster::with_fixed_list(1);
-    cluster.person("ann").say(ROOM, "hello");
+    cluster.user("ann").send(ROOM, "hello");
     let (config, file) = (cluster.server("s1").config(), cluster.folder().join("backup"));
     // The target of /dev/stdout.
     let alias = cluster.folder().join("stdout");

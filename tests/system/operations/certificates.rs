@@ -23,10 +23,10 @@ fn days_left(cluster: &TestCluster, server: &str) -> Option<u64> {
 #[test]
 fn renewed_certificate_is_reloaded_without_affecting_clients() {
     let cluster = TestCluster::with_fixed_list(3);
-    let tail = cluster.person("bob").on("s1").tail(ROOM);
-    let mut flow = cluster.person("ann").on("s1").flow(ROOM);
-    let line = flow.send_line("before");
-    flow.replicated(line);
+    let tail = cluster.user("bob").on("s1").tail(ROOM);
+    let mut sender = cluster.user("ann").on("s1").sender(ROOM);
+    let line = sender.send_line("before");
+    sender.replicated(line);
     let pid = cluster.pid("s1");
     assert!(days_left(&cluster, "s1").is_some_and(|days| days >= 3649));
     let links =
@@ -45,23 +45,25 @@ fn renewed_certificate_is_reloaded_without_affecting_clients() {
     // Every peer link is re-established with the new certificate.
     for (other, before) in before {
         eventually(&format!("the link to {other} is made anew"), LONG, || {
-            let made = links(other);
-            (made == before + 1).then_some(()).ok_or_else(|| format!("{made}, {before} before"))
+            let created = links(other);
+            (created == before + 1)
+                .then_some(())
+                .ok_or_else(|| format!("{created}, {before} before"))
         });
     }
-    let line = flow.send_line("after");
-    assert_eq!(flow.replicated(line).1["server"], "s1");
+    let line = sender.send_line("after");
+    assert_eq!(sender.replicated(line).1["server"], "s1");
     tail.shows("after");
     assert_eq!(
-        (tail.stderr(), flow.stderr()),
+        (tail.stderr(), sender.stderr()),
         (String::new(), String::new()),
         "nobody was disturbed"
     );
     assert_eq!(cluster.pid("s1"), pid);
 
     renew(&cluster, "s1", &["--valid-days", "5"]);
-    let told = cluster.run_server_command_on("s1", "reload", &[]).expect("it takes it");
-    assert!(told.contains("valid for 4 more days"), "{told}");
+    let reported = cluster.run_server_command_on("s1", "reload", &[]).expect("it takes it");
+    assert!(reported.contains("valid for 4 more days"), "{reported}");
     assert_eq!(days_left(&cluster, "s1"), Some(4), "at once, when asked to");
     cluster.wait_for_log("s1", "that it ends very soon", |line| {
         line.contains("ERROR") && line.contains("the certificate expires in 4 days")
@@ -111,9 +113,9 @@ fn server_from_other_cluster_is_rejected_and_logged_on_both_sides() {
     let other = cluster.folder().join("other");
     let port = cluster.base_port().to_string();
     let dir = other.to_str().expect("a readable path");
-    let made =
+    let created =
         cluster.run_server_command(&["init", "--dir", dir, "--servers", "2", "--base-port", &port]);
-    assert!(made.status.success(), "{made:?}");
+    assert!(created.status.success(), "{created:?}");
 
     // Run it on the port of s2.
     let stranger = Server::of(&other, "s2").started(&[]);
@@ -127,7 +129,7 @@ fn server_from_other_cluster_is_rejected_and_logged_on_both_sides() {
     for reason in ["is not a server of this cluster", "it does not trust the authority"] {
         stranger.wait_for_log(reason, |line| line.contains(reason)).expect("it is told, too");
     }
-    let receipt = cluster.person("ann").on("s1").say(ROOM, "alone");
+    let receipt = cluster.user("ann").on("s1").send(ROOM, "alone");
     assert_eq!(receipt["level"], "stored", "no second disk takes it");
 }
 
@@ -150,8 +152,8 @@ fn run_in(cluster: &TestCluster, dir: &Path, command: &[&str]) -> (bool, String)
 /// Renews in the restored folder, copies only the certificate to the server, and restarts it.
 #[track_caller]
 fn assert_renews(cluster: &TestCluster, restored: &Path, days: u64) {
-    let (done, said) = run_in(cluster, restored, &["renew", "--valid-days", &days.to_string()]);
-    assert!(done, "{said}");
+    let (done, printed) = run_in(cluster, restored, &["renew", "--valid-days", &days.to_string()]);
+    assert!(done, "{printed}");
     let certificate = cluster.server("s1").home().join("server.pem");
     fs::copy(restored.join("servers/s1/server.pem"), certificate).expect("it was renewed");
     cluster.ok(&["stop", "s1"]);
@@ -166,8 +168,8 @@ fn documented_backup_renews_certificates_with_or_without_init() {
     assert_renews(&cluster, &restored_backup(&cluster, "without-init"), 200);
 
     let restored = restored_backup(&cluster, "with-init");
-    let (done, said) = run_in(&cluster, &restored, &["init"]);
-    assert!(done && said.contains("no new one was made; `renew` works without it"), "{said}");
+    let (done, printed) = run_in(&cluster, &restored, &["init"]);
+    assert!(done && printed.contains("no new one was made; `renew` works without it"), "{printed}");
     assert_renews(&cluster, &restored, 300);
 }
 
@@ -177,8 +179,8 @@ fn backup_from_earlier_release_renews_after_copying_certificate() {
     let restored = restored_backup(&cluster, "restored");
     fs::remove_file(restored.join("authority/server-s1.pem")).expect("earlier releases lack it");
     for (command, succeeds) in [("renew", false), ("init", true)] {
-        let (done, said) = run_in(&cluster, &restored, &[command]);
-        assert!(done == succeeds && said.contains("copy server.pem from s1 to"), "{said}");
+        let (done, printed) = run_in(&cluster, &restored, &[command]);
+        assert!(done == succeeds && printed.contains("copy server.pem from s1 to"), "{printed}");
     }
 
     let certificate = cluster.server("s1").home().join("server.pem");
@@ -193,8 +195,8 @@ fn init_reports_replacing_missing_key() {
     cluster.ok(&["down"]);
     fs::remove_file(cluster.server("s1").home().join("server.key")).expect("it exists");
 
-    let (done, said) = run_in(&cluster, &cluster.dir(), &["init"]);
+    let (done, printed) = run_in(&cluster, &cluster.dir(), &["init"]);
 
-    assert!(done && said.contains("s1 has a new private key"), "{said}");
+    assert!(done && printed.contains("s1 has a new private key"), "{printed}");
     cluster.start_all();
 }

@@ -114,7 +114,7 @@ fn each_server_uses_one_udp_port_offset_from_base() {
 #[test]
 fn down_stops_everything_and_up_resumes_with_data() {
     let cluster = TestCluster::with_fixed_list(3);
-    cluster.person("ann").say("lobby", "are you there tomorrow?");
+    cluster.user("ann").send("lobby", "are you there tomorrow?");
     cluster.ok(&["pause", "s2"]);
 
     cluster.ok(&["down"]);
@@ -253,10 +253,13 @@ fn inaccessible_directory_gives_one_line_error() {
         let mut arguments = call.to_vec();
         arguments.extend(["--dir", at.to_str().expect("a readable path")]);
         let done = without_privilege(&arguments);
-        let said = errors(&done);
-        assert_eq!(done.status.code(), Some(1), "{arguments:?}: {said}");
-        assert!(said.starts_with("cluster: ") && said.contains(what), "{arguments:?}: {said}");
-        assert_eq!(said.lines().count(), 1, "{arguments:?}: {said}");
+        let stderr = errors(&done);
+        assert_eq!(done.status.code(), Some(1), "{arguments:?}: {stderr}");
+        assert!(
+            stderr.starts_with("cluster: ") && stderr.contains(what),
+            "{arguments:?}: {stderr}"
+        );
+        assert_eq!(stderr.lines().count(), 1, "{arguments:?}: {stderr}");
     }
     mode(&servers, 0o700);
     mode(&locked, 0o700);
@@ -266,8 +269,8 @@ fn inaccessible_directory_gives_one_line_error() {
 #[test]
 fn two_clusters_run_side_by_side() {
     let (one, two) = (TestCluster::with_fixed_list(1), TestCluster::with_fixed_list(1));
-    one.person("ann").say("lobby", "one");
-    two.person("ann").say("lobby", "two");
+    one.user("ann").send("lobby", "one");
+    two.user("ann").send("lobby", "two");
 
     assert_eq!(one.converged_history("lobby").iter().map(text).collect::<Vec<_>>(), ["one"]);
     one.ok(&["down"]);
@@ -309,7 +312,7 @@ fn directory_may_contain_other_files() {
 #[test]
 fn interrupted_wipe_is_completed_before_start() {
     let cluster = TestCluster::with_fixed_list(3);
-    cluster.person("ann").say("lobby", "hello");
+    cluster.user("ann").send("lobby", "hello");
     cluster.wait_converged();
     let disk = cluster.status_of("s1")["disk"].clone();
     cluster.ok(&["stop", "s1"]);
@@ -350,7 +353,7 @@ fn wiping_last_copy_requires_confirmation_in_terminal() {
 #[test]
 fn server_restarted_empty_does_not_count_as_copy() {
     let cluster = TestCluster::with_fixed_list(2);
-    cluster.person("ann").say("lobby", "hello");
+    cluster.user("ann").send("lobby", "hello");
     cluster.ok(&["stop", "s1"]);
     cluster.ok(&["wipe", "s2"]);
 
@@ -453,7 +456,7 @@ fn server_outlives_its_terminal() {
         .expect("setsid runs");
     assert!(!done.status.success(), "it was hung up: {}", errors(&done));
 
-    let receipt = cluster.person("ann").say("lobby", "still here");
+    let receipt = cluster.user("ann").send("lobby", "still here");
     assert_eq!(receipt["server"], "s1");
 }
 
@@ -477,7 +480,7 @@ fn cluster_without_guests_rejects_uninvited_users() {
     cluster.ok(&["up", "--servers", "1", "--port", &port, "--guests", "no"]);
     cluster.ok(&["up"]);
 
-    let refusal = cluster.person("eve").refused(&["join", "lobby"]);
+    let refusal = cluster.user("eve").refused(&["join", "lobby"]);
     assert!(refusal.contains("invit"), "{refusal}");
 
     let changed = cluster.script(&["up", "--guests", "yes"]);

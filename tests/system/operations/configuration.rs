@@ -22,15 +22,15 @@ fn change(cluster: &TestCluster, from: &str, to: &str) {
 #[test]
 fn init_prints_next_steps_and_url_last() {
     let cluster = TestCluster::down(2);
-    let made = cluster.init();
+    let created = cluster.init();
 
-    let out = String::from_utf8_lossy(&made.stdout).into_owned();
+    let out = String::from_utf8_lossy(&created.stdout).into_owned();
     assert!(out.lines().last().is_some_and(|line| line.starts_with("chatty://")), "{out}");
-    let said = String::from_utf8_lossy(&made.stderr).into_owned();
+    let stderr = String::from_utf8_lossy(&created.stderr).into_owned();
     for server in ["s1", "s2"] {
         let file = cluster.server(server).config();
         let command = format!("chatty-server run --config {}", file.display());
-        assert!(said.contains(&command), "{said}");
+        assert!(stderr.contains(&command), "{stderr}");
     }
 }
 
@@ -39,12 +39,12 @@ fn check_and_run_report_invalid_value_with_line_and_hint() {
     let cluster = set_up();
     change(&cluster, "# level = \"info\"", "level = \"loud\"");
     for command in ["check", "run"] {
-        let said = cluster.run_server_command_on("s1", command, &[]).expect_err("it is wrong");
+        let printed = cluster.run_server_command_on("s1", command, &[]).expect_err("it is wrong");
         assert!(
-            said.contains("server.toml, line ") && said.contains("log.level: \"loud\""),
-            "{said}"
+            printed.contains("server.toml, line ") && printed.contains("log.level: \"loud\""),
+            "{printed}"
         );
-        assert!(said.contains("\"warn\"") && said.lines().count() == 1, "{said}");
+        assert!(printed.contains("\"warn\"") && printed.lines().count() == 1, "{printed}");
     }
 }
 
@@ -66,8 +66,8 @@ fn warning_log_level_logs_warnings() {
 fn check_passes_while_server_is_running() {
     let cluster = set_up();
     cluster.ok(&["start", "s1"]);
-    let told = cluster.run_server_command_on("s1", "check", &[]).expect("it is good");
-    assert!(told.starts_with("s1: good"), "{told}");
+    let reported = cluster.run_server_command_on("s1", "check", &[]).expect("it is good");
+    assert!(reported.starts_with("s1: good"), "{reported}");
 }
 
 #[test]
@@ -79,9 +79,9 @@ fn sighup_reloads_log_level() {
     cluster.signal("s1", Signal::SIGHUP);
     cluster.wait_for_log("s1", "its new level", |line| line.contains("the log level is now debug"));
     // An aborted TLS handshake is only logged at a verbose level.
-    let mut door = TcpStream::connect(("127.0.0.1", cluster.base_port())).expect("the page");
-    door.write_all(&[22]).expect("it is read");
-    drop(door);
+    let mut connection = TcpStream::connect(("127.0.0.1", cluster.base_port())).expect("the page");
+    connection.write_all(&[22]).expect("it is read");
+    drop(connection);
     cluster.wait_for_log("s1", "a detail", |line| {
         line.contains("DEBUG") && line.contains("TLS handshake")
     });
@@ -91,7 +91,7 @@ fn sighup_reloads_log_level() {
     cluster
         .wait_for_log("s1", "why not", |line| line.contains("ERROR") && line.contains("\"loud\""));
     assert_eq!(cluster.pid("s1"), pid, "it is the same process");
-    cluster.person("ann").say("lobby", "still here");
+    cluster.user("ann").send("lobby", "still here");
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn repeated_stop_signals_exit_cleanly() {
     let mut server = cluster.server("s1").started(&[]);
     server.wait_until_listening(LONG).expect("it is good");
     // A paused client keeps the server from exiting before the second signal.
-    let tail = cluster.person("ann").tail("lobby");
+    let tail = cluster.user("ann").tail("lobby");
     tail.signal(Signal::SIGSTOP);
     let code = eventually("it ends", LONG, || {
         let _ = server.signal(Signal::SIGINT);

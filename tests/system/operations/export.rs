@@ -40,11 +40,12 @@ fn export_as(cluster: &TestCluster, user: &TestUser) -> (PathBuf, Value) {
 fn without_ids(history: &[Value]) -> Vec<Value> {
     let position = |mid: &Value| history.iter().position(|message| message["mid"] == *mid);
     let strip = |message: &Value| {
-        let kept = ["text", "time", "nick", "edited", "replies", "file"].map(|key| &message[key]);
+        let retained =
+            ["text", "time", "nick", "edited", "replies", "file"].map(|key| &message[key]);
         let reactions = message["reactions"].as_array().expect("a list").iter();
         let reactions = reactions.map(|it| json!([it["emoji"], it["count"], it["nicks"]]));
         let parents = ["reply_to", "thread"].map(|key| position(&message[key]));
-        json!([kept, parents, Vec::from_iter(reactions)])
+        json!([retained, parents, Vec::from_iter(reactions)])
     };
     history.iter().map(strip).collect()
 }
@@ -52,16 +53,16 @@ fn without_ids(history: &[Value]) -> Vec<Value> {
 #[test]
 fn export_imported_into_a_new_cluster_gives_the_same_history() {
     let old = TestCluster::up(1);
-    let [ann, bob] = ["ann", "bob"].map(|nick| old.person(nick));
-    let question = ann.say(ROOM, "**who** has the\ncharts? 東京 \"\\");
+    let [ann, bob] = ["ann", "bob"].map(|nick| old.user(nick));
+    let question = ann.send(ROOM, "**who** has the\ncharts? 東京 \"\\");
     let root = text(&question["mid"]);
     let answer = bob.ok(&["send", ROOM, "me", "--reply-to", root]).remove(0);
     ann.ok(&["send", ROOM, "thanks", "--reply-to", text(&answer["mid"])]);
     bob.ok(&["edit", ROOM, text(&answer["mid"]), "I do"]);
-    ann.ok(&["delete-message", ROOM, text(&ann.say(ROOM, "oops")["mid"])]);
+    ann.ok(&["delete-message", ROOM, text(&ann.send(ROOM, "oops")["mid"])]);
     bob.ok(&["react", ROOM, root, "🎉"]);
     for number in 0..=REACTORS_NAMED {
-        let user = old.person(&format!("user{number}"));
+        let user = old.user(&format!("user{number}"));
         user.ok(&["join", ROOM]);
         user.ok(&["react", ROOM, root, "👍"]);
     }
@@ -79,7 +80,7 @@ fn export_imported_into_a_new_cluster_gives_the_same_history() {
         let done =
             new.run_server_command(&["import", "chatty", path(&export), "--config", path(&config)]);
         assert!(done.status.success(), "{done:?}");
-        let reader = new.person("reader");
+        let reader = new.user("reader");
         let imported = reader.ok(&["history", ROOM]);
         assert_eq!(without_ids(&imported), without_ids(&history));
         reader.assert_downloads(ROOM, text(&imported[3]["mid"]), &chart);
@@ -89,11 +90,11 @@ fn export_imported_into_a_new_cluster_gives_the_same_history() {
 #[test]
 fn users_export_only_what_they_can_read() {
     let cluster = TestCluster::up(1);
-    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.person(nick));
-    eve.say(ROOM, "public");
+    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.user(nick));
+    eve.send(ROOM, "public");
     bob.ok(&["join", ROOM]);
     ann.ok(&["group", "bob", "--name", "crew"]);
-    ann.say("crew", "private");
+    ann.send("crew", "private");
     ann.ok(&["room", "crew", "--listed"]);
     ann.ok(&["dm", "bob", "direct"]);
     let sorted = |export: &Path, kind, key| {
@@ -119,7 +120,7 @@ fn users_export_only_what_they_can_read() {
 #[test]
 fn damaged_file_is_reported_and_not_exported() {
     let cluster = TestCluster::up(1);
-    cluster.person("ann").upload(ROOM, &random_file(cluster.folder(), "chart", 100));
+    cluster.user("ann").upload(ROOM, &random_file(cluster.folder(), "chart", 100));
     let stored = cluster.wait_for_files("s1", 1).remove(0);
     let mut bytes = fs::read(&stored).unwrap();
     bytes[50] ^= 1;

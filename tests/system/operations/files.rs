@@ -24,7 +24,7 @@ impl Upload {
     #[track_caller]
     fn new(cluster: &TestCluster, name: &str, size: u64) -> Self {
         let original = random_file(cluster.folder(), name, size);
-        Self { mid: cluster.person("ann").on("s1").upload(ROOM, &original), original }
+        Self { mid: cluster.user("ann").on("s1").upload(ROOM, &original), original }
     }
 
     #[track_caller]
@@ -85,7 +85,7 @@ fn flipped_bit_in_a_file_is_never_served_and_is_repaired() {
     let upload = Upload::new(&cluster, "deck.bin", SIZE);
     flip(&upload.wait_on(&cluster, "s2"), SIZE / 2);
 
-    upload.assert_downloads(&cluster.person("bob").on("s2"));
+    upload.assert_downloads(&cluster.user("bob").on("s2"));
 
     // The server noticed, and not only the client.
     cluster.wait_for_log("s2", "the damage", |line| line.contains("does not match its hash"));
@@ -101,7 +101,7 @@ fn verify_reports_damaged_and_vanished_files_which_are_then_repaired() {
     for server in cluster.names() {
         cluster.wait_for_files(&server, 2);
     }
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let counts = json!({"count": 2, "bytes": 8_000_100, "to_fetch": 0, "incomplete": 0});
     assert_eq!(ann.ok(&["verify"])[1]["files"], counts);
     let copy = large.wait_on(&cluster, "s2");
@@ -126,7 +126,7 @@ fn verify_reports_damaged_and_vanished_files_which_are_then_repaired() {
 
 #[test]
 fn damaged_only_copy_is_left_out_of_a_backup_and_reported() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     let (damaged, good) = (Upload::new(&cluster, "a.bin", SIZE), Upload::new(&cluster, "b.bin", 9));
     flip(&damaged.wait_on(&cluster, "s1"), SIZE - 1);
     let (config, backup) = (cluster.server("s1").config(), cluster.folder().join("backup"));
@@ -136,7 +136,7 @@ fn damaged_only_copy_is_left_out_of_a_backup_and_reported() {
 
     let errors = String::from_utf8_lossy(&done.stderr);
     assert!(done.status.success() && errors.contains("not in the backup (1 of 2)"), "{done:?}");
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     assert!(!ann.run(&["verify"]).status.success());
     wait_for_count(&cluster, "s1", "incomplete", 1);
     restore(&cluster, &backup).expect("it is restored");
@@ -157,9 +157,9 @@ fn restore(cluster: &TestCluster, backup: &Path) -> Result<String, String> {
 
 #[test]
 fn backups_contain_the_files_of_live_messages() {
-    let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    let kept = [Upload::new(&cluster, "deck.bin", SIZE), Upload::new(&cluster, "empty.bin", 0)];
+    let cluster = TestCluster::with_fixed_list(1);
+    let ann = cluster.user("ann");
+    let retained = [Upload::new(&cluster, "deck.bin", SIZE), Upload::new(&cluster, "empty.bin", 0)];
     ann.ok(&["delete-message", ROOM, &Upload::new(&cluster, "gone.bin", 100).mid]);
     let backups = ["running", "stopped"].map(|name| {
         let backup = cluster.folder().join(name);
@@ -175,7 +175,7 @@ fn backups_contain_the_files_of_live_messages() {
     flip(&backups[0], SIZE / 2);
     restore(&cluster, &backups[0]).expect("it is restored");
     cluster.start_all();
-    kept.iter().for_each(|upload| upload.assert_downloads(&ann));
+    retained.iter().for_each(|upload| upload.assert_downloads(&ann));
 
     cluster.ok(&["down"]);
     let (home, address) =
@@ -184,15 +184,15 @@ fn backups_contain_the_files_of_live_messages() {
     let done = cluster.run_server_command(&[&recover[..], &["--address", &address]].concat());
     let output = String::from_utf8_lossy(&done.stdout);
     let url = output.split_whitespace().find(|word| word.starts_with("chatty://"));
-    let bob = cluster.person("bob").at(url.unwrap_or_else(|| panic!("{done:?}")));
-    kept.iter().for_each(|upload| upload.assert_downloads(&bob));
+    let bob = cluster.user("bob").at(url.unwrap_or_else(|| panic!("{done:?}")));
+    retained.iter().for_each(|upload| upload.assert_downloads(&bob));
 }
 
 #[test]
 fn repairing_and_purging_the_database_keep_the_files() {
     let cluster = TestCluster::up(1);
     let upload = Upload::new(&cluster, "deck.bin", SIZE);
-    cluster.person("ann").say(ROOM, "later");
+    cluster.user("ann").send(ROOM, "later");
     cluster.ok(&["down"]);
     fs::write(cluster.server("s1").data().join("db.damage-noted"), "a test\n").expect("a file");
     cluster.start_all();
@@ -202,7 +202,7 @@ fn repairing_and_purging_the_database_keep_the_files() {
     cluster.ok(&["down"]);
     cluster.start_all();
 
-    upload.assert_downloads(&cluster.person("ann"));
+    upload.assert_downloads(&cluster.user("ann"));
     assert_eq!(cluster.status_of("s1")["files"]["count"], 1);
 }
 
@@ -212,37 +212,35 @@ fn wiped_server_fetches_the_files_that_nobody_asks_for() {
     let uploads =
         Vec::from_iter((1..=10).map(|n| Upload::new(&cluster, &format!("{n}"), n * 70_000)));
     cluster.wait_for_files("s2", uploads.len());
-    cluster.ok(&["stop", "s1"]);
-    fs::remove_dir_all(cluster.server("s1").data()).expect("the disk is lost");
-    succeeds(&cluster, &["reissue", "s1"]);
-    cluster.start_all();
+    cluster.wipe("s1");
+    cluster.wait_linked();
 
     uploads.iter().for_each(|upload| drop(upload.wait_on(&cluster, "s1")));
-    cluster.person("ann").ok(&["verify"]);
+    cluster.user("ann").ok(&["verify"]);
 }
 
 #[test]
 fn files_move_to_a_new_server_before_the_only_old_one_is_removed() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     let uploads = [Upload::new(&cluster, "a.bin", 5 * SIZE), Upload::new(&cluster, "b.bin", 100)];
 
     succeeds(&cluster, &["up", "--add"]);
     succeeds(&cluster, &["up", "--remove", "s1"]);
 
     assert_eq!(cluster.status_of("s2")["files"]["incomplete"], 0);
-    uploads.iter().for_each(|upload| upload.assert_downloads(&cluster.person("bob").on("s2")));
+    uploads.iter().for_each(|upload| upload.assert_downloads(&cluster.user("bob").on("s2")));
 }
 
 #[test]
 fn nearly_full_disk_refuses_files_while_chat_goes_on_and_fetches_them_later() {
     let (cluster, [volume]) = up_without_file_space(["s3"]);
-    let (ann, port) = (cluster.person("ann").on("s3"), cluster.base_port() + 2);
+    let (ann, port) = (cluster.user("ann").on("s3"), cluster.base_port() + 2);
     let refused = ann.refused(&["upload", ROOM, path(&random_file(cluster.folder(), "no", SIZE))]);
     assert!(refused.contains("disk is nearly full"), "{refused}");
 
     let upload = Upload::new(&cluster, "deck.bin", SIZE);
 
-    assert_eq!(ann.say(ROOM, "still here")["server"], "s3");
+    assert_eq!(ann.send(ROOM, "still here")["server"], "s3");
     wait_for_count(&cluster, "s3", "to_fetch", 1);
     let (_, metrics) = http_get(port, "/metrics", &[]).expect("a response");
     assert!(metrics.contains("\nchatty_files_to_fetch{server=\"s3\"} 1\n"), "{metrics}");
@@ -251,7 +249,7 @@ fn nearly_full_disk_refuses_files_while_chat_goes_on_and_fetches_them_later() {
     let problems = ann.run(&["health"]).objects[0]["problems"].clone();
     let is_expected = |it: &Value| it["code"] == "no_space_for_files" && it["server"] == "s3";
     assert!(problems.as_array().expect("a list").iter().any(is_expected), "{problems}");
-    upload.assert_downloads(&cluster.person("bob").on("s2"));
+    upload.assert_downloads(&cluster.user("bob").on("s2"));
 
     volume.empty().expect("it was filled");
     upload.wait_on(&cluster, "s3");
@@ -270,7 +268,7 @@ fn drain_waits_until_the_other_servers_have_the_files() {
     volume.empty().expect("it was filled");
     drain("60").expect("s3 fetches the file");
     assert!(matches!(&cluster.stored_files("s3")[..], [file] if file.extension().is_none()));
-    upload.assert_downloads(&cluster.person("bob").on("s3"));
+    upload.assert_downloads(&cluster.user("bob").on("s3"));
     cluster.ok(&["down"]);
 }
 
@@ -300,8 +298,8 @@ impl MarkedFile {
 #[test]
 fn files_of_deleted_messages_rooms_and_accounts_are_erased_with_their_names() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s1"));
-    let kept = Upload::new(&cluster, "kept.bin", 100);
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s1"));
+    let retained = Upload::new(&cluster, "kept.bin", 100);
     let files = [(&ann, ROOM), (&ann, "plans"), (&bob, ROOM), (&bob, "@ann")]
         .map(|(user, room)| MarkedFile::upload(&cluster, user, room));
 
@@ -317,7 +315,7 @@ fn files_of_deleted_messages_rooms_and_accounts_are_erased_with_their_names() {
     cluster.purge();
     files.iter().for_each(|file| file.assert_erased(&cluster));
     for server in cluster.names() {
-        assert_eq!(cluster.stored_files(&server), [kept.wait_on(&cluster, &server)]);
+        assert_eq!(cluster.stored_files(&server), [retained.wait_on(&cluster, &server)]);
         assert_eq!(cluster.status_of(&server)["files"]["bytes"], 100);
     }
 }
@@ -325,9 +323,9 @@ fn files_of_deleted_messages_rooms_and_accounts_are_erased_with_their_names() {
 #[test]
 fn expired_file_is_erased_with_its_name() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann").on("s1");
+    let ann = cluster.user("ann").on("s1");
     let file = MarkedFile::upload(&cluster, &ann, ROOM);
-    ann.say(ROOM, "the newest");
+    ann.send(ROOM, "the newest");
     ann.ok(&["retention", ROOM, "--messages", "1"]);
     // A cutoff stays behind the allowed clock skew.
     eventually("a purge applies retention", LONG, || {

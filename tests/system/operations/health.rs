@@ -25,7 +25,7 @@ fn wait_for_problems(cluster: &TestCluster, port: u16, expected: &[&str]) {
         let is_healthy = expected.is_empty();
         assert_eq!(status, if is_healthy { 200 } else { 503 });
         assert_eq!(report["healthy"], is_healthy);
-        let ran = cluster.person("ann").run(&["health"]);
+        let ran = cluster.user("ann").run(&["health"]);
         if problems(&ran.objects[0]) != expected {
             return Err(format!("{ran:?}"));
         }
@@ -58,7 +58,7 @@ fn health_fails_with_two_servers_down_and_recovers() {
     cluster.wait_for_log("s1", "the recovery", |line| line.contains("quorum restored"));
 
     cluster.ok(&["down"]);
-    let ran = cluster.person("ann").run(&["health"]);
+    let ran = cluster.user("ann").run(&["health"]);
     assert_eq!(
         (ran.status.code(), problems(&ran.objects[0])),
         (Some(1), vec!["no_answer ".into()])
@@ -124,7 +124,7 @@ fn released_servers_are_reported_as_needing_an_upgrade() {
             .output();
         assert!(init.expect("it runs").status.success());
         let _servers = cluster.start_all_of(&programs);
-        let ran = cluster.person("ann").run(&["health"]);
+        let ran = cluster.user("ann").run(&["health"]);
         assert_eq!(problems(&ran.objects[0]), ["upgrade_needed s1"], "{ran:?}");
     }
 }
@@ -132,8 +132,8 @@ fn released_servers_are_reported_as_needing_an_upgrade() {
 #[test]
 fn single_server_keeps_its_messages_after_a_jump_until_the_date_is_confirmed() {
     let cluster = TestCluster::up_with(1, &[("# check_seconds = 3600", "check_seconds = 1")]);
-    let (ann, port) = (cluster.person("ann"), cluster.base_port());
-    ann.say("lobby", "old");
+    let (ann, port) = (cluster.user("ann"), cluster.base_port());
+    ann.send("lobby", "old");
     ann.ok(&["keep", "lobby", "--days", "7"]);
     cluster.ok(&["kill", "s1"]);
     let clock = FakeClock::new(cluster.folder().join("clock"), 40 * 86_400).expect("a clock");
@@ -154,6 +154,6 @@ fn single_server_keeps_its_messages_after_a_jump_until_the_date_is_confirmed() {
     assert!(done.starts_with("confirmed the date "), "{done}");
     drop(server);
     let _server = start();
-    ann.reads_soon("lobby", &[]);
+    ann.wait_for_history("lobby", &[]);
     wait_for_problems(&cluster, port, &[]);
 }

@@ -119,7 +119,7 @@ fn slack_export_is_imported_once() {
     assert_eq!(counts(&summary_of(&mut slack("s2"))), [0, 11, 1]);
     assert_eq!(events(), written);
 
-    let reader = cluster.person("reader").on("s3");
+    let reader = cluster.user("reader").on("s3");
     let history = reader.ok(&["history", "general"]);
     let [question, answer, ..] = &history[..] else { panic!("{history:?}") };
     assert_eq!(text(question), "Who has the **tide tables**? @bob");
@@ -143,8 +143,8 @@ fn slack_export_is_imported_once() {
 fn interrupted_import_is_resumed_and_disturbs_nobody() {
     let cluster = TestCluster::up(3);
     import(&cluster, "s1", &write_export(&cluster, &[]));
-    let bob = cluster.person("bob").on("s3");
-    bob.say(ROOM, "before");
+    let bob = cluster.user("bob").on("s3");
+    bob.send(ROOM, "before");
     let tail = bob.tail(ROOM);
 
     // The import waits for the other servers twenty times, so it takes two seconds at least.
@@ -166,7 +166,7 @@ fn interrupted_import_is_resumed_and_disturbs_nobody() {
 
     let [imported, present, skipped] = counts(&import(&cluster, "s2", &export));
     assert!(imported > 0 && present > 0 && skipped == 0, "{imported}, {present}, {skipped}");
-    cluster.person("cleo").on("s1").say(ROOM, "after");
+    cluster.user("cleo").on("s1").send(ROOM, "after");
     tail.shows("after");
     assert_eq!(texts(&tail.messages()), ["after"]);
     assert!(!tail.stderr().contains("switching servers"), "{}", tail.stderr());
@@ -207,7 +207,7 @@ fn files_are_checked_copied_and_resumed() {
     let history = cluster.history("s2", ROOM);
     assert_eq!(texts(&history), ["[file: a.bin, 1.2 MB] caption", "[file: e.bin, 10 B] caption"]);
     let mid = history[0]["mid"].as_str().expect("an ID");
-    cluster.person("bob").on("s2").assert_downloads(ROOM, mid, &photo);
+    cluster.user("bob").on("s2").assert_downloads(ROOM, mid, &photo);
 
     // This is what a run leaves that is killed between a message and its bytes.
     for server in cluster.names() {
@@ -219,7 +219,7 @@ fn files_are_checked_copied_and_resumed() {
     cluster.start_all();
     let summary = import(&cluster, "s2", &export);
     assert_eq!((counts(&summary), &summary["files"]), ([0, 2, 3], &json!(1)), "{summary}");
-    cluster.person("bob").on("s1").assert_downloads(ROOM, mid, &photo);
+    cluster.user("bob").on("s1").assert_downloads(ROOM, mid, &photo);
 }
 
 #[test]
@@ -252,7 +252,7 @@ fn deleted_messages_stay_deleted_after_their_author_is_assigned() {
     let cluster = TestCluster::up(1);
     let export = write_export(&cluster, &[0, 1].map(|id| message(id, "hello", &Value::Null)));
     import(&cluster, "s1", &export);
-    let (owner, ann) = (cluster.person("owner"), cluster.person("ann"));
+    let (owner, ann) = (cluster.user("owner"), cluster.user("ann"));
     let link = cluster.run_server_command_on("s1", "owner", &[]).expect("a link");
     assert!(owner.run_with_input(&["own"], link.as_bytes()).status.success());
     let history = ann.ok(&["history", ROOM]);
@@ -285,21 +285,21 @@ fn import_waits_for_the_upgrade_and_released_clients_read_it() {
 
     upgrade("s1");
     let refused = command(&cluster, "s1", "chatty", &export).output().expect("chatty-server runs");
-    let why = String::from_utf8_lossy(&refused.stderr);
-    assert!(why.contains("s2 runs an older version of chatty-server; upgrade it"), "{why}");
+    let reason = String::from_utf8_lossy(&refused.stderr);
+    assert!(reason.contains("s2 runs an older version of chatty-server; upgrade it"), "{reason}");
     upgrade("s2");
     assert_eq!(counts(&import(&cluster, "s1", &export)), [2, 0, 0]);
 
     for release in Release::ALL {
         let programs = release.programs(&cluster.folder().join("clients")).expect("they run here");
-        let bot = cluster.person(&format!("bot{}", release.commit())).with_programs(&programs);
+        let bot = cluster.user(&format!("bot{}", release.commit())).with_programs(&programs);
         assert_eq!(bot.history(ROOM), ["question", "answer"]);
     }
 }
 
 #[test]
 fn restored_backup_has_the_import() {
-    let cluster = TestCluster::up(1);
+    let cluster = TestCluster::with_fixed_list(1);
     let export = write_export(&cluster, &[message(0, "hello", &Value::Null)]);
     import(&cluster, "s1", &export);
     let history = cluster.history("s1", ROOM);

@@ -1,7 +1,7 @@
 //! `chatty-server up` and `down`: a cluster on one machine, for users without the repository.
 
 use std::fs;
-use std::net::{TcpStream, UdpSocket};
+use std::net::UdpSocket;
 use std::os::unix::fs::symlink;
 use std::process::{Command, Output, Stdio};
 
@@ -44,24 +44,24 @@ fn pids(cluster: &TestCluster) -> Vec<Pid> {
 #[test]
 fn up_creates_three_linked_servers_and_is_idempotent() {
     let cluster = TestCluster::down(3);
-    let told = up(&cluster);
+    let reported = up(&cluster);
     for (port, name) in (cluster.base_port()..).zip(cluster.names()) {
-        let row = told.lines().find(|line| line.starts_with(&format!("{name} ")));
+        let row = reported.lines().find(|line| line.starts_with(&format!("{name} ")));
         let words: Vec<_> = row.unwrap_or_default().split_whitespace().take(6).collect();
         let address = format!("127.0.0.1:{port}");
-        assert_eq!(words, [name.as_str(), &address, "ready", "2", "of", "2"], "{told}");
+        assert_eq!(words, [name.as_str(), &address, "ready", "2", "of", "2"], "{reported}");
     }
     let talk = format!("chatty --cluster {}\n", cluster.dir().display());
-    assert!(told.contains(&talk) && told.contains("\nchatty://127.0.0.1:"), "{told}");
-    assert_eq!(up(&cluster), told, "the processes are the same, too");
+    assert!(reported.contains(&talk) && reported.contains("\nchatty://127.0.0.1:"), "{reported}");
+    assert_eq!(up(&cluster), reported, "the processes are the same, too");
 }
 
 #[test]
 fn link_printed_by_up_opens_web_app() {
     let cluster = TestCluster::down(3);
-    let told = up(&cluster);
-    let link = told.lines().find_map(|line| line.strip_prefix("Open: http://"));
-    let host = link.unwrap_or_else(|| panic!("no link: {told}")).trim_end_matches('/');
+    let reported = up(&cluster);
+    let link = reported.lines().find_map(|line| line.strip_prefix("Open: http://"));
+    let host = link.unwrap_or_else(|| panic!("no link: {reported}")).trim_end_matches('/');
     assert_eq!(http_request("GET", &format!("http://{host}/"), &[], b"").status, 200);
 }
 
@@ -89,9 +89,9 @@ fn up_starts_only_named_server_and_rejects_unknown_name() {
     let answer = || -> Vec<_> { cluster.status().iter().map(|s| s["state"] != "down").collect() };
 
     let unknown = run(&cluster, "up", &["s2", "s9"]);
-    let said = String::from_utf8_lossy(&unknown.stderr);
-    assert_eq!(unknown.status.code(), Some(1), "{said}");
-    assert!(said.contains("no server s9; it has s1, s2, s3"), "{said}");
+    let stderr = String::from_utf8_lossy(&unknown.stderr);
+    assert_eq!(unknown.status.code(), Some(1), "{stderr}");
+    assert!(stderr.contains("no server s9; it has s1, s2, s3"), "{stderr}");
     assert_eq!(answer(), [false, false, false]);
 
     let named = run(&cluster, "up", &["s2"]);
@@ -103,7 +103,7 @@ fn up_starts_only_named_server_and_rejects_unknown_name() {
 fn down_stops_all_servers_including_paused_and_keeps_data() {
     let cluster = TestCluster::down(3);
     up(&cluster);
-    cluster.person("ann").say("lobby", "until tomorrow");
+    cluster.user("ann").send("lobby", "until tomorrow");
     cluster.signal("s2", Signal::SIGSTOP);
 
     let down = run(&cluster, "down", &[]);
@@ -124,9 +124,12 @@ fn cluster_is_not_created_if_port_is_in_use() {
 
     let done = run(&cluster, "up", &["--port", &cluster.base_port().to_string()]);
 
-    let said = String::from_utf8_lossy(&done.stderr);
-    assert_eq!(done.status.code(), Some(1), "{said}");
-    assert!(said.contains(&format!("{taken} is in use")) && said.contains("--port "), "{said}");
+    let stderr = String::from_utf8_lossy(&done.stderr);
+    assert_eq!(done.status.code(), Some(1), "{stderr}");
+    assert!(
+        stderr.contains(&format!("{taken} is in use")) && stderr.contains("--port "),
+        "{stderr}"
+    );
     assert!(!cluster.dir().exists(), "no folder, no servers");
 }
 
@@ -140,11 +143,11 @@ fn port_conflict_is_reported_and_other_servers_start() {
 
     let done = run(&cluster, "up", &[]);
 
-    let said = String::from_utf8_lossy(&done.stderr);
-    assert_eq!(done.status.code(), Some(1), "{said}");
-    assert!(said.contains("s2 did not start"), "{said}");
-    assert_eq!(said.matches(&format!("{taken} is in use")).count(), 1, "said once: {said}");
-    assert!(!said.contains("linked"), "nobody waits for links that cannot be: {said}");
+    let stderr = String::from_utf8_lossy(&done.stderr);
+    assert_eq!(done.status.code(), Some(1), "{stderr}");
+    assert!(stderr.contains("s2 did not start"), "{stderr}");
+    assert_eq!(stderr.matches(&format!("{taken} is in use")).count(), 1, "said once: {stderr}");
+    assert!(!stderr.contains("linked"), "nobody waits for links that cannot be: {stderr}");
     let are_down: Vec<_> = cluster.status().iter().map(|s| s["state"] == "down").collect();
     assert_eq!(are_down, [false, true, false]);
 }

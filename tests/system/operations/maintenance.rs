@@ -1,31 +1,27 @@
 //! Maintenance of running servers, which users must not notice.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
-
-use chatty_tests::{Load, SHORT, StreamSender, Tail, TestCluster, eventually, key, text};
+use chatty_tests::{SHORT, TestCluster, eventually};
 use nix::sys::signal::Signal;
-use serde_json::Value;
 
 const ROOM: &str = "lobby";
 
 #[test]
 fn drain_timeout_reports_missing_data_and_changes_nothing() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann").on("s1");
-    ann.say(ROOM, "before");
+    let ann = cluster.user("ann").on("s1");
+    ann.send(ROOM, "before");
     let pid = cluster.pid("s1");
 
     // The peer stays linked for a few more seconds but writes nothing to disk.
     cluster.signal("s3", Signal::SIGSTOP);
-    ann.say(ROOM, "not on the disk of s3");
+    ann.send(ROOM, "not on the disk of s3");
     let refused = cluster.run_server_command_on("s1", "drain", &["--limit", "1"]).unwrap_err();
     cluster.signal("s3", Signal::SIGCONT);
 
     assert!(refused.contains("not on the disk of s3 yet"), "{refused}");
     assert!(!refused.contains("the disk of s2"), "{refused}");
     assert_eq!(cluster.pid("s1"), pid, "it goes on");
-    assert_eq!(ann.say(ROOM, "after")["server"], "s1", "and takes clients");
+    assert_eq!(ann.send(ROOM, "after")["server"], "s1", "and takes clients");
 
     cluster.wait_converged();
     let done = cluster.run_server_command_on("s1", "drain", &[]).expect("now all have everything");
@@ -37,8 +33,8 @@ fn drain_timeout_reports_missing_data_and_changes_nothing() {
 fn drain_refuses_to_abandon_unreplicated_data_unless_forced() {
     let cluster = TestCluster::up(3);
     cluster.ok(&["kill", "s2", "s3"]);
-    let ann = cluster.person("ann").on("s1");
-    assert_eq!(ann.say(ROOM, "on one disk")["level"], "stored");
+    let ann = cluster.user("ann").on("s1");
+    assert_eq!(ann.send(ROOM, "on one disk")["level"], "stored");
     // A new run reports nothing, because its data comes from the previous run.
     cluster.ok(&["kill", "s1"]);
     cluster.ok(&["start", "s1"]);
@@ -64,10 +60,10 @@ fn drain_refuses_to_abandon_unreplicated_data_unless_forced() {
 #[test]
 fn interrupted_drain_is_canceled() {
     let cluster = TestCluster::up(2);
-    let ann = cluster.person("ann").on("s1");
+    let ann = cluster.user("ann").on("s1");
     cluster.signal("s2", Signal::SIGSTOP);
-    let mut flow = ann.flow(ROOM);
-    flow.send_line("waits for s2");
+    let mut sender = ann.sender(ROOM);
+    sender.send_line("waits for s2");
     eventually("s1 has it on disk", SHORT, || {
         let lines = cluster.history("s1", ROOM).len();
         (lines == 1).then_some(()).ok_or_else(|| lines.to_string())
@@ -84,7 +80,7 @@ fn interrupted_drain_is_canceled() {
     drain.wait().expect("it is our child");
     cluster.wait_for_log("s1", "that it is given up", |line| line.contains("drain cancelled"));
     cluster.signal("s2", Signal::SIGCONT);
-    assert_eq!(ann.say(ROOM, "after")["server"], "s1");
+    assert_eq!(ann.send(ROOM, "after")["server"], "s1");
 }
 
 #[test]
@@ -92,9 +88,9 @@ fn commands_report_stopped_server() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
     for command in ["drain", "reload"] {
-        let said = cluster.run_server_command_on("s1", command, &[]).unwrap_err();
-        assert!(said.contains("no server uses this data folder"), "{said}");
-        assert_eq!(said.lines().count(), 1, "{said}");
+        let printed = cluster.run_server_command_on("s1", command, &[]).unwrap_err();
+        assert!(printed.contains("no server uses this data folder"), "{printed}");
+        assert_eq!(printed.lines().count(), 1, "{printed}");
     }
 }
 

@@ -28,8 +28,12 @@ fn ok(done: Output) -> String {
 
 #[track_caller]
 fn refused(done: Output, reason: &str) {
-    let told = printed(&done);
-    assert!(done.status.code() == Some(1) && told.contains(reason), "{}: {told}", done.status);
+    let reported = printed(&done);
+    assert!(
+        done.status.code() == Some(1) && reported.contains(reason),
+        "{}: {reported}",
+        done.status
+    );
 }
 
 impl Cluster {
@@ -119,16 +123,19 @@ fn one_server_grows_to_three_and_the_first_leaves_and_returns() {
     assert!(config.contains("\nsessions = 77\n") && config.contains("\nguests = \"yes\"\n"));
     refused(cluster.join(4, &cluster.links, &[]), "this join link has been used");
 
-    let told = ok(cluster.run(1, &["remove", "s1"]));
-    assert!(told.contains("last address in older cluster URLs"), "{told}");
-    assert!(told.contains("s1 has stopped and deleted its keys"), "{told}");
+    let reported = ok(cluster.run(1, &["remove", "s1"]));
+    assert!(reported.contains("last address in older cluster URLs"), "{reported}");
+    assert!(reported.contains("s1 has stopped and deleted its keys"), "{reported}");
     assert_eq!(cluster.secrets(1), [""; 0]);
     assert!(ok(cluster.run(1, &["run"])).contains("has been removed from the cluster"));
     assert!(ok(cluster.run(2, &["remove", "s1"])).contains("already been removed"));
     cluster.user(2, "ann").ok(&["send", "lobby", "without s1"]);
 
-    let told = ok(cluster.join(1, &cluster.invite(3), &[]));
-    assert!(told.contains("s1 has joined") && told.contains("survives the loss of 1"), "{told}");
+    let reported = ok(cluster.join(1, &cluster.invite(3), &[]));
+    assert!(
+        reported.contains("s1 has joined") && reported.contains("survives the loss of 1"),
+        "{reported}"
+    );
     assert_eq!(cluster.history(1), ["alone", "without s1"]);
 
     // It may still be exiting when it is added again.
@@ -174,8 +181,8 @@ fn a_dead_server_is_replaced_and_deletes_its_keys_when_it_returns() {
     let cluster = Cluster::of(3, &[]);
     cluster.user(1, "ann").ok(&["send", "lobby", "before"]);
     cluster.kill(2);
-    let told = ok(cluster.join(4, &cluster.invite(3), &["--replace", "s2"]));
-    assert!(told.contains(&format!("s2 has joined at {}", cluster.address(4))), "{told}");
+    let reported = ok(cluster.join(4, &cluster.invite(3), &["--replace", "s2"]));
+    assert!(reported.contains(&format!("s2 has joined at {}", cluster.address(4))), "{reported}");
     assert_eq!(cluster.history(4), ["before"]);
 
     assert!(!cluster.secrets(2).is_empty());
@@ -190,8 +197,8 @@ fn a_server_that_lost_its_disk_takes_its_own_place_again() {
     cluster.kill(3);
     fs::remove_dir_all(cluster.server(3).data()).unwrap();
     refused(cluster.run(3, &["run"]), "run `chatty-server join`");
-    let told = ok(cluster.join(3, &cluster.invite(1), &[]));
-    assert!(told.contains("has 3 servers: s1, s2, s3."), "{told}");
+    let reported = ok(cluster.join(3, &cluster.invite(1), &[]));
+    assert!(reported.contains("has 3 servers: s1, s2, s3."), "{reported}");
     assert_eq!(cluster.history(3), ["before"]);
 }
 

@@ -35,7 +35,7 @@ fn value(metrics: &str, name: &str, label: &str) -> Option<f64> {
 fn metrics_are_valid_count_messages_and_cover_the_rules_and_the_dashboard() {
     let cluster = TestCluster::up(2);
     for (server, text) in [("s1", "one"), ("s1", "two"), ("s2", "three")] {
-        cluster.person("zelda").on(server).say("hideout", text);
+        cluster.user("zelda").on(server).send("hideout", text);
     }
     let metrics = eventually("s1 has everything", LONG, || {
         let (_, metrics) = http_get(cluster.base_port(), "/metrics", &[])?;

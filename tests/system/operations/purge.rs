@@ -11,12 +11,12 @@ const ROOM: &str = "lobby";
 
 /// Sends a message and returns its ID.
 fn send(user: &TestUser, to: &str, text: &str) -> String {
-    user.say(to, text)["mid"].as_str().expect("an ID").to_owned()
+    user.send(to, text)["mid"].as_str().expect("an ID").to_owned()
 }
 
 /// Sends a marker to the lobby, waits until every server has it, and deletes it.
 fn deleted_marker(cluster: &TestCluster) -> Marker {
-    let (marker, ann) = (Marker::random(), cluster.person("ann").on("s1"));
+    let (marker, ann) = (Marker::random(), cluster.user("ann").on("s1"));
     let mid = send(&ann, ROOM, marker.as_str());
     marker.wait_until_stored(cluster);
     ann.ok(&["delete-message", ROOM, &mid]);
@@ -47,12 +47,12 @@ fn compress(data: &Path) {
 #[test]
 fn deleted_message_and_its_edits_are_in_no_file_after_a_purge() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s2"));
-    let [sent, edited, direct, kept] = [(); 4].map(|()| Marker::random());
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s2"));
+    let [sent, edited, direct, retained] = [(); 4].map(|()| Marker::random());
     let mid = send(&ann, ROOM, &format!("my password is {}", sent.as_str()));
     ann.ok(&["edit", ROOM, &mid, &format!("no, it is {}", edited.as_str())]);
     cluster.wait_converged();
-    bob.ok(&["send", ROOM, kept.as_str(), "--reply-to", &mid]);
+    bob.ok(&["send", ROOM, retained.as_str(), "--reply-to", &mid]);
     bob.ok(&["react", ROOM, &mid, "👀"]);
     cluster.wait_converged();
     let direct_mid = send(&ann, "@bob", direct.as_str());
@@ -80,20 +80,20 @@ fn deleted_message_and_its_edits_are_in_no_file_after_a_purge() {
     for marker in [&sent, &edited, &direct] {
         marker.assert_erased(&cluster);
     }
-    kept.wait_until_stored(&cluster);
+    retained.wait_until_stored(&cluster);
     cluster.ok(&["kill", "s1", "s2", "s3"]);
     cluster.start_all();
-    assert_eq!(texts(&cluster.converged_history(ROOM)), [kept.as_str()]);
+    assert_eq!(texts(&cluster.converged_history(ROOM)), [retained.as_str()]);
     ann.ok(&["verify"]);
 }
 
 #[test]
 fn deleted_room_and_expired_messages_are_in_no_file_after_a_purge() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann").on("s1");
+    let ann = cluster.user("ann").on("s1");
     let [message, topic, expired] = [(); 3].map(|()| Marker::random());
-    ann.say(ROOM, expired.as_str());
-    ann.say("plans", message.as_str());
+    ann.send(ROOM, expired.as_str());
+    ann.send("plans", message.as_str());
     ann.ok(&["topic", "plans", topic.as_str()]);
     for marker in [&message, &topic, &expired] {
         marker.wait_until_stored(&cluster);
@@ -103,7 +103,7 @@ fn deleted_room_and_expired_messages_are_in_no_file_after_a_purge() {
     message.assert_erased(&cluster);
     topic.assert_erased(&cluster);
 
-    ann.say(ROOM, "the newest");
+    ann.send(ROOM, "the newest");
     ann.ok(&["retention", ROOM, "--messages", "1"]);
     // A cutoff stays behind the allowed clock skew. The next periodic check is an hour away.
     eventually("a purge applies retention", LONG, || {
@@ -135,11 +135,11 @@ fn servers_purge_by_themselves_one_at_a_time() {
 
 #[test]
 fn restored_server_keeps_annotations_and_erases_again() {
-    let cluster = TestCluster::up(3);
-    let (marker, ann) = (Marker::random(), cluster.person("ann").on("s1"));
-    let kept = send(&ann, ROOM, "helo");
-    ann.ok(&["edit", ROOM, &kept, "hello"]);
-    ann.ok(&["react", ROOM, &kept, "👋"]);
+    let cluster = TestCluster::with_fixed_list(3);
+    let (marker, ann) = (Marker::random(), cluster.user("ann").on("s1"));
+    let retained = send(&ann, ROOM, "helo");
+    ann.ok(&["edit", ROOM, &retained, "hello"]);
+    ann.ok(&["react", ROOM, &retained, "👋"]);
     let mid = send(&ann, ROOM, marker.as_str());
     cluster.wait_converged();
 
@@ -147,7 +147,7 @@ fn restored_server_keeps_annotations_and_erases_again() {
     cluster.ok(&["stop", "s2", "s3"]);
     let mut delete = ann.command(&["delete-message", ROOM, &mid]);
     let mut deleting = delete.stdout(Stdio::null()).spawn().expect("chatty runs");
-    ann.reads_soon(ROOM, &["hello"]);
+    ann.wait_for_history(ROOM, &["hello"]);
     deleting.kill().and_then(|()| deleting.wait()).expect("our child");
     let config = cluster.server("s1").config();
     let config = config.to_str().expect("a readable path");
@@ -222,9 +222,9 @@ fn room_deleted_by_a_release_is_purged_and_the_release_opens_the_result() {
     let cluster = TestCluster::down(1);
     let Some(released) = Release::Second.programs(cluster.folder()) else { return };
     let mut servers = cluster.start_all_of(&released);
-    let (marker, ann) = (Marker::random(), cluster.person("ann").with_programs(&released));
-    ann.say(ROOM, "kept");
-    ann.say("plans", marker.as_str());
+    let (marker, ann) = (Marker::random(), cluster.user("ann").with_programs(&released));
+    ann.send(ROOM, "kept");
+    ann.send("plans", marker.as_str());
     ann.ok(&["topic", "plans", marker.as_str()]);
     ann.ok(&["delete", "plans"]);
     servers[0].stop().expect("it stops");

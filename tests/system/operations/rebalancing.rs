@@ -14,22 +14,22 @@ const ROOM: &str = "lobby";
 
 /// Sends a message every 5 ms until `over` is set. Returns the count and the client's standard
 /// error.
-fn send_until_over(person: &TestUser, over: &AtomicBool) -> (usize, String) {
-    let mut flow = person.flow(ROOM);
+fn send_until_over(user: &TestUser, over: &AtomicBool) -> (usize, String) {
+    let mut sender = user.sender(ROOM);
     let mut lines = 0;
     while !over.load(Ordering::Relaxed) {
-        lines = flow.send_line(&format!("{} {}", person.nick(), lines + 1));
+        lines = sender.send_line(&format!("{} {}", user.nick(), lines + 1));
         std::thread::sleep(Duration::from_millis(5));
     }
-    let status = flow.finish();
-    assert!(status.success(), "{}", flow.stderr());
-    (lines, flow.stderr())
+    let status = sender.finish();
+    assert!(status.success(), "{}", sender.stderr());
+    (lines, sender.stderr())
 }
 
 /// Asserts that the output contains only notices about switching servers.
 #[track_caller]
-fn assert_quiet(said: &str) {
-    let loud: Vec<_> = said.lines().filter(|line| !line.starts_with("connected to s")).collect();
+fn assert_quiet(printed: &str) {
+    let loud: Vec<_> = printed.lines().filter(|line| !line.starts_with("connected to s")).collect();
     assert!(loud.is_empty(), "{loud:?}");
 }
 
@@ -49,15 +49,15 @@ mod long {
         let tails: Vec<_> = cluster
             .names()
             .iter()
-            .map(|s| cluster.person(&format!("reader-{s}")).on(s).tail(ROOM))
+            .map(|s| cluster.user(&format!("reader-{s}")).on(s).tail(ROOM))
             .collect();
         let senders: Vec<_> = cluster
             .names()
             .iter()
             .map(|server| {
-                let (person, over) =
-                    (cluster.person(&format!("sender-{server}")).on(server), over.clone());
-                std::thread::spawn(move || send_until_over(&person, &over))
+                let (user, over) =
+                    (cluster.user(&format!("sender-{server}")).on(server), over.clone());
+                std::thread::spawn(move || send_until_over(&user, &over))
             })
             .collect();
 
@@ -77,9 +77,9 @@ mod long {
         let mut sent = 0;
         let mut moves = 0;
         for sender in senders {
-            let (lines, said) = sender.join().expect("each line was acknowledged");
-            assert_quiet(&said);
-            moves += said.lines().count();
+            let (lines, printed) = sender.join().expect("each line was acknowledged");
+            assert_quiet(&printed);
+            moves += printed.lines().count();
             sent += lines;
         }
         assert!(moves >= 3, "each sender's first server stopped: {moves} moves");
@@ -104,7 +104,7 @@ mod long {
             TestCluster::up_with(3, &[("# settled_seconds = 120", "settled_seconds = 5")]);
         let number = CLIENTS.to_string();
         let bench = ["bench", "--clients", &number, "--rate", "60", "--seconds", "60", "--json"];
-        let load = cluster.person("load").command(&bench).stdout(Stdio::piped()).spawn();
+        let load = cluster.user("load").command(&bench).stdout(Stdio::piped()).spawn();
         let load = load.expect("chatty runs");
         let all_here = |counts: &[u64]| counts.iter().sum::<u64>() == CLIENTS;
         // Each server has a third, except for clients whose first server responded too slowly.
@@ -139,7 +139,7 @@ mod long {
         assert!(!logs.contains("ERROR"), "{logs}");
         // Each server converges to a third, so only the excess clients are asked to move, each at
         // most once.
-        let asked = logs.lines().filter_map(|line| line.split_once("is balanced again: ")).map(
+        let requested = logs.lines().filter_map(|line| line.split_once("is balanced again: ")).map(
             |(_, rest)| {
                 rest.split(' ')
                     .next()
@@ -148,6 +148,6 @@ mod long {
             },
         );
         let above: u64 = left.iter().map(|count| count.saturating_sub(CLIENTS / 3)).sum();
-        assert!(asked.sum::<u64>() <= above + 4, "{left:?}: {logs}");
+        assert!(requested.sum::<u64>() <= above + 4, "{left:?}: {logs}");
     }
 }

@@ -37,18 +37,18 @@ fn url_in(output: &str) -> &str {
 /// Checks that ann can log in at this URL with their password, and read and send messages.
 #[track_caller]
 fn assert_password_works(cluster: &TestCluster, url: &str, room: &str, message: &str) {
-    let ann = cluster.person("ann").at(url);
+    let ann = cluster.user("ann").at(url);
     let login = ann.run_with_input(&["login", "ann"], b"correct horse\n");
     assert!(login.status.success(), "{login:?}");
     assert!(ann.history(room).iter().any(|text| text == message), "{:?}", ann.history(room));
-    assert_eq!(ann.say(room, "with new keys")["level"], "replicated");
+    assert_eq!(ann.send(room, "with new keys")["level"], "replicated");
     let last = ann.ok(&["history", room, "--last", "1"]);
     assert_eq!(last[0]["nick"], "ann");
 }
 
 fn register_ann(cluster: &TestCluster) {
-    let ann = cluster.person("ann");
-    ann.say(ROOM, "before");
+    let ann = cluster.user("ann");
+    ann.send(ROOM, "before");
     let done = ann.run_with_input(&["register"], b"correct horse\n");
     assert!(done.status.success(), "{done:?}");
     cluster.wait_converged();
@@ -56,14 +56,14 @@ fn register_ann(cluster: &TestCluster) {
 
 #[test]
 fn one_of_three_recovers_and_a_lost_server_rejoins_with_its_messages() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     succeeds(&cluster, &["adopt"]);
     cluster.wait_linked();
-    cluster.person("ann").say(ROOM, "everywhere");
+    cluster.user("ann").send(ROOM, "everywhere");
     cluster.wait_converged();
     fails(&cluster, &["recover", "--lost", "s3"], "nothing to recover");
     cluster.ok(&["kill", "s1", "s2"]);
-    cluster.person("ann").on("s3").say(ROOM, "only on s3");
+    cluster.user("ann").on("s3").send(ROOM, "only on s3");
     cluster.ok(&["kill", "s3"]);
     cluster.ok(&["start", "s1"]);
     fails(&cluster, &["recover"], "--lost s2,s3");
@@ -75,7 +75,7 @@ fn one_of_three_recovers_and_a_lost_server_rejoins_with_its_messages() {
         assert!(done.contains("1 server: s1"), "{done}");
     }
 
-    assert_eq!(cluster.person("bob").on("s1").say(ROOM, "recovered")["level"], "replicated");
+    assert_eq!(cluster.user("bob").on("s1").send(ROOM, "recovered")["level"], "replicated");
     let mut lost = cluster.server("s3").started(&[]);
     assert_eq!(lost.wait().expect("it stops").code(), Some(4));
     let joined = join(&cluster, lost.home(), 2, &succeeds(&cluster, &["invite"]));
@@ -85,13 +85,13 @@ fn one_of_three_recovers_and_a_lost_server_rejoins_with_its_messages() {
 
 #[test]
 fn new_keys_end_the_old_ones_and_keep_passwords() {
-    let cluster = TestCluster::up(2);
+    let cluster = TestCluster::with_fixed_list(2);
     register_ann(&cluster);
     succeeds(&cluster, &["adopt"]);
     let (old_url, old_link) = (succeeds(&cluster, &["url"]), succeeds(&cluster, &["invite"]));
     let token = cluster.folder().join("bob.id");
     let as_bob = ["send", ROOM, "a guest", "--identity", path(&token)];
-    cluster.person("bob").on("s1").ok(&as_bob);
+    cluster.user("bob").on("s1").ok(&as_bob);
     fails(&cluster, &["recover", "--new-keys"], "several servers");
 
     // A folder in place of this file stops the first attempt among the keys.
@@ -106,7 +106,7 @@ fn new_keys_end_the_old_ones_and_keep_passwords() {
 
     let url = url_in(&output);
     assert_password_works(&cluster, url, ROOM, "a guest");
-    assert!(cluster.person("bob").at(url).refused(&as_bob).contains("not of this cluster"));
+    assert!(cluster.user("bob").at(url).refused(&as_bob).contains("not of this cluster"));
     // The old link's secret is worthless even with the new authority's fingerprint.
     let hash = |url: &str| url.trim().rsplit('#').next().expect("a fingerprint").to_owned();
     assert_ne!(hash(url), hash(&old_url));
@@ -126,7 +126,7 @@ fn a_released_cluster_that_lost_its_authority_gets_new_keys() {
     let cluster = TestCluster::from_fixture(ReleaseFixture::SecondReleaseFormat3);
     fs::remove_dir_all(cluster.dir().join("authority")).expect("an authority to lose");
     cluster.ok(&["start", "s2"]);
-    let before = cluster.person("ann").on("s2").history(ROOM);
+    let before = cluster.user("ann").on("s2").history(ROOM);
     let output = cluster.run_server_command_on("s2", "recover", &["--new-keys"]).expect("new keys");
     assert_password_works(&cluster, url_in(&output), ROOM, before.last().expect("a message"));
 }
@@ -156,7 +156,7 @@ fn a_backup_alone_is_enough_for_new_keys() {
     assert!(done.status.success(), "{done:?}");
     let output = String::from_utf8_lossy(&done.stdout);
     assert_password_works(&cluster, url_in(&output), ROOM, "before");
-    let guest = cluster.person("eve").at(url_in(&output)).refused(&["send", ROOM, "hello"]);
+    let guest = cluster.user("eve").at(url_in(&output)).refused(&["send", ROOM, "hello"]);
     assert!(guest.contains("guests are not allowed"), "{guest}");
     assert!(String::from_utf8_lossy(&recover().stderr).contains("already holds a server's data"));
 }

@@ -52,7 +52,7 @@ fn server_with_stalled_log_serves_clients_and_flushes_later() {
     let stalled = Stalled::start(&cluster);
     cluster.wait_linked();
 
-    assert_eq!(cluster.person("ann").say("lobby", "hello")["level"], "replicated");
+    assert_eq!(cluster.user("ann").send("lobby", "hello")["level"], "replicated");
 
     stalled.log.set_read_timeout(Some(LONG)).expect("it is a socket");
     let mut lines = BufReader::new(&stalled.log).lines().map_while(Result::ok);

@@ -19,17 +19,17 @@ fn refusal(config: &Path) -> String {
         .stdin(Stdio::null())
         .output()
         .expect("chatty-server runs");
-    let said = String::from_utf8_lossy(&out.stderr).into_owned();
+    let stderr = String::from_utf8_lossy(&out.stderr).into_owned();
     assert!(out.status.code().is_some_and(|code| code != 0 && code != 124), "{out:?}");
-    assert_eq!(said.lines().count(), 1, "one clear line:\n{said}");
-    assert!(!said.contains("panicked"), "{said}");
-    said
+    assert_eq!(stderr.lines().count(), 1, "one clear line:\n{stderr}");
+    assert!(!stderr.contains("panicked"), "{stderr}");
+    stderr
 }
 
 /// Returns a stopped single-server cluster and its config file.
 fn stopped() -> (TestCluster, PathBuf) {
     let cluster = TestCluster::up(1);
-    cluster.person("ann").say("lobby", "kept");
+    cluster.user("ann").send("lobby", "kept");
     cluster.ok(&["down"]);
     let config = cluster.server("s1").config();
     (cluster, config)
@@ -50,12 +50,12 @@ fn unknown_config_key_is_reported_without_changes() {
     cluster.server("s1").edit_config("listen = ", "lisen = ").expect("init wrote it");
     let before = files(&cluster.dir());
 
-    let said = refusal(&config);
-    assert!(said.contains("lisen") && said.contains("server.toml"), "{said}");
+    let printed = refusal(&config);
+    assert!(printed.contains("lisen") && printed.contains("server.toml"), "{printed}");
     assert_eq!(files(&cluster.dir()), before, "nothing was touched");
 
-    let said = cluster.run_server_command_on("s1", "check", &[]).expect_err("it is wrong");
-    assert!(said.contains("lisen"), "{said}");
+    let printed = cluster.run_server_command_on("s1", "check", &[]).expect_err("it is wrong");
+    assert!(printed.contains("lisen"), "{printed}");
 }
 
 #[test]
@@ -64,17 +64,17 @@ fn port_in_use_is_reported() {
     let taken = UdpSocket::bind(("127.0.0.1", cluster.base_port())).expect("it is free");
     let before = files(&cluster.server("s1").data());
 
-    let said = refusal(&config);
-    assert!(said.contains(&cluster.base_port().to_string()), "{said}");
+    let printed = refusal(&config);
+    assert!(printed.contains(&cluster.base_port().to_string()), "{printed}");
     assert_eq!(files(&cluster.server("s1").data()), before, "nothing was touched");
 
-    let up = cluster.script(&["up"]);
+    let up = cluster.script(&["start", "s1"]);
     assert_eq!(up.status.code(), Some(1), "and scripts/cluster passes the reason on");
     let passed_on = String::from_utf8_lossy(&up.stderr).into_owned();
     assert!(passed_on.contains(&cluster.base_port().to_string()), "{passed_on}");
 
     drop(taken);
-    cluster.ok(&["up"]);
+    cluster.ok(&["start", "s1"]);
     assert_eq!(cluster.history("s1", "lobby").len(), 1);
 }
 
@@ -85,14 +85,14 @@ fn key_and_certificate_of_other_cluster_are_rejected() {
         cluster.init();
     }
     let config = one.server("s1").config();
-    for (file, why) in [
+    for (file, reason) in [
         ("server.key", "server.pem: the key does not match the certificate"),
         ("server.pem", "server.pem: the certificate belongs to cluster"),
     ] {
         let foreign = other.server("s1").home().join(file);
         fs::copy(foreign, config.with_file_name(file)).expect("both exist");
-        let said = refusal(&config);
-        assert!(said.contains(why), "{said}");
+        let printed = refusal(&config);
+        assert!(printed.contains(reason), "{printed}");
     }
 }
 
@@ -105,14 +105,14 @@ fn locked_data_directory_is_reported_without_affecting_its_server() {
     let second = config.with_file_name("second.toml");
     fs::write(&second, text.replace(&format!(":{here}\""), &format!(":{there}\""))).expect("ours");
 
-    let said = refusal(&second);
-    assert!(said.contains("another process uses this data folder"), "{said}");
-    cluster.person("ann").say("lobby", "the first one runs on");
+    let printed = refusal(&second);
+    assert!(printed.contains("another process uses this data folder"), "{printed}");
+    cluster.user("ann").send("lobby", "the first one runs on");
 }
 
 #[test]
 fn mismatched_server_lists_prevent_link_and_are_logged_on_both_sides() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     cluster.ok(&["down"]);
     let config = cluster.server("s1").config();
     let right = fs::read_to_string(&config).expect("init wrote it");
@@ -124,11 +124,11 @@ fn mismatched_server_lists_prevent_link_and_are_logged_on_both_sides() {
 
     cluster.ok(&["start", "s1"]);
     cluster.ok(&["start", "s2"]);
-    let why = "s1 has the voters s1, s2, but s2 has s1, s2, s3";
+    let reason = "s1 has the voters s1, s2, but s2 has s1, s2, s3";
     for server in ["s1", "s2"] {
-        cluster.wait_for_log(server, "why", |line| line.contains("ERROR") && line.contains(why));
+        cluster.wait_for_log(server, "why", |line| line.contains("ERROR") && line.contains(reason));
     }
-    let receipt = cluster.person("ann").on("s1").say("lobby", "on one disk");
+    let receipt = cluster.user("ann").on("s1").send("lobby", "on one disk");
     assert_eq!(receipt["level"], "stored", "two of two would be no majority of three: {receipt}");
 
     cluster.ok(&["stop", "s1"]);
@@ -140,6 +140,6 @@ fn mismatched_server_lists_prevent_link_and_are_logged_on_both_sides() {
         let is_up = links.any(|link| link["server"] == "s2" && link["state"] == "up");
         if is_up { Ok(()) } else { Err(status.to_string()) }
     });
-    let receipt = cluster.person("bob").on("s1").say("lobby", "on two disks");
+    let receipt = cluster.user("bob").on("s1").send("lobby", "on two disks");
     assert_eq!(receipt["level"], "replicated", "{receipt}");
 }

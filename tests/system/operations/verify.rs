@@ -9,13 +9,13 @@ const ROOM: &str = "lobby";
 #[test]
 fn concurrent_verify_requests_all_complete() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
-    let mut flow = ann.flow(ROOM);
+    let ann = cluster.user("ann");
+    let mut sender = ann.sender(ROOM);
     // Enough data that the requests overlap.
     for nth in 0..1200 {
-        flow.send_line(&format!("{nth} {}", "abcdefgh".repeat(2000)));
+        sender.send_line(&format!("{nth} {}", "abcdefgh".repeat(2000)));
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert!(sender.finish().success(), "{}", sender.stderr());
 
     let start = |_| {
         let mut command = ann.command(&["verify"]);
@@ -31,8 +31,8 @@ fn concurrent_verify_requests_all_complete() {
 #[test]
 fn unresponsive_servers_are_not_reported_as_diverged() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann");
-    ann.say(ROOM, "hello");
+    let ann = cluster.user("ann");
+    ann.send(ROOM, "hello");
     cluster.wait_converged();
     cluster.ok(&["kill", "s3"]);
 

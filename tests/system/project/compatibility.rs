@@ -46,9 +46,9 @@ fn released_data_and_accounts_open_unchanged() {
 
         cluster.start_all();
         cluster.wait_converged();
-        cluster.person("ann").ok(&["verify"]);
+        cluster.user("ann").ok(&["verify"]);
         // Karl was renamed from Carl and kicked from the room. The account reflects both.
-        cluster.person("karl").say("tips", "the same karl");
+        cluster.user("karl").send("tips", "the same karl");
         let tips = cluster.converged_history("tips");
         assert_eq!(
             tips.last().map(|tip| (&tip["nick"], text(tip))),
@@ -99,7 +99,7 @@ fn recorded_invitations_stay_revoked_until_they_expire() {
         assert_eq!(queries.len(), 2);
         for RecordedQuery { user, arguments, .. } in queries {
             for server in cluster.names() {
-                let error = cluster.person(&user).on(&server).refused(&["accept", &arguments[1]]);
+                let error = cluster.user(&user).on(&server).refused(&["accept", &arguments[1]]);
                 assert!(error.contains("was revoked"), "{sample:?}: {error}");
             }
         }
@@ -120,7 +120,7 @@ fn released_roster_opens_and_can_replace_a_server() {
     cluster.wipe("s3");
     cluster.wait_converged();
     cluster.assert_recorded_queries(sample, "s3");
-    assert_has_file(&cluster.person("ann").on("s3"), ROOM);
+    assert_has_file(&cluster.user("ann").on("s3"), ROOM);
 }
 
 #[test]
@@ -136,11 +136,11 @@ fn released_backup_with_roster_recovers_with_new_keys() {
 
     roster::write_client_file(&cluster.dir(), &[server], &[address]).expect("it runs");
     for nick in ["ann", "bob"] {
-        let login = cluster.person(nick).run_with_input(&["login", nick], b"correct horse\n");
+        let login = cluster.user(nick).run_with_input(&["login", nick], b"correct horse\n");
         assert!(login.status.success(), "{login:?}");
     }
     cluster.assert_recorded_queries(sample, "s1");
-    assert_has_file(&cluster.person("ann"), ROOM);
+    assert_has_file(&cluster.user("ann"), ROOM);
 }
 
 /// Downloads the recorded file, which is the room's last message.
@@ -155,7 +155,7 @@ fn assert_every_disk_of_format_4_opens(sample: ReleaseFixture) {
     for server in cluster.names() {
         cluster.ok(&["start", &server]);
         cluster.assert_recorded_queries(sample, &server);
-        assert_has_file(&cluster.person("ann").on(&server), "bridge");
+        assert_has_file(&cluster.user("ann").on(&server), "bridge");
         cluster.ok(&["stop", &server]);
     }
     assert_backup_restores(sample);
@@ -169,7 +169,7 @@ fn assert_every_disk_of_format_3_opens(sample: ReleaseFixture) {
         cluster.ok(&["start", server]);
         cluster.assert_recorded_queries(sample, server);
 
-        let ann = cluster.person("ann").on(server);
+        let ann = cluster.user("ann").on(server);
         let laptop = cluster.folder().join("laptop.id");
         let login = ["login", "ann", "--identity", path(&laptop)];
         let login = ann.run_with_input(&login, b"correct horse\n");
@@ -193,7 +193,7 @@ fn released_outbox_is_sent_once() {
         cluster.start_all();
         let file = cluster.folder().join("ann.outbox");
 
-        let output = cluster.person("ann").ok(&["send", ROOM, "--stdin", "--state", path(&file)]);
+        let output = cluster.user("ann").ok(&["send", ROOM, "--stdin", "--state", path(&file)]);
 
         // Two were stored before the sender was killed, and two never reached a server.
         let unsent = ["under way 1", "under way 2", "nobody listens 1", "nobody listens 2"];
@@ -262,7 +262,7 @@ fn current_and_released_clients_and_servers_interoperate() {
         drop(servers);
         cluster.start_all();
         for query in RecordedQuery::of(sample) {
-            query.assert_same_for(&cluster.person(&query.user).on("s2").with_programs(&released));
+            query.assert_same_for(&cluster.user(&query.user).on("s2").with_programs(&released));
         }
     }
 }
@@ -288,10 +288,10 @@ fn assert_rolling_upgrade(release: Release, load_time: Duration) {
     // One sender and one reader per version.
     let versions = [("released", &released), ("new", &today)];
     let user = |what: &str, (version, programs): (&str, &PathBuf)| {
-        cluster.person(&format!("{version}-{what}")).with_programs(programs)
+        cluster.user(&format!("{version}-{what}")).with_programs(programs)
     };
     let tails = versions.map(|version| user("reader", version).tail(ROOM));
-    let mut senders = versions.map(|version| user("writer", version).flow(ROOM));
+    let mut senders = versions.map(|version| user("writer", version).sender(ROOM));
     let mut sent = BTreeSet::new();
     let mut send = |senders: &mut [StreamSender; 2]| {
         let line = format!("line {}", sent.len());

@@ -1,14 +1,12 @@
 //! The documentation matches the code, and its links resolve.
 
 use std::fs;
-use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::PathBuf;
-use std::process::{Command, Output, Stdio};
 
-use chatty_tests::{CodeBlock, Ports, code_blocks, files_below, programs, repository};
+use chatty_tests::{Ports, files_below, repository};
 
 fn read(file: &str) -> String {
-    fs::read_to_string(repository().join(file)).unwrap_or_else(|why| panic!("{file}: {why}"))
+    fs::read_to_string(repository().join(file)).unwrap_or_else(|reason| panic!("{file}: {reason}"))
 }
 
 /// The README, the contributor guide and every page below `docs`.

@@ -112,8 +112,8 @@ mod long {
 
     #[test]
     fn each_package_starts_cluster_with_one_command_and_deb_has_unit() {
-        let made = run_script("package", &[]);
-        let files = String::from_utf8_lossy(&made.stdout);
+        let created = run_script("package", &[]);
+        let files = String::from_utf8_lossy(&created.stdout);
         let file = |end: &str| {
             files.lines().find(|file| file.ends_with(end)).expect("its path is printed")
         };

@@ -24,9 +24,9 @@ fn readme(command: &str) -> Vec<String> {
 
 /// Runs a command, answers its prompt if any, and returns its output.
 #[track_caller]
-fn types(person: &TestUser, words: &[String], asked: &str) -> Vec<Value> {
+fn types(user: &TestUser, words: &[String], requested: &str) -> Vec<Value> {
     let words: Vec<&str> = words.iter().map(String::as_str).chain(["--json"]).collect();
-    let done = person.run_with_input(&words, format!("{asked}\n").as_bytes());
+    let done = user.run_with_input(&words, format!("{requested}\n").as_bytes());
     assert!(done.status.success(), "{words:?}: {done:?}");
     let printed = String::from_utf8(done.stdout).expect("text");
     printed.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect()
@@ -36,17 +36,17 @@ fn types(person: &TestUser, words: &[String], asked: &str) -> Vec<Value> {
 #[track_caller]
 fn starts_servers(cluster: &TestCluster) -> String {
     let up = cluster.script(&["up", "--port", &cluster.base_port().to_string()]);
-    let told = String::from_utf8_lossy(&up.stderr);
-    let link = told.lines().find(|line| line.contains("/own/"));
+    let reported = String::from_utf8_lossy(&up.stderr);
+    let link = reported.lines().find(|line| line.contains("/own/"));
     link.unwrap_or_else(|| panic!("no link: {up:?}")).trim().to_owned()
 }
 
 /// Creates an invitation for four users and returns its CLI and browser links.
 #[track_caller]
 fn invites(cluster: &TestCluster, ann: &TestUser) -> [String; 2] {
-    let made = types(ann, &readme("invite"), "");
+    let created = types(ann, &readme("invite"), "");
     let links: Vec<&str> =
-        made[0]["links"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+        created[0]["links"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
     cluster.wait_converged();
     ["chatty://", "http://"].map(|begin| {
         let link = links.iter().find(|link| link.starts_with(begin));
@@ -57,8 +57,11 @@ fn invites(cluster: &TestCluster, ann: &TestUser) -> [String; 2] {
 /// Accepts the invitation with the CLI.
 #[track_caller]
 fn accepts(friend: &TestUser, link: &str) {
-    let told = types(friend, &readme("accept"), link);
-    assert_eq!((&told[0]["type"], &told[0]["nick"]), (&"accepted".into(), &friend.nick().into()));
+    let reported = types(friend, &readme("accept"), link);
+    assert_eq!(
+        (&reported[0]["type"], &reported[0]["nick"]),
+        (&"accepted".into(), &friend.nick().into())
+    );
 }
 
 /// Accepts the invitation in a browser, if one is available.
@@ -80,15 +83,15 @@ fn opens<'a>(
 
 /// Admits four users with one link: bob and dan with the CLI, cid and eve in a browser.
 #[track_caller]
-fn lets_friends_in<'a>(
+fn admit_friends<'a>(
     cluster: &TestCluster,
     ann: &TestUser,
     browser: Option<&'a Browser>,
 ) -> ([TestUser; 2], [Option<Page<'a>>; 2]) {
     let links = invites(cluster, ann);
-    let friends = [("bob", "s1"), ("dan", "s3")].map(|(nick, at)| cluster.person(nick).on(at));
+    let friends = [("bob", "s1"), ("dan", "s3")].map(|(nick, at)| cluster.user(nick).on(at));
     friends.iter().for_each(|friend| accepts(friend, &links[0]));
-    (friends, ["cid", "eve"].map(|nick| opens(browser, &cluster.person(nick), &links)))
+    (friends, ["cid", "eve"].map(|nick| opens(browser, &cluster.user(nick), &links)))
 }
 
 /// Checks that cid's browser shows the private room and eve's shows no trace of it.
@@ -104,21 +107,21 @@ fn read_on([cid, eve]: &[Option<Page<'_>>; 2]) {
 
 /// Creates a private room and kicks a user who is currently tailing it.
 #[track_caller]
-fn puts_out(cluster: &TestCluster, ann: &TestUser, dan: &TestUser) {
+fn kick(cluster: &TestCluster, ann: &TestUser, dan: &TestUser) {
     cluster.wait_converged();
     assert_eq!(types(ann, &readme("group"), "")[0]["room"], ROOM);
-    ann.say(ROOM, "Welcome.");
+    ann.send(ROOM, "Welcome.");
     cluster.wait_converged();
     let mut tail = dan.tail_with(&[ROOM, "--last", "9"]);
     tail.shows("Welcome.");
     types(ann, &readme("kick"), "");
-    ann.say(ROOM, "And now his present.");
+    ann.send(ROOM, "And now his present.");
     assert!(!tail.wait_end().success(), "{:?}", tail.objects());
     assert_eq!(tail.messages().iter().map(text).collect::<Vec<_>>(), ["Welcome."]);
     cluster.wait_converged();
     for server in cluster.names() {
-        let why = dan.on(&server).refused(&["history", ROOM]);
-        assert!(!why.contains("present"), "{server}: {why}");
+        let reason = dan.on(&server).refused(&["history", ROOM]);
+        assert!(!reason.contains("present"), "{server}: {reason}");
     }
 }
 
@@ -127,7 +130,7 @@ fn puts_out(cluster: &TestCluster, ann: &TestUser, dan: &TestUser) {
 fn loses_laptop(cluster: &TestCluster, laptop: &TestUser) -> TestUser {
     types(laptop, &readme("register"), PASSWORD);
     cluster.wait_converged();
-    let desk = cluster.person("ann").on_computer("desk");
+    let desk = cluster.user("ann").on_computer("desk");
     types(&desk, &readme("login"), PASSWORD);
     let devices = desk.ok(&["devices"]);
     let lost = devices.iter().find(|device| device["name"] == "laptop").expect("it is listed");
@@ -136,8 +139,8 @@ fn loses_laptop(cluster: &TestCluster, laptop: &TestUser) -> TestUser {
         readme("devices").iter().map(|word| word.replace("ID", id)).collect();
     types(&desk, &take_back, "");
     cluster.wait_converged();
-    let why = laptop.refused(&["history", ROOM]);
-    assert!(why.contains("this device was taken back"), "{why}");
+    let reason = laptop.refused(&["history", ROOM]);
+    assert!(reason.contains("this device was taken back"), "{reason}");
     desk
 }
 
@@ -145,15 +148,15 @@ fn loses_laptop(cluster: &TestCluster, laptop: &TestUser) -> TestUser {
 fn readme_covers_first_time_setup() {
     let cluster = TestCluster::down(3);
     let link = starts_servers(&cluster);
-    let laptop = cluster.person("ann").on_computer("laptop");
+    let laptop = cluster.user("ann").on_computer("laptop");
     assert_eq!(types(&laptop, &readme("own"), &link)[0]["type"], "owner");
     let browser = Browser::start();
-    let ([bob, dan], pages) = lets_friends_in(&cluster, &laptop, browser.as_ref());
-    puts_out(&cluster, &laptop, &dan);
+    let ([bob, dan], pages) = admit_friends(&cluster, &laptop, browser.as_ref());
+    kick(&cluster, &laptop, &dan);
     let desk = loses_laptop(&cluster, &laptop);
 
     cluster.ok(&["kill", "s2"]);
-    desk.say(ROOM, "Good night.");
+    desk.send(ROOM, "Good night.");
     read_on(&pages);
     let seen = bob.on("s3").ok(&["history", ROOM]);
     let lines = ["Welcome.", "And now his present.", "Good night."];

@@ -37,8 +37,8 @@ fn linked(cluster: &TestCluster, server: &str) {
 /// Sends as a user who prefers s3 while its clock is wrong. Another server must accept the message,
 /// and s3 must still replicate and serve it.
 #[track_caller]
-fn is_heard_elsewhere(ann: &TestUser, words: &str) {
-    let receipt = ann.say(ROOM, words);
+fn assert_accepted_elsewhere(ann: &TestUser, words: &str) {
+    let receipt = ann.send(ROOM, words);
     assert_ne!(receipt["server"], "s3", "{words}: another server takes it: {receipt}");
     assert_eq!(receipt["level"], "replicated", "{words}: {receipt}");
     eventually("s3 replicates it, and is read", LONG, || {
@@ -53,13 +53,13 @@ const YEAR: i64 = 365 * DAY;
 
 #[test]
 fn server_started_with_clock_off_by_a_year_rejects_writes_until_fixed() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::with_fixed_list(3);
     let dir = cluster.dir().display().to_string();
     let renewed = cluster.run_server_command(&["renew", "--dir", &dir, "--valid-days", "90", "s3"]);
     assert!(renewed.status.success(), "{renewed:?}");
-    let ann = cluster.person("ann").on("s3");
-    let mut said = vec!["before".to_owned()];
-    ann.say(ROOM, "before");
+    let ann = cluster.user("ann").on("s3");
+    let mut sent = vec!["before".to_owned()];
+    ann.send(ROOM, "before");
     for off in [YEAR, -YEAR] {
         cluster.ok(&["stop", "s3"]);
         let clock = clock_off_by(&cluster, off);
@@ -68,8 +68,8 @@ fn server_started_with_clock_off_by_a_year_rejects_writes_until_fixed() {
         linked(&cluster, "s3");
         cluster.wait_state("s3", "clock off");
         let words = format!("while s3 is {off} s off");
-        is_heard_elsewhere(&ann, &words);
-        said.push(words);
+        assert_accepted_elsewhere(&ann, &words);
+        sent.push(words);
 
         // It also rejects writes when started alone, with no peer to compare against.
         drop(server);
@@ -82,27 +82,27 @@ fn server_started_with_clock_off_by_a_year_rejects_writes_until_fixed() {
         clock.set_offset(0).expect("it is moved");
         cluster.wait_state("s3", "ready");
         let words = format!("after s3 was {off} s off");
-        assert_eq!(ann.say(ROOM, &words)["server"], "s3", "{off}: it takes writes again");
-        said.push(words);
+        assert_eq!(ann.send(ROOM, &words)["server"], "s3", "{off}: it takes writes again");
+        sent.push(words);
         drop(server);
         cluster.ok(&["start", "s3"]);
         cluster.wait_linked();
     }
-    for (off, why) in
+    for (off, reason) in
         [(YEAR, "the certificate has expired according to"), (-YEAR, "is not valid yet")]
     {
         cluster.wait_for_log("s3", &format!("{off} s off"), |line| {
-            line.contains("ERROR") && line.contains(why) && line.contains("correct the clock")
+            line.contains("ERROR") && line.contains(reason) && line.contains("correct the clock")
         });
     }
     let history = cluster.converged_history(ROOM);
-    assert_eq!(history.iter().map(text).collect::<Vec<_>>(), said, "nothing was said to s3 alone");
+    assert_eq!(history.iter().map(text).collect::<Vec<_>>(), sent, "nothing was said to s3 alone");
 }
 
 #[test]
 fn message_from_client_a_year_behind_gets_server_time() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann").on("s1");
+    let ann = cluster.user("ann").on("s1");
     let clock = clock_off_by(&cluster, -YEAR);
     let mut send = ann.command(&["send", ROOM, "from last year", "--json"]);
     let done = send.envs(clock.environment()).output().expect("chatty runs");
@@ -119,34 +119,34 @@ fn message_from_client_a_year_behind_gets_server_time() {
 }
 
 /// Offsets a running server's clock by each of these amounts in seconds, then corrects it.
-fn goes_off_and_is_mended(all: &[i64]) {
+fn skew_and_correct_clock(all: &[i64]) {
     let cluster = TestCluster::up(3);
     cluster.ok(&["stop", "s3"]);
     let clock = clock_off_by(&cluster, 0);
     let _s3 = cluster.server("s3").started(&clock.environment());
     cluster.wait_linked();
-    let ann = cluster.person("ann").on("s3");
-    assert_eq!(ann.say(ROOM, "before")["server"], "s3");
-    let mut said = vec![("before".to_owned(), unix_ms())];
+    let ann = cluster.user("ann").on("s3");
+    assert_eq!(ann.send(ROOM, "before")["server"], "s3");
+    let mut sent = vec![("before".to_owned(), unix_ms())];
 
     for off in all.iter().copied() {
         clock.set_offset(off).expect("it is moved");
         cluster.wait_state("s3", "clock off");
         let words = format!("while it is {off} s off");
-        is_heard_elsewhere(&ann, &words);
-        said.push((words, unix_ms()));
+        assert_accepted_elsewhere(&ann, &words);
+        sent.push((words, unix_ms()));
 
         clock.set_offset(0).expect("it is moved");
         cluster.wait_state("s3", "ready");
         let words = format!("after it was {off} s off");
-        assert_eq!(ann.say(ROOM, &words)["server"], "s3", "{off}: it takes writes again");
-        said.push((words, unix_ms()));
+        assert_eq!(ann.send(ROOM, &words)["server"], "s3", "{off}: it takes writes again");
+        sent.push((words, unix_ms()));
     }
 
     let history = cluster.converged_history(ROOM);
-    let lines: Vec<_> = said.iter().map(|(words, _)| words).collect();
+    let lines: Vec<_> = sent.iter().map(|(words, _)| words).collect();
     assert_eq!(history.iter().map(text).collect::<Vec<_>>(), lines, "in the order they were said");
-    for (message, (_, at)) in history.iter().zip(&said) {
+    for (message, (_, at)) in history.iter().zip(&sent) {
         let ms = stamp_ms(message);
         assert!(ms <= at + 2000 && *at < ms + 600_000, "{at}: a stamp is wrong: {message}");
     }
@@ -154,20 +154,20 @@ fn goes_off_and_is_mended(all: &[i64]) {
 
 #[test]
 fn skewed_server_rejects_writes_and_does_not_affect_peer_clocks() {
-    goes_off_and_is_mended(&[10, -YEAR]);
+    skew_and_correct_clock(&[10, -YEAR]);
 }
 
 #[test]
 fn two_day_retention_deletes_messages_everywhere_on_third_day() {
     let cluster = TestCluster::up_with(3, &[("# check_seconds = 3600", "check_seconds = 1")]);
-    let ann = cluster.person("ann").on("s1");
-    let mut said: Vec<String> = (0..20).map(|nth| format!("on the first day, {nth}")).collect();
-    said.iter().for_each(|words| drop(ann.say(ROOM, words)));
+    let ann = cluster.user("ann").on("s1");
+    let mut sent: Vec<String> = (0..20).map(|nth| format!("on the first day, {nth}")).collect();
+    sent.iter().for_each(|words| drop(ann.send(ROOM, words)));
     ann.ok(&["keep", ROOM, "--days", "2"]);
     let texts = || -> Vec<String> {
         cluster.converged_history(ROOM).iter().map(|message| text(message).to_owned()).collect()
     };
-    assert_eq!(texts(), said, "nothing is old yet");
+    assert_eq!(texts(), sent, "nothing is old yet");
     cluster.ok(&["down"]);
 
     // One of the three servers is down while the others expire the messages.
@@ -176,31 +176,31 @@ fn two_day_retention_deletes_messages_everywhere_on_third_day() {
         names.iter().map(|name| cluster.server(name).started(&clock.environment())).collect()
     };
     let two = run(&["s1", "s2"]);
-    ann.say(ROOM, "on the second day");
-    said.push("on the second day".into());
+    ann.send(ROOM, "on the second day");
+    sent.push("on the second day".into());
     let history = || ann.ok(&["history", ROOM, "--last", "100"]);
     assert_eq!(
         history().iter().map(text).collect::<Vec<_>>(),
-        said,
+        sent,
         "all are younger than two days"
     );
     drop(two);
     clock.set_offset(2 * DAY + DAY / 2).expect("it is moved");
     let two = run(&["s1", "s2"]);
-    ann.say(ROOM, "on the third day");
-    let kept = ["on the second day", "on the third day"];
+    ann.send(ROOM, "on the third day");
+    let retained = ["on the second day", "on the third day"];
     eventually("what is older than two days is gone", LONG, || {
         let left = history();
         let left: Vec<&str> = left.iter().map(text).collect();
-        (left == kept).then_some(()).ok_or_else(|| format!("{left:?}"))
+        (left == retained).then_some(()).ok_or_else(|| format!("{left:?}"))
     });
     let third = run(&["s3"]);
     cluster.wait_linked();
-    assert_eq!(texts(), kept, "the one that was away forgets it too, and brings nothing back");
+    assert_eq!(texts(), retained, "the one that was away forgets it too, and brings nothing back");
     drop((two, third));
     let all = run(&["s1", "s2", "s3"]);
     cluster.wait_linked();
-    assert_eq!(texts(), kept, "after a restart of all, too");
+    assert_eq!(texts(), retained, "after a restart of all, too");
     ann.ok(&["verify"]);
     drop(all);
 }
@@ -229,15 +229,15 @@ fn texts(cluster: &TestCluster) -> Vec<String> {
 #[test]
 fn servers_booting_in_1970_keep_message_order_and_retain_messages() {
     let cluster = TestCluster::up_with(3, &[("# check_seconds = 3600", "check_seconds = 1")]);
-    let ann = cluster.person("ann").on("s1");
-    ann.say(ROOM, "one");
+    let ann = cluster.user("ann").on("s1");
+    ann.send(ROOM, "one");
     ann.ok(&["keep", ROOM, "--days", "30"]);
     cluster.ok(&["kill", "s1", "s2", "s3"]);
 
     let clock = clock_off_by(&cluster, to_1970());
     let _servers = start_all(&cluster, &clock);
     for name in SERVERS {
-        let receipt = cluster.person("ann").on(name).say(ROOM, name);
+        let receipt = cluster.user("ann").on(name).send(ROOM, name);
         assert_eq!(receipt["server"], name, "{receipt}");
         assert_eq!(receipt["level"], "replicated", "{receipt}");
     }
@@ -247,11 +247,11 @@ fn servers_booting_in_1970_keep_message_order_and_retain_messages() {
     // Once a message is erased from a room with a limit of one, retention has run with the right time.
     clock.set_offset(0).expect("it is moved");
     cluster.wait_for_log("s1", "the right clock", |line| line.contains("no longer behind"));
-    ann.say(ROOM, "last");
-    ann.say("short", "erased");
+    ann.send(ROOM, "last");
+    ann.send("short", "erased");
     ann.ok(&["keep", "short", "--messages", "1"]);
     eventually("retention runs", LONG, || {
-        ann.say("short", "newer");
+        ann.send("short", "newer");
         let history = ann.ok(&["history", "short", "--last", "1000"]);
         let is_erased = history.iter().all(|message| text(message) != "erased");
         is_erased.then_some(()).ok_or_else(|| format!("{history:?}"))
@@ -262,13 +262,13 @@ fn servers_booting_in_1970_keep_message_order_and_retain_messages() {
 #[test]
 fn single_server_booting_in_1970_accepts_messages_and_owner_link() {
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann").on("s1");
-    ann.say(ROOM, "one");
+    let ann = cluster.user("ann").on("s1");
+    ann.send(ROOM, "one");
     cluster.ok(&["kill", "s1"]);
     let clock = clock_off_by(&cluster, to_1970());
     let _server = cluster.server("s1").started(&clock.environment());
     cluster.wait_state("s1", "ready");
-    ann.say(ROOM, "two");
+    ann.send(ROOM, "two");
     assert_eq!(texts(&cluster), ["one", "two"]);
     let link = cluster.run_server_command_on("s1", "owner", &[]).expect("a link");
     ann.ok(&["own", link.trim()]);
@@ -277,17 +277,17 @@ fn single_server_booting_in_1970_accepts_messages_and_owner_link() {
 #[test]
 fn reset_clock_recovers_cluster_after_all_clocks_were_ahead() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann").on("s1");
-    ann.say(ROOM, "before");
+    let ann = cluster.user("ann").on("s1");
+    ann.send(ROOM, "before");
     cluster.ok(&["down"]);
     let clock = clock_off_by(&cluster, 10 * DAY);
     let servers = start_all(&cluster, &clock);
-    ann.say(ROOM, "ahead");
+    ann.send(ROOM, "ahead");
     drop(servers);
 
     clock.set_offset(0).expect("it is moved");
     let servers = start_all(&cluster, &clock);
-    ann.say(ROOM, "still ahead");
+    ann.send(ROOM, "still ahead");
     cluster.wait_for_log("s1", "the way back", |line| line.contains("reset-clock"));
     cluster.run_server_command_on("s1", "reset-clock", &[]).expect_err("it is running");
     drop(servers);
@@ -297,7 +297,7 @@ fn reset_clock_recovers_cluster_after_all_clocks_were_ahead() {
         assert!(done.contains(" s ahead of this machine's clock"), "{done}");
     }
     let _servers = start_all(&cluster, &clock);
-    ann.say(ROOM, "back");
+    ann.send(ROOM, "back");
     assert_eq!(texts(&cluster), ["before", "back", "ahead", "still ahead"]);
     let back = stamp_ms(&cluster.converged_history(ROOM)[1]);
     assert!(unix_ms().abs_diff(back) < 600_000, "{back}");
@@ -308,6 +308,6 @@ mod long {
 
     #[test]
     fn clock_skew_of_any_size_or_direction_does_not_propagate() {
-        goes_off_and_is_mended(&[-10, 3600, -3600, YEAR]);
+        skew_and_correct_clock(&[-10, 3600, -3600, YEAR]);
     }
 }

@@ -33,7 +33,7 @@ fn links_to_s3(log: &str) -> usize {
 #[test]
 fn copied_data_directory_is_rejected_but_restart_is_accepted() {
     let cluster = TestCluster::up(3);
-    cluster.person("ann").say(ROOM, "before the copy");
+    cluster.user("ann").send(ROOM, "before the copy");
     let folder = cluster.folder().join("copy");
     cluster.ok(&["stop", "s3"]);
     copy_folder(cluster.server("s3").home(), &folder).expect("it is copied");
@@ -48,13 +48,13 @@ fn copied_data_directory_is_rejected_but_restart_is_accepted() {
     for server in ["s1", "s2"] {
         cluster.wait_for_log(server, "that there is a copy", has(&what_to_do));
         let refused = format!("{server} refused");
-        let told = [&what_to_do[..], &[refused.as_str()]].concat();
-        copied.wait_for_log(&refused, has(&told)).expect("the copy is told");
+        let reported = [&what_to_do[..], &[refused.as_str()]].concat();
+        copied.wait_for_log(&refused, has(&reported)).expect("the copy is told");
     }
     let after = ["s1", "s2"].map(|server| links_to_s3(&cluster.log_of(server)));
     assert_eq!(after, linked, "the link to the original stays");
     cluster.wait_linked();
-    let receipt = cluster.person("bob").on("s3").say(ROOM, "to the original");
+    let receipt = cluster.user("bob").on("s3").send(ROOM, "to the original");
     assert_eq!((&receipt["server"], &receipt["level"]), (&"s3".into(), &"replicated".into()));
     drop(copied);
 
@@ -71,12 +71,12 @@ fn copied_data_directory_is_rejected_but_restart_is_accepted() {
 
 #[test]
 fn replaced_disk_is_rejected_without_dropping_current_link() {
-    let cluster = TestCluster::up(3);
-    cluster.person("ann").say(ROOM, "on the old disk");
+    let cluster = TestCluster::with_fixed_list(3);
+    cluster.user("ann").send(ROOM, "on the old disk");
     let folder = cluster.folder().join("old");
     cluster.ok(&["stop", "s3"]);
     copy_folder(cluster.server("s3").home(), &folder).expect("it is copied");
-    cluster.wipe("s3");
+    cluster.ok(&["wipe", "s3"]);
     cluster.ok(&["start", "s3"]);
     cluster.wait_linked();
     let linked = ["s1", "s2"].map(|server| links_to_s3(&cluster.log_of(server)));
@@ -97,9 +97,9 @@ fn replaced_disk_is_rejected_without_dropping_current_link() {
 
 /// Sends a message while one server is down, so that replication needs both remaining servers.
 #[track_caller]
-fn say_without(cluster: &TestCluster, away: &str, on: &str, what: &str) -> Value {
+fn send_without(cluster: &TestCluster, away: &str, on: &str, what: &str) -> Value {
     cluster.ok(&["stop", away]);
-    let receipt = cluster.person("ann").on(on).say(ROOM, what);
+    let receipt = cluster.user("ann").on(on).send(ROOM, what);
     cluster.ok(&["start", away]);
     cluster.wait_linked();
     receipt
@@ -108,7 +108,7 @@ fn say_without(cluster: &TestCluster, away: &str, on: &str, what: &str) -> Value
 #[test]
 fn rolled_back_data_directory_is_fenced_until_wiped() {
     let cluster = TestCluster::up(3);
-    cluster.person("ann").say(ROOM, "before the backup");
+    cluster.user("ann").send(ROOM, "before the backup");
     cluster.wait_converged();
     let (data, backup) = (cluster.server("s3").data(), cluster.folder().join("backup"));
     cluster.ok(&["stop", "s3"]);
@@ -116,7 +116,7 @@ fn rolled_back_data_directory_is_fenced_until_wiped() {
     cluster.ok(&["start", "s3"]);
     cluster.wait_linked();
     for (away, on) in [("s2", "s1"), ("s1", "s2")] {
-        let receipt = say_without(&cluster, away, on, &format!("without {away}"));
+        let receipt = send_without(&cluster, away, on, &format!("without {away}"));
         assert_eq!(receipt["level"], "replicated", "{on} and s3 have it");
     }
 
@@ -135,19 +135,19 @@ fn rolled_back_data_directory_is_fenced_until_wiped() {
     cluster.wait_linked();
     assert_eq!(cluster.status_of("s3")["standing"], "rolled back");
     assert_eq!(cluster.status_of("s1")["standing"], "sound");
-    let shown = cluster.person("ann").command(&["status"]).output().expect("chatty runs").stdout;
+    let shown = cluster.user("ann").command(&["status"]).output().expect("chatty runs").stdout;
     let shown = String::from_utf8_lossy(&shown).into_owned();
     assert_eq!(shown.matches("disk is rolled back").count(), 1, "{shown}");
     assert!(!shown.contains("sound"), "what is well is not told: {shown}");
 
     cluster.ok(&["stop", "s2"]);
-    let mut flow = cluster.person("bob").on("s1").flow(ROOM);
-    let line = flow.send_line("on one disk that counts");
-    let (_, receipt) = flow.acknowledged(line);
+    let mut sender = cluster.user("bob").on("s1").sender(ROOM);
+    let line = sender.send_line("on one disk that counts");
+    let (_, receipt) = sender.acknowledged(line);
     assert_eq!((&receipt["level"], &receipt["replicas"]), (&"stored".into(), &1.into()));
     cluster.ok(&["start", "s2"]);
-    flow.replicated(line);
-    assert!(flow.finish().success());
+    sender.replicated(line);
+    assert!(sender.finish().success());
 
     cluster.wipe("s3");
     cluster.wait_linked();
@@ -156,6 +156,6 @@ fn rolled_back_data_directory_is_fenced_until_wiped() {
     let all = ["before the backup", "without s2", "without s1", "on one disk that counts"];
     assert_eq!(texts, all, "nothing acknowledged is lost");
     assert_eq!(cluster.status_of("s3")["standing"], "sound");
-    let receipt = say_without(&cluster, "s2", "s1", "with the new disk");
+    let receipt = send_without(&cluster, "s2", "s1", "with the new disk");
     assert_eq!(receipt["level"], "replicated", "it counts again");
 }

@@ -26,26 +26,26 @@ fn flip(file: &Path, at: u64) {
 
 /// Sends the given number of 16 KiB messages to the room.
 fn fill(cluster: &TestCluster, messages: usize) -> BTreeSet<String> {
-    let mut flow = cluster.person("writer").on("s1").flow(ROOM);
+    let mut sender = cluster.user("writer").on("s1").sender(ROOM);
     for nth in 0..messages {
-        flow.send_line(&format!("{nth} {}", "abcdefgh".repeat(2000)));
+        sender.send_line(&format!("{nth} {}", "abcdefgh".repeat(2000)));
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
-    flow.acknowledgements().into_keys().collect()
+    assert!(sender.finish().success(), "{}", sender.stderr());
+    sender.acknowledgements().into_keys().collect()
 }
 
 #[track_caller]
-fn assert_all_there(cluster: &TestCluster, said: &BTreeSet<String>) {
+fn assert_all_there(cluster: &TestCluster, sent: &BTreeSet<String>) {
     let there: Vec<Value> = cluster.converged_history(ROOM);
     let texts: BTreeSet<String> = there.iter().map(|m| text(m).to_owned()).collect();
     assert_eq!(texts.len(), there.len(), "nothing is there twice");
-    assert!(said.is_subset(&texts), "{} are lost", said.difference(&texts).count());
+    assert!(sent.is_subset(&texts), "{} are lost", sent.difference(&texts).count());
 }
 
 #[test]
 fn bit_flip_under_running_server_is_found_by_verify_and_repaired() {
     let cluster = TestCluster::up(3);
-    let said = fill(&cluster, 1200);
+    let sent = fill(&cluster, 1200);
     let large_tables = || -> Vec<PathBuf> {
         files_below(&cluster.server("s2").data().join("db"))
             .into_iter()
@@ -59,7 +59,7 @@ fn bit_flip_under_running_server_is_found_by_verify_and_repaired() {
     let tables = large_tables();
     cluster.start_all();
     cluster.wait_converged();
-    cluster.person("ann").ok(&["verify"]);
+    cluster.user("ann").ok(&["verify"]);
 
     // Corrupt the first half of every log table, which holds data. The index is at the end.
     assert!(!tables.is_empty(), "what was said fills no table");
@@ -68,16 +68,16 @@ fn bit_flip_under_running_server_is_found_by_verify_and_repaired() {
     }
 
     let pid = cluster.pid("s2");
-    let ran = cluster.person("ann").run(&["verify"]);
+    let ran = cluster.user("ann").run(&["verify"]);
     assert!(!ran.status.success(), "damage is a failure: {ran:?}");
     let found = ran.objects.iter().find(|o| o["server"] == "s2").expect("a line for s2");
     assert_eq!(found["sound"], false, "{ran:?}");
 
     eventually("s2 is whole again", LONG, || {
-        let ran = cluster.person("ann").run(&["verify"]);
+        let ran = cluster.user("ann").run(&["verify"]);
         ran.status.success().then_some(()).ok_or_else(|| format!("{ran:?}"))
     });
-    assert_all_there(&cluster, &said);
+    assert_all_there(&cluster, &sent);
     assert_eq!(cluster.pid("s2"), pid, "it is the same process");
     let log = cluster.log_of("s2");
     assert!(log.contains("DAMAGED") && log.contains("repaired: "), "{log}");
@@ -90,7 +90,7 @@ fn bit_flip_under_running_server_is_found_by_verify_and_repaired() {
 #[test]
 fn files_truncated_and_torn_offline_are_repaired_from_peers() {
     let cluster = TestCluster::up(3);
-    let said = fill(&cluster, 200);
+    let sent = fill(&cluster, 200);
     for (harm, share) in [(Harm::Cut, 0.9), (Harm::Torn, 0.5), (Harm::Cut, 0.2)] {
         cluster.wait_converged();
         cluster.ok(&["kill", "s3"]);
@@ -103,8 +103,8 @@ fn files_truncated_and_torn_offline_are_repaired_from_peers() {
         let end = content.iter().rposition(|byte| *byte != 0).expect("it holds something");
         harm.happen(journal, (end as f64 * share) as u64);
         cluster.ok(&["start", "s3"]);
-        assert_all_there(&cluster, &said);
-        cluster.person("ann").ok(&["verify"]);
+        assert_all_there(&cluster, &sent);
+        cluster.user("ann").ok(&["verify"]);
     }
     let status = cluster.status_of("s3");
     assert_eq!(status["state"], "ready", "{status}");
@@ -151,7 +151,7 @@ fn assert_reads_alone(cluster: &TestCluster, server: &str, others: [&str; 2], le
         cluster.signal(other, Signal::SIGSTOP);
     }
     // Use an existing account, because creating one would be a write.
-    let read = cluster.person("writer").on(server).ok(&["history", ROOM, "--last", "1000"]);
+    let read = cluster.user("writer").on(server).ok(&["history", ROOM, "--last", "1000"]);
     for other in others {
         cluster.signal(other, Signal::SIGCONT);
     }
@@ -164,26 +164,26 @@ fn full_disk_rejects_writes_serves_reads_and_recovers() {
     cluster.ok(&["down"]);
     let [volume] = on_small_volumes(&cluster, ["s3"]);
     cluster.start_all();
-    let mut said = fill(&cluster, 20);
+    let mut sent = fill(&cluster, 20);
     cluster.wait_converged();
     let pid = cluster.pid("s3");
 
     // Fill the volume completely.
     volume.fill(0).expect("it is full");
-    let first = cluster.person("ann").on("s3").say(ROOM, "while it is full");
-    said.insert("while it is full".into());
+    let first = cluster.user("ann").on("s3").send(ROOM, "while it is full");
+    sent.insert("while it is full".into());
     assert_eq!(first["level"], "replicated", "another server took it: {first}");
     assert_ne!(first["server"], "s3", "{first}");
     cluster.wait_state("s3", "read only");
     assert!(cluster.log_of("s3").contains("the disk is full"), "the log gives the reason");
     // Use an existing account, because creating one would be a write.
-    let read = cluster.person("writer").on("s3").run(&["history", ROOM, "--last", "1000"]);
+    let read = cluster.user("writer").on("s3").run(&["history", ROOM, "--last", "1000"]);
     assert!(read.status.success() && read.objects.len() >= 20, "what it has is read: {read:?}");
     assert!(read.errors.contains("incomplete"), "it says that it lacks something: {read:?}");
 
     // An unresponsive server must not hide differences between the others.
     cluster.signal("s2", Signal::SIGSTOP);
-    let verified = cluster.person("ann").run(&["verify"]);
+    let verified = cluster.user("ann").run(&["verify"]);
     cluster.signal("s2", Signal::SIGCONT);
     assert!(!verified.status.success(), "{verified:?}");
     let agreement = verified.objects.iter().find(|o| o["type"] == "agreement").expect("told");
@@ -199,10 +199,10 @@ fn full_disk_rejects_writes_serves_reads_and_recovers() {
     volume.empty().expect("it was full");
     cluster.wait_state("s3", "ready");
     assert_eq!(cluster.pid("s3"), pid, "it is the same process");
-    assert_all_there(&cluster, &said);
-    let receipt = cluster.person("bob").on("s3").say(ROOM, "there is room");
+    assert_all_there(&cluster, &sent);
+    let receipt = cluster.user("bob").on("s3").send(ROOM, "there is room");
     assert_eq!(receipt["server"], "s3", "{receipt}");
-    said.insert("there is room".into());
+    sent.insert("there is room".into());
     cluster.wait_converged();
 
     // Restarting on a full disk is safe, and the server reports it before the first write.
@@ -213,13 +213,13 @@ fn full_disk_rejects_writes_serves_reads_and_recovers() {
     cluster.wait_state("s3", "read only");
     assert!(cluster.log_of("s3")[before..].contains("the disk is full"), "and gives the reason");
     assert_reads_alone(&cluster, "s3", ["s1", "s2"], 22);
-    cluster.person("ann").on("s1").say(ROOM, "after the restart");
-    said.insert("after the restart".into());
+    cluster.user("ann").on("s1").send(ROOM, "after the restart");
+    sent.insert("after the restart".into());
 
     volume.empty().expect("it was full");
     cluster.wait_state("s3", "ready");
-    assert_all_there(&cluster, &said);
-    cluster.person("ann").ok(&["verify"]);
+    assert_all_there(&cluster, &sent);
+    cluster.user("ann").ok(&["verify"]);
     cluster.ok(&["down"]);
 }
 
@@ -231,7 +231,7 @@ fn server_survives_unwritable_log() {
     full.args(["-c", "exec \"$@\" 2>/dev/full", "sh"]);
     let mut server = cluster.server("s1").inside(full).started(&[]);
     server.wait_until_listening(LONG).expect("it starts");
-    cluster.person("ann").say(ROOM, "still here");
+    cluster.user("ann").send(ROOM, "still here");
     server.stop().expect("it stops when it is asked to");
 }
 
@@ -241,7 +241,7 @@ fn servers_below_disk_reserve_reject_writes_but_replicate() {
     cluster.ok(&["down"]);
     let volumes = on_small_volumes(&cluster, ["s2", "s3"]);
     cluster.start_all();
-    cluster.person("ann").say(ROOM, "before");
+    cluster.user("ann").send(ROOM, "before");
     cluster.wait_converged();
     for volume in &volumes {
         volume.fill(SMALL_RESERVE_MIB / 2).expect("its reserve is used");
@@ -250,14 +250,14 @@ fn servers_below_disk_reserve_reject_writes_but_replicate() {
         cluster.wait_state(server, "read only");
     }
 
-    let ann = cluster.person("ann").on("s1");
+    let ann = cluster.user("ann").on("s1");
     for nth in 0..10 {
-        let receipt = ann.say(ROOM, &format!("message {nth}"));
+        let receipt = ann.send(ROOM, &format!("message {nth}"));
         assert_eq!((&receipt["level"], &receipt["server"]), (&"replicated".into(), &"s1".into()));
     }
     for server in ["s2", "s3"] {
         assert_eq!(cluster.status_of(server)["state"], "read only");
-        let receipt = cluster.person("ann").on(server).say(ROOM, &format!("through {server}"));
+        let receipt = cluster.user("ann").on(server).send(ROOM, &format!("through {server}"));
         assert_eq!(receipt["server"], "s1", "the only one that takes it: {receipt}");
     }
     volumes.iter().try_for_each(Volume::empty).expect("they were filled");
@@ -273,14 +273,14 @@ mod long {
     fn offline_corruption_at_many_offsets_is_repaired() {
         const SEED: u64 = 1;
         let cluster = TestCluster::up(3);
-        let said = fill(&cluster, 300);
+        let sent = fill(&cluster, 300);
         // Earlier messages are now in tables, and new ones go to a journal.
         cluster.ok(&["stop", "s3"]);
         cluster.ok(&["start", "s3"]);
         cluster.wait_converged();
         let mut rng = Rng::new(SEED);
         for round in 0..20 {
-            cluster.person("ann").on("s1").say(ROOM, &format!("before {round}"));
+            cluster.user("ann").on("s1").send(ROOM, &format!("before {round}"));
             cluster.wait_converged();
             cluster.ok(&["kill", "s3"]);
             let mut there = files_below(&cluster.server("s3").data().join("db"));
@@ -303,13 +303,13 @@ mod long {
             cluster.ok(&["start", "s3"]);
             // Detect corruption that hasn't been read yet. After that the server must be healthy.
             eventually("s3 is whole again", LONG, || {
-                let ran = cluster.person("ann").run(&["verify"]);
+                let ran = cluster.user("ann").run(&["verify"]);
                 ran.status.success().then_some(()).ok_or_else(|| format!("{ran:?}"))
             });
             let status = cluster.status_of("s3");
             assert_eq!(status["state"], "ready", "{status}");
         }
-        assert_all_there(&cluster, &said);
+        assert_all_there(&cluster, &sent);
         for other in ["s1", "s2"] {
             let log = cluster.log_of(other);
             assert!(!log.contains("DAMAGED") && !log.contains("ROLLED BACK"), "{other}: {log}");

@@ -21,47 +21,47 @@ fn at_the_rate() -> Duration {
 }
 
 #[track_caller]
-fn assert_each_once(history: &[Value], said: &BTreeSet<String>) {
+fn assert_each_once(history: &[Value], sent: &BTreeSet<String>) {
     let there: BTreeSet<String> = history.iter().map(|line| text(line).to_owned()).collect();
     assert_eq!(there.len(), history.len(), "nothing is there twice");
-    assert_eq!(&there, said, "all of it is there");
+    assert_eq!(&there, sent, "all of it is there");
 }
 
 /// Asserts that a user in another room on the same server is served during the flood.
 #[track_caller]
 fn another_room_is_served(cluster: &TestCluster, server: &str, floods: &[StreamSender]) {
-    cluster.person("bob").on(server).say("elsewhere", "do you hear me?");
-    let taken: usize = floods.iter().map(|flow| flow.acknowledgements().len()).sum();
+    cluster.user("bob").on(server).send("elsewhere", "do you hear me?");
+    let taken: usize = floods.iter().map(|sender| sender.acknowledgements().len()).sum();
     assert!(taken < LINES as usize, "the flood ended before the response");
 }
 
 #[test]
 fn flooding_client_is_rate_limited_without_loss_or_duplicates() {
     let cluster = TestCluster::up_with(1, &[("# session_rate = 1000", "session_rate = 100")]);
-    let mut flood = cluster.person("ann").on("s1").flow(ROOM);
+    let mut flood = cluster.user("ann").on("s1").sender(ROOM);
     let began = Instant::now();
-    let said: BTreeSet<String> = (0..LINES).map(|nth| format!("line {nth}")).collect();
-    for line in &said {
+    let sent: BTreeSet<String> = (0..LINES).map(|nth| format!("line {nth}")).collect();
+    for line in &sent {
         flood.send_line(line);
     }
     another_room_is_served(&cluster, "s1", std::slice::from_ref(&flood));
     assert!(flood.finish().success(), "{}", flood.stderr());
     let took = began.elapsed();
     assert!(took >= at_the_rate(), "{LINES} lines in {took:?}");
-    assert_each_once(&cluster.converged_history(ROOM), &said);
+    assert_each_once(&cluster.converged_history(ROOM), &sent);
 }
 
 #[test]
 fn flooded_room_is_rate_limited_without_loss_or_duplicates() {
     let cluster = TestCluster::up_with(1, &[("# room_rate = 10000", "room_rate = 100")]);
-    let flow = |nth| cluster.person(&format!("ann{nth}")).on("s1").flow(ROOM);
-    let mut floods: Vec<StreamSender> = (0..6).map(flow).collect();
+    let sender = |nth| cluster.user(&format!("ann{nth}")).on("s1").sender(ROOM);
+    let mut floods: Vec<StreamSender> = (0..6).map(sender).collect();
     let began = Instant::now();
-    let mut said = BTreeSet::new();
+    let mut sent = BTreeSet::new();
     for nth in 0..LINES {
         let line = format!("line {nth}");
         floods[nth as usize % 6].send_line(&line);
-        said.insert(line);
+        sent.insert(line);
     }
     another_room_is_served(&cluster, "s1", &floods);
     for flood in &mut floods {
@@ -69,7 +69,7 @@ fn flooded_room_is_rate_limited_without_loss_or_duplicates() {
     }
     let took = began.elapsed();
     assert!(took >= at_the_rate(), "{LINES} lines in {took:?}");
-    assert_each_once(&cluster.converged_history(ROOM), &said);
+    assert_each_once(&cluster.converged_history(ROOM), &sent);
 }
 
 /// Builds a long message. A few hundred fill the send queue for a slow client or peer.
@@ -81,9 +81,9 @@ fn long(who: &str, nth: u32) -> String {
 fn stalled_client_catches_up_without_loss_or_duplicates() {
     let cluster =
         TestCluster::up_with(1, &[("# session_queue_kib = 1024", "session_queue_kib = 64")]);
-    let slow = cluster.person("slow").on("s1").tail(ROOM);
-    let quick = cluster.person("quick").on("s1").tail(ROOM);
-    let mut ann = cluster.person("ann").on("s1").flow(ROOM);
+    let slow = cluster.user("slow").on("s1").tail(ROOM);
+    let quick = cluster.user("quick").on("s1").tail(ROOM);
+    let mut ann = cluster.user("ann").on("s1").sender(ROOM);
     slow.signal(Signal::SIGSTOP);
     for nth in 0..400 {
         ann.send_line(&long("ann", nth));
@@ -109,24 +109,24 @@ fn stalled_client_catches_up_without_loss_or_duplicates() {
 #[test]
 fn stalled_peer_refetches_dropped_entries() {
     let cluster = TestCluster::up_with(3, &[("# live_queue_kib = 8192", "live_queue_kib = 512")]);
-    let mut flows: Vec<StreamSender> =
-        ["s1", "s2"].iter().map(|s| cluster.person(s).on(s).flow(ROOM)).collect();
-    let mut said = BTreeSet::new();
+    let mut senders: Vec<StreamSender> =
+        ["s1", "s2"].iter().map(|s| cluster.user(s).on(s).sender(ROOM)).collect();
+    let mut sent = BTreeSet::new();
     cluster.signal("s3", Signal::SIGSTOP);
     for nth in 0..300 {
-        for (flow, who) in flows.iter_mut().zip(["s1", "s2"]) {
+        for (sender, who) in senders.iter_mut().zip(["s1", "s2"]) {
             let line = long(who, nth);
-            flow.send_line(&line);
-            said.insert(line);
+            sender.send_line(&line);
+            sent.insert(line);
         }
     }
     cluster.wait_for_log("s1", "that s3 is left behind", |line| {
         line.contains("slow peer s3: send queue dropped")
     });
-    for flow in &mut flows {
-        assert!(flow.finish().success(), "two of three go on: {}", flow.stderr());
-        assert_eq!(flow.replicated_texts().len(), 300, "on the disks of the two");
+    for sender in &mut senders {
+        assert!(sender.finish().success(), "two of three go on: {}", sender.stderr());
+        assert_eq!(sender.replicated_texts().len(), 300, "on the disks of the two");
     }
     cluster.signal("s3", Signal::SIGCONT);
-    assert_each_once(&cluster.converged_history(ROOM), &said);
+    assert_each_once(&cluster.converged_history(ROOM), &sent);
 }

@@ -40,7 +40,7 @@ impl Dormant {
             run(name, &["join", run("s1", &["invite"]).trim(), "--address", &address(name)]);
         }
         let ann = TestUser::new(cluster.folder(), run("s1", &["url"]).trim(), "ann");
-        ann.say("lobby", "before");
+        ann.send("lobby", "before");
         cluster.names().iter().for_each(|name| cluster.signal(name, Signal::SIGKILL));
         eventually("the servers have exited", LONG, || {
             let bind = |name: &String| std::net::UdpSocket::bind(address(name)).map(drop);

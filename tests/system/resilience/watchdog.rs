@@ -119,7 +119,7 @@ fn server_survives_pause_longer_than_watchdog_timeout() {
     drop(held);
     assert!(lives, "it ended itself: {:?}", server.wait());
 
-    cluster.person("ann").say(ROOM, "after");
+    cluster.user("ann").send(ROOM, "after");
     server.check_running().expect("it lives on");
 }
 
@@ -129,17 +129,17 @@ fn stalled_event_loop_exits_and_clients_fail_over() {
     cluster.ok(&["stop", "s1"]);
     let mut server = cluster.server("s1").started(&[]);
     cluster.wait_linked();
-    let ann = cluster.person("ann").on("s1");
-    assert_eq!(ann.say(ROOM, "hello")["server"], "s1");
+    let ann = cluster.user("ann").on("s1");
+    assert_eq!(ann.send(ROOM, "hello")["server"], "s1");
 
-    let mut flow = ann.flow(ROOM);
-    let line = flow.send_line("before the loop stands still");
-    flow.replicated(line);
+    let mut sender = ann.sender(ROOM);
+    let line = sender.send_line("before the loop stands still");
+    sender.replicated(line);
     let threads = workers(server.pid().expect("it runs"));
     assert!(!threads.is_empty(), "the loop runs on some thread");
     let held = Held::hold(threads);
-    let line = flow.send_line("while the loop stands still");
-    let (_, receipt) = flow.replicated(line);
+    let line = sender.send_line("while the loop stands still");
+    let (_, receipt) = sender.replicated(line);
     assert_ne!(receipt["server"], "s1", "another one takes it: {receipt}");
     held.have_ended();
     let status = server.wait().expect("it ends");
@@ -150,7 +150,7 @@ fn stalled_event_loop_exits_and_clients_fail_over() {
     });
     cluster.wait_for_log("s1", "its threads", |line| line.contains("tokio-rt-worker  t "));
 
-    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert!(sender.finish().success(), "{}", sender.stderr());
     cluster.ok(&["start", "s1"]);
     assert_eq!(cluster.converged_history(ROOM).len(), 3, "nothing is lost, nothing is there twice");
 }

@@ -30,8 +30,8 @@ struct Args {
 }
 
 fn scene(name: &str) -> Result<Scenario, String> {
-    Scenario::ALL.into_iter().find(|scene| scene.name() == name).ok_or_else(|| {
-        let all: Vec<&str> = Scenario::ALL.iter().map(|scene| scene.name()).collect();
+    Scenario::ALL.into_iter().find(|scenario| scenario.name() == name).ok_or_else(|| {
+        let all: Vec<&str> = Scenario::ALL.iter().map(|scenario| scenario.name()).collect();
         format!("there are {}", all.join(", "))
     })
 }
@@ -46,21 +46,21 @@ fn main() -> ExitCode {
         std::env::temp_dir().join(format!("chatty-powercut-{}", std::process::id()))
     });
     let (mut states, mut failed) = (0, 0);
-    for scene in scenes {
+    for scenario in scenes {
         let begun = Instant::now();
         let (states_wanted, seed, forget) = (args.states, args.seed, args.forget.clone());
-        match explore(&Plan { scenario: scene, states: states_wanted, seed, forget }, &folder) {
+        match explore(&Plan { scenario, states: states_wanted, seed, forget }, &folder) {
             Ok(outcome) => {
                 println!(
                     "{}: {} disks ({} with something unsynced), {} failed; longest start {} ms; {} s",
-                    scene.name(),
+                    scenario.name(),
                     outcome.states,
                     outcome.torn,
                     outcome.failures.len(),
                     outcome.slowest.as_millis(),
                     begun.elapsed().as_secs(),
                 );
-                outcome.failures.iter().take(20).for_each(|why| println!("  {why}"));
+                outcome.failures.iter().take(20).for_each(|reason| println!("  {reason}"));
                 states += outcome.states;
                 failed += outcome.failures.len();
                 if outcome.slowest > START_LIMIT {
@@ -68,8 +68,8 @@ fn main() -> ExitCode {
                     failed += 1;
                 }
             }
-            Err(why) => {
-                println!("{}: cannot be recorded: {why}", scene.name());
+            Err(reason) => {
+                println!("{}: cannot be recorded: {reason}", scenario.name());
                 failed += 1;
             }
         }

@@ -139,8 +139,8 @@ fn main() -> ExitCode {
     match verdict {
         Ok(Verdict::Passed) => ExitCode::SUCCESS,
         Ok(Verdict::Inconclusive | Verdict::Failed) => ExitCode::FAILURE,
-        Err(why) => {
-            eprintln!("chatty-rounds: {why}");
+        Err(reason) => {
+            eprintln!("chatty-rounds: {reason}");
             ExitCode::FAILURE
         }
     }
@@ -197,14 +197,14 @@ fn torture_outside(arguments: &Arguments, torture: &TortureArguments) -> ExitCod
     let base = arguments.folder.clone().unwrap_or_else(|| repository().join("target/torture"));
     let seed = arguments.seed();
     eprintln!("torture, seed {seed}, {} rounds", torture.rounds);
-    let made = make(&base).and_then(|base| {
+    let created = make(&base).and_then(|base| {
         clear_dead_runs(&base)?;
         make(&base.join(format!("{RUN}{}", std::process::id())))
     });
-    let work = match made {
+    let work = match created {
         Ok(work) => work,
-        Err(why) => {
-            eprintln!("chatty-rounds: {why}");
+        Err(reason) => {
+            eprintln!("chatty-rounds: {reason}");
             return ExitCode::FAILURE;
         }
     };
@@ -214,8 +214,8 @@ fn torture_outside(arguments: &Arguments, torture: &TortureArguments) -> ExitCod
         None => vec!["--seed".to_owned(), seed.to_string()],
     };
     let code = inside(&work, &drawn);
-    if let Err(why) = fs::remove_dir_all(&work) {
-        eprintln!("{}: {why}", work.display());
+    if let Err(reason) = fs::remove_dir_all(&work) {
+        eprintln!("{}: {reason}", work.display());
     }
     // A successful run leaves nothing behind. This removes the folder only if it is empty.
     let _ = fs::remove_dir(&base);
@@ -267,13 +267,13 @@ fn torture_inside(
 }
 
 /// Re-executes this program in its own network, mount and PID namespaces.
-fn go_inside(told: &Path) -> ExitCode {
-    inside(told, &[])
+fn go_inside(folder: &Path) -> ExitCode {
+    inside(folder, &[])
 }
 
 /// Re-executes this program in its own network, mount and PID namespaces, which end with it. It
 /// ends with this process, however that ends.
-fn inside(told: &Path, more: &[String]) -> ExitCode {
+fn inside(folder: &Path, more: &[String]) -> ExitCode {
     let ran = std::env::current_exe().and_then(|program| {
         Command::new("setpriv")
             .args(["--pdeathsig", "KILL", "unshare"])
@@ -282,7 +282,7 @@ fn inside(told: &Path, more: &[String]) -> ExitCode {
             .arg(program)
             .args(std::env::args_os().skip(1))
             .args(more)
-            .env(INSIDE, told)
+            .env(INSIDE, folder)
             .status()
     });
     match ran {

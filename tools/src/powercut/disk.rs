@@ -188,16 +188,16 @@ impl Disk {
                 self.now[into].insert(entry.file_name(), Node::Folder(id));
                 self.import(&entry.path(), id)?;
             } else if kind.is_file() {
-                let mut kept = FileState::default();
+                let mut retained = FileState::default();
                 let bytes = fs::read(entry.path())?;
                 for (nth, page) in bytes.chunks(PAGE).enumerate() {
                     if page.iter().any(|byte| *byte != 0) {
-                        kept.synced.write((nth * PAGE) as u64, page);
+                        retained.synced.write((nth * PAGE) as u64, page);
                     }
                 }
-                kept.synced.length = bytes.len() as u64;
-                kept.length = bytes.len() as u64;
-                self.files.push(kept);
+                retained.synced.length = bytes.len() as u64;
+                retained.length = bytes.len() as u64;
+                self.files.push(retained);
                 self.now[into].insert(entry.file_name(), Node::File(self.files.len() - 1));
             }
         }
@@ -237,8 +237,8 @@ impl Disk {
     ///
     /// # Errors
     /// The operation is impossible in this state, so the recording is incomplete.
-    pub fn apply(&mut self, deed: &FileOp) -> Result<(), String> {
-        match deed {
+    pub fn apply(&mut self, op: &FileOp) -> Result<(), String> {
+        match op {
             FileOp::Open { path, empty } => {
                 if self.find(path).is_none() {
                     let (folder, name) = self.split_path(path)?;
@@ -356,12 +356,12 @@ mod tests {
 
     /// All contents of file `a` that a power cut after these operations can leave. `None` means no
     /// file.
-    fn left(deeds: &[FileOp], names: DirectoryDurability) -> BTreeSet<Option<Vec<u8>>> {
+    fn left(ops: &[FileOp], names: DirectoryDurability) -> BTreeSet<Option<Vec<u8>>> {
         let folder =
             std::env::temp_dir().join(format!("chatty-cut-{}-{names:?}", std::process::id()));
         let mut disk = Disk { now: vec![BTreeMap::new()], ..Disk::default() };
         (disk.in_order, disk.synced) = (disk.now.clone(), disk.now.clone());
-        deeds.iter().for_each(|deed| disk.apply(deed).unwrap());
+        ops.iter().for_each(|op| disk.apply(op).unwrap());
         let mut rng = Rng::new(5);
         let found = (0..200).map(|_| {
             let _ = fs::remove_dir_all(&folder);
@@ -376,7 +376,7 @@ mod tests {
     #[test]
     fn synced_data_survives_and_unsynced_sectors_may() {
         let a = || "a".into();
-        let deeds = [
+        let ops = [
             FileOp::Open { path: a(), empty: false },
             FileOp::Write { path: a(), at: Some(0), bytes: b"old".to_vec() },
             FileOp::Sync(a()),
@@ -384,22 +384,22 @@ mod tests {
             FileOp::Write { path: a(), at: Some(0), bytes: b"new".to_vec() },
         ];
         let all = BTreeSet::from([Some(b"old".to_vec()), Some(b"new".to_vec())]);
-        assert_eq!(left(&deeds, DirectoryDurability::InOrder), all);
-        assert_eq!(left(&deeds, DirectoryDurability::Synced), all);
+        assert_eq!(left(&ops, DirectoryDurability::InOrder), all);
+        assert_eq!(left(&ops, DirectoryDurability::Synced), all);
     }
 
     #[test]
     fn name_in_unsynced_folder_may_be_lost() {
-        let deeds = [
+        let ops = [
             FileOp::Open { path: "b".into(), empty: false },
             FileOp::Write { path: "b".into(), at: None, bytes: b"x".to_vec() },
             FileOp::Sync("b".into()),
             FileOp::Rename("b".into(), "a".into()),
         ];
         assert_eq!(
-            left(&deeds, DirectoryDurability::InOrder),
+            left(&ops, DirectoryDurability::InOrder),
             BTreeSet::from([None, Some(b"x".to_vec())])
         );
-        assert_eq!(left(&deeds, DirectoryDurability::Synced), BTreeSet::from([None]));
+        assert_eq!(left(&ops, DirectoryDurability::Synced), BTreeSet::from([None]));
     }
 }

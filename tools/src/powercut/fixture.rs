@@ -52,13 +52,13 @@ impl SingleServerFixture {
 
     /// The fixture in a copied or rebuilt folder, with its server on another port.
     pub fn moved(&self, root: &Path, port: u16) -> Result<Self, String> {
-        let place = Self { root: root.to_owned(), port };
-        for file in [place.server().config(), place.cluster().join("client.toml")] {
+        let fixture = Self { root: root.to_owned(), port };
+        for file in [fixture.server().config(), fixture.cluster().join("client.toml")] {
             let text = fs::read_to_string(&file).map_err(with_path(&file))?;
-            fs::write(&file, text.replace(&self.address(), &place.address()))
+            fs::write(&file, text.replace(&self.address(), &fixture.address()))
                 .map_err(with_path(&file))?;
         }
-        Ok(place)
+        Ok(fixture)
     }
 
     fn address(&self) -> String {

@@ -75,11 +75,11 @@ struct CrashState {
 /// # Errors
 /// The scenario cannot be recorded here.
 pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
-    let (scene, ports) = (plan.scenario, Ports::take());
-    let folder = folder.join(scene.name());
+    let (scenario, ports) = (plan.scenario, Ports::take());
+    let folder = folder.join(scenario.name());
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).map_err(|error| error.to_string())?;
-    let recording = record(scene, &folder, ports.base(), plan.seed)?;
+    let recording = record(scenario, &folder, ports.base(), plan.seed)?;
     let outcome = Mutex::new(Outcome::default());
     let (tell, hear) = sync_channel(usize::from(WORKERS));
     let hear = Mutex::new(hear);
@@ -87,7 +87,7 @@ pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
         for worker in 1..=WORKERS {
             let (hear, outcome, recording, folder) = (&hear, &outcome, &recording, &folder);
             let port = ports.base() + worker;
-            scope.spawn(move || work(scene, recording, folder, port, hear, outcome));
+            scope.spawn(move || work(scenario, recording, folder, port, hear, outcome));
         }
         let cut = cut(&recording, &folder, plan, |left| tell.send(left).is_ok());
         drop(tell);
@@ -105,7 +105,7 @@ pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
 /// most error-prone.
 fn cut_points(recording: &Recording, states: u64, rng: &mut Rng) -> Vec<usize> {
     use trace::FileOp;
-    let plain = |deed: &FileOp| matches!(deed, FileOp::Write { .. } | FileOp::Sync(_));
+    let plain = |op: &FileOp| matches!(op, FileOp::Write { .. } | FileOp::Sync(_));
     let steps = recording.steps.iter().enumerate();
     let rare: Vec<usize> = steps.filter(|(_, s)| !plain(&s.op)).map(|(nth, _)| nth).collect();
     let all = recording.steps.len() as u64 + 1;
@@ -127,15 +127,15 @@ fn cut(
     mut give: impl FnMut(CrashState) -> bool,
 ) -> Result<(), String> {
     let mut rng = Rng::new(plan.seed);
-    let is_forgotten = |deed: &trace::FileOp| match (deed, &plan.forget) {
+    let is_forgotten = |op: &trace::FileOp| match (op, &plan.forget) {
         (trace::FileOp::Sync(path), Some(what)) => path.to_string_lossy().contains(what),
         _ => false,
     };
     let mut disk = recording.before.clone();
     let mut done = 0;
     for (nth, moment) in cut_points(recording, plan.states, &mut rng).into_iter().enumerate() {
-        let deeds = recording.steps[done..moment].iter().map(|step| &step.op);
-        deeds.filter(|deed| !is_forgotten(deed)).try_for_each(|deed| disk.apply(deed))?;
+        let ops = recording.steps[done..moment].iter().map(|step| &step.op);
+        ops.filter(|op| !is_forgotten(op)).try_for_each(|op| disk.apply(op))?;
         done = moment;
         let names = if rng.below(4) == 0 {
             DirectoryDurability::Synced
@@ -155,7 +155,7 @@ fn cut(
 }
 
 fn work(
-    scene: Scenario,
+    scenario: Scenario,
     recording: &Recording,
     folder: &Path,
     port: u16,
@@ -166,9 +166,9 @@ fn work(
         let next = hear.lock().unwrap_or_else(PoisonError::into_inner).recv();
         let Ok(left) = next else { return };
         let root = folder.join(format!("cut-{}", left.nth));
-        let looked = recording.fixture.moved(&root, port).and_then(|place| {
+        let looked = recording.fixture.moved(&root, port).and_then(|fixture| {
             let reported = recording.done.is_some_and(|done| done < left.at);
-            let (lines, took) = recover(scene, &place, reported)?;
+            let (lines, took) = recover(scenario, &fixture, reported)?;
             compare(&recording.lines, left.at, &lines).map(|()| took)
         });
         let mut outcome = outcome.lock().unwrap_or_else(PoisonError::into_inner);
@@ -182,8 +182,8 @@ fn work(
                 }
                 let _ = fs::remove_file(root.with_extension("log"));
             }
-            Err(why) if outcome.failures.len() < DETAILED_FAILURES_MAX => {
-                outcome.failures.push(format!("{} ({}): {why}", left.name, root.display()));
+            Err(reason) if outcome.failures.len() < DETAILED_FAILURES_MAX => {
+                outcome.failures.push(format!("{} ({}): {reason}", left.name, root.display()));
             }
             Err(_) => outcome.failures.push(left.name),
         }
@@ -192,11 +192,11 @@ fn work(
 
 /// Checks that everything acknowledged before `at` exists exactly once, and that nothing exists
 /// that was not sent.
-fn compare(said: &SentMessages, at: f64, found: &[String]) -> Result<(), String> {
+fn compare(sent: &SentMessages, at: f64, found: &[String]) -> Result<(), String> {
     let short = |text: &str| text.chars().take(30).collect::<String>();
     let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
     for text in found {
-        if !said.contains_key(text) {
+        if !sent.contains_key(text) {
             return Err(format!("nobody said {:?}", short(text)));
         }
         let count = counts.entry(text).or_default();
@@ -205,7 +205,7 @@ fn compare(said: &SentMessages, at: f64, found: &[String]) -> Result<(), String>
             return Err(format!("{:?} stands there twice", short(text)));
         }
     }
-    let due = said.iter().filter(|(_, when)| when.is_some_and(|when| when < at));
+    let due = sent.iter().filter(|(_, when)| when.is_some_and(|when| when < at));
     let due: Vec<&String> = due.map(|(text, _)| text).collect();
     let lost: Vec<String> = due
         .iter()
@@ -228,13 +228,13 @@ mod tests {
 
     #[test]
     fn lost_duplicated_and_invented_messages_are_distinguished() {
-        let said = BTreeMap::from([("a".to_owned(), Some(1.0)), ("b".to_owned(), Some(3.0))]);
+        let sent = BTreeMap::from([("a".to_owned(), Some(1.0)), ("b".to_owned(), Some(3.0))]);
         let found =
             |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect::<Vec<_>>();
-        assert_eq!(compare(&said, 2.0, &found(&["a"])), Ok(()));
-        assert_eq!(compare(&said, 2.0, &found(&["b", "a"])), Ok(()));
-        assert!(compare(&said, 2.0, &found(&["b"])).unwrap_err().contains("1 of 1 acknowledged"));
-        assert!(compare(&said, 2.0, &found(&["a", "a"])).unwrap_err().contains("twice"));
-        assert!(compare(&said, 2.0, &found(&["c"])).unwrap_err().contains("nobody said"));
+        assert_eq!(compare(&sent, 2.0, &found(&["a"])), Ok(()));
+        assert_eq!(compare(&sent, 2.0, &found(&["b", "a"])), Ok(()));
+        assert!(compare(&sent, 2.0, &found(&["b"])).unwrap_err().contains("1 of 1 acknowledged"));
+        assert!(compare(&sent, 2.0, &found(&["a", "a"])).unwrap_err().contains("twice"));
+        assert!(compare(&sent, 2.0, &found(&["c"])).unwrap_err().contains("nobody said"));
     }
 }

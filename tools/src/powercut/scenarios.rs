@@ -126,13 +126,13 @@ fn texts(rng: &mut Rng, prefix: &str, count: u64, longest: u64) -> Vec<String> {
 
 /// Sends messages to a room and returns when each was acknowledged.
 fn send(
-    place: &SingleServerFixture,
+    fixture: &SingleServerFixture,
     state: &Path,
     room: &str,
     texts: &[String],
     more: &[&str],
 ) -> Result<SentMessages, String> {
-    let mut command = place.client_command("writer", state);
+    let mut command = fixture.client_command("writer", state);
     command.args(["send", room, "--stdin", "--json", "--level", "stored"]).args(more);
     let mut child = command
         .stdin(Stdio::piped())
@@ -143,43 +143,49 @@ fn send(
     let (mut input, output) = (child.stdin.take().ok_or("no input")?, child.stdout.take());
     let all = texts.join("\n") + "\n";
     let writer = std::thread::spawn(move || input.write_all(all.as_bytes()));
-    let mut said: SentMessages = texts.iter().map(|text| (text.clone(), None)).collect();
+    let mut sent: SentMessages = texts.iter().map(|text| (text.clone(), None)).collect();
     for line in BufReader::new(output.ok_or("no output")?).lines() {
         let at = now();
         let receipt: Value = serde_json::from_str(&line.map_err(failed)?).map_err(failed)?;
         let nth = receipt["line"].as_u64().and_then(|line| usize::try_from(line).ok());
         if let (Some(nth), true) = (nth, receipt["level"].is_string())
-            && let Some(Some(when)) = texts.get(nth - 1).map(|text| said.get_mut(text))
+            && let Some(Some(when)) = texts.get(nth - 1).map(|text| sent.get_mut(text))
         {
             when.get_or_insert(at);
         }
     }
     let _ = writer.join();
     child.wait().map_err(failed)?;
-    if said.values().any(Option::is_none) {
+    if sent.values().any(Option::is_none) {
         return Err("lines were not acknowledged".into());
     }
-    Ok(said)
+    Ok(sent)
 }
 
 /// Marks messages as durable from before the recording.
-fn settled(said: SentMessages) -> SentMessages {
-    said.into_keys().map(|text| (text, Some(0.0))).collect()
+fn settled(sent: SentMessages) -> SentMessages {
+    sent.into_keys().map(|text| (text, Some(0.0))).collect()
 }
 
 /// Records a scenario in a new folder.
 ///
 /// # Errors
 /// A step cannot be performed here.
-pub fn record(scene: Scenario, folder: &Path, port: u16, seed: u64) -> Result<Recording, String> {
-    let place = SingleServerFixture::make(&folder.join("place"), port, scene.needs_fixed_list())?;
+pub fn record(
+    scenario: Scenario,
+    folder: &Path,
+    port: u16,
+    seed: u64,
+) -> Result<Recording, String> {
+    let fixture =
+        SingleServerFixture::make(&folder.join("place"), port, scenario.needs_fixed_list())?;
     let recorder = Recorder {
         log: folder.join("trace"),
         state: folder.join("people"),
         rng: Rng::new(seed),
-        fixture: place,
+        fixture,
     };
-    match scene {
+    match scenario {
         Scenario::Talk | Scenario::FirstStart => recorder.talk(),
         Scenario::Tables => recorder.tables(),
         Scenario::Files => recorder.files(),
@@ -204,10 +210,10 @@ impl Recorder {
     fn used(&mut self, prefix: &str) -> Result<SentMessages, String> {
         let mut server = self.fixture.start(None)?;
         let texts = texts(&mut self.rng, prefix, 60, 9000);
-        let mut said = send(&self.fixture, &self.state, "lobby", &texts, &[])?;
-        said.extend(self.upload(&format!("{prefix}.bin"), 30_000)?);
+        let mut sent = send(&self.fixture, &self.state, "lobby", &texts, &[])?;
+        sent.extend(self.upload(&format!("{prefix}.bin"), 30_000)?);
         server.stop()?;
-        Ok(settled(said))
+        Ok(settled(sent))
     }
 
     /// Uploads a file, and returns when it was reported as replicated.
@@ -233,10 +239,10 @@ impl Recorder {
         talk: impl FnOnce(&mut Self) -> Result<SentMessages, String>,
     ) -> Result<(Vec<Step>, SentMessages), String> {
         let mut server = self.fixture.start(Some(&self.log))?;
-        let said = talk(self)?;
+        let sent = talk(self)?;
         server.signal(end)?;
         server.wait()?;
-        Ok((self.steps()?, said))
+        Ok((self.steps()?, sent))
     }
 
     fn finish(
@@ -256,38 +262,38 @@ impl Recorder {
         for (prefix, end) in
             [("a", Signal::SIGTERM), ("b", Signal::SIGKILL), ("c", Signal::SIGKILL)]
         {
-            let (steps, said) = self.serve(end, |this| {
+            let (steps, sent) = self.serve(end, |this| {
                 // Vary the burst size, to get commits of all sizes.
-                let mut said = BTreeMap::new();
+                let mut sent = BTreeMap::new();
                 for burst in 0..16 {
                     let prefix = format!("{prefix}{burst}.");
                     let count = [1, 2, 40][this.rng.below(3) as usize];
                     let texts = texts(&mut this.rng, &prefix, count, 16_000);
-                    said.extend(send(&this.fixture, &this.state, "lobby", &texts, &[])?);
+                    sent.extend(send(&this.fixture, &this.state, "lobby", &texts, &[])?);
                 }
-                Ok(said)
+                Ok(sent)
             })?;
             all.0.extend(steps);
-            all.1.extend(said);
+            all.1.extend(sent);
         }
         Ok(self.finish(before, all.0, all.1, None))
     }
 
     fn tables(mut self) -> Result<Recording, String> {
         let before = self.begin()?;
-        let (steps, said) = self.serve(Signal::SIGKILL, |this| {
-            let mut said = BTreeMap::new();
+        let (steps, sent) = self.serve(Signal::SIGKILL, |this| {
+            let mut sent = BTreeMap::new();
             // Journals rotate after 64 MB. The filler is not checked after each cut.
             for nth in 0..12 {
                 let fill: Vec<String> =
                     (0..450).map(|line| format!("{nth}.{line} {}", "x".repeat(16_000))).collect();
                 send(&this.fixture, &this.state, "filler", &fill, &[])?;
                 let texts = texts(&mut this.rng, &format!("t{nth}."), 20, 9000);
-                said.extend(send(&this.fixture, &this.state, "lobby", &texts, &[])?);
+                sent.extend(send(&this.fixture, &this.state, "lobby", &texts, &[])?);
             }
-            Ok(said)
+            Ok(sent)
         })?;
-        Ok(self.finish(before, steps, said, None))
+        Ok(self.finish(before, steps, sent, None))
     }
 
     fn files(mut self) -> Result<Recording, String> {
@@ -314,11 +320,11 @@ impl Recorder {
         fs::write(self.fixture.server().data().join("db.damage-noted"), "a test\n")
             .map_err(failed)?;
         let before = self.begin()?;
-        let (steps, said) = self.serve(Signal::SIGKILL, |this| {
+        let (steps, sent) = self.serve(Signal::SIGKILL, |this| {
             let texts = texts(&mut this.rng, "new", 40, 9000);
             send(&this.fixture, &this.state, "lobby", &texts, &[])
         })?;
-        lines.extend(said);
+        lines.extend(sent);
         Ok(self.finish(before, steps, lines, None))
     }
 
@@ -334,25 +340,25 @@ impl Recorder {
         }
         let before = self.begin()?;
         let mut done = None;
-        let (steps, said) = self.serve(Signal::SIGKILL, |this| {
+        let (steps, sent) = self.serve(Signal::SIGKILL, |this| {
             let mut command = purge_command(&this.fixture);
             std::thread::scope(|scope| {
                 let purging = scope.spawn(move || succeed(&mut command).map(|()| now()));
-                let mut said = BTreeMap::new();
+                let mut sent = BTreeMap::new();
                 // The last messages follow the purge.
                 for burst in 0.. {
                     let is_last = purging.is_finished();
                     let texts = texts(&mut this.rng, &format!("p{burst}."), 3, 9000);
-                    said.extend(send(&this.fixture, &this.state, "lobby", &texts, &[])?);
+                    sent.extend(send(&this.fixture, &this.state, "lobby", &texts, &[])?);
                     if is_last {
                         break;
                     }
                 }
                 done = Some(purging.join().map_err(|_| "the purge panicked")??);
-                Ok(said)
+                Ok(sent)
             })
         })?;
-        lines.extend(said);
+        lines.extend(sent);
         Ok(self.finish(before, steps, lines, done))
     }
 
@@ -418,19 +424,20 @@ impl Recorder {
             (0..40).map(|nth| format!("kept {nth} {}", "y".repeat(nth * 90))).collect();
         let mut input = child.stdin.take().ok_or("no input")?;
         let mut lines: SentMessages = texts.iter().map(|text| (text.clone(), None)).collect();
-        let mut kept = 0;
+        let mut retained = 0;
         let mut output = BufReader::new(child.stdout.take().ok_or("no output")?).lines();
         for text in &texts {
             writeln!(input, "{text}").map_err(failed)?;
             let line = output.next().ok_or("the client ended")?.map_err(failed)?;
             let at = now();
-            let told: Value = serde_json::from_str(&line).map_err(failed)?;
-            let upto =
-                told["upto"].as_u64().ok_or_else(|| format!("no word of the outbox: {line}"))?;
-            for text in texts.iter().take(usize::try_from(upto).unwrap_or(0)).skip(kept) {
+            let reported: Value = serde_json::from_str(&line).map_err(failed)?;
+            let upto = reported["upto"]
+                .as_u64()
+                .ok_or_else(|| format!("no word of the outbox: {line}"))?;
+            for text in texts.iter().take(usize::try_from(upto).unwrap_or(0)).skip(retained) {
                 lines.insert(text.clone(), Some(at));
             }
-            kept = usize::try_from(upto).unwrap_or(0);
+            retained = usize::try_from(upto).unwrap_or(0);
         }
         lines.insert("before".into(), Some(0.0));
         kill(pid_of(&child)?, Signal::SIGKILL).map_err(failed)?;
@@ -440,28 +447,28 @@ impl Recorder {
     }
 }
 
-fn outbox_command(place: &SingleServerFixture) -> Command {
-    let mut command = place.client_command("writer", &place.root.join("state"));
+fn outbox_command(fixture: &SingleServerFixture) -> Command {
+    let mut command = fixture.client_command("writer", &fixture.root.join("state"));
     command.args(["send", "lobby", "--stdin", "--json", "--state"]);
-    command.arg(place.root.join("outbox"));
+    command.arg(fixture.root.join("outbox"));
     command
 }
 
-fn purge_command(place: &SingleServerFixture) -> Command {
-    let mut command = place.server_command(&["purge", "--config"]);
-    command.arg(place.server().config());
+fn purge_command(fixture: &SingleServerFixture) -> Command {
+    let mut command = fixture.server_command(&["purge", "--config"]);
+    command.arg(fixture.server().config());
     command
 }
 
-fn check_purged(place: &SingleServerFixture) -> Result<(), String> {
-    let found = Marker::of(DELETED_TEXT).find_in(&place.server().data());
+fn check_purged(fixture: &SingleServerFixture) -> Result<(), String> {
+    let found = Marker::of(DELETED_TEXT).find_in(&fixture.server().data());
     if found.is_empty() { Ok(()) } else { Err(format!("deleted text is left in {found:?}")) }
 }
 
-fn restore_command(place: &SingleServerFixture) -> Command {
-    let mut command = place.server_command(&["restore", "--config"]);
-    command.arg(place.server().config()).arg("--from").arg(place.root.join("backup"));
-    command.arg("--dir").arg(place.cluster());
+fn restore_command(fixture: &SingleServerFixture) -> Command {
+    let mut command = fixture.server_command(&["restore", "--config"]);
+    command.arg(fixture.server().config()).arg("--from").arg(fixture.root.join("backup"));
+    command.arg("--dir").arg(fixture.cluster());
     command
 }
 
@@ -471,11 +478,11 @@ fn restore_command(place: &SingleServerFixture) -> Command {
 /// # Errors
 /// It cannot be recovered.
 pub fn recover(
-    scene: Scenario,
-    place: &SingleServerFixture,
+    scenario: Scenario,
+    fixture: &SingleServerFixture,
     reported: bool,
 ) -> Result<(Vec<String>, Duration), String> {
-    match scene {
+    match scenario {
         Scenario::Talk
         | Scenario::FirstStart
         | Scenario::Tables
@@ -485,30 +492,30 @@ pub fn recover(
         | Scenario::Renew
         | Scenario::Outbox => {}
         // Discard the server's disk too, so that only the backup is left.
-        Scenario::Backup => place.recover_from(&place.root.join("backup"))?,
+        Scenario::Backup => fixture.recover_from(&fixture.root.join("backup"))?,
         Scenario::Restore if reported => {}
         Scenario::Restore => {
             // The command reports an error if the restore had already completed.
-            if let Err(why) = succeed(&mut restore_command(place))
-                && !why.contains("is not empty (db)")
+            if let Err(reason) = succeed(&mut restore_command(fixture))
+                && !reason.contains("is not empty (db)")
             {
-                return Err(why);
+                return Err(reason);
             }
         }
     }
     let begun = std::time::Instant::now();
-    let server = place.start(None)?;
+    let server = fixture.start(None)?;
     let took = begun.elapsed();
-    if scene == Scenario::Outbox {
-        succeed(&mut outbox_command(place))?;
+    if scenario == Scenario::Outbox {
+        succeed(&mut outbox_command(fixture))?;
     }
-    if scene == Scenario::Purge {
+    if scenario == Scenario::Purge {
         if !reported {
-            succeed(&mut purge_command(place))?;
+            succeed(&mut purge_command(fixture))?;
         }
-        check_purged(place)?;
+        check_purged(fixture)?;
     }
-    let lines = place.lobby()?;
+    let lines = fixture.lobby()?;
     drop(server);
     Ok((lines, took))
 }

@@ -82,18 +82,18 @@ pub fn read(log: &[u8], root: &Path) -> Result<Vec<Step>, String> {
     let mut steps = Vec::new();
     for line in log.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
         let line = std::str::from_utf8(line).map_err(|_| "the recording is no text")?;
-        steps.extend(reader.line(line).map_err(|why| explained(&why, line))?);
+        steps.extend(reader.line(line).map_err(|reason| explained(&reason, line))?);
     }
     let mut cut_off: Vec<(f64, String)> = std::mem::take(&mut reader.begun).into_values().collect();
     cut_off.sort_by(|(one, _), (other, _)| one.total_cmp(other));
     for (begun, call) in cut_off {
-        steps.extend(reader.interrupted(begun, &call).map_err(|why| explained(&why, &call))?);
+        steps.extend(reader.interrupted(begun, &call).map_err(|reason| explained(&reason, &call))?);
     }
     Ok(steps)
 }
 
-fn explained(why: &str, line: &str) -> String {
-    format!("{why}: {}", line.chars().take(300).collect::<String>())
+fn explained(reason: &str, line: &str) -> String {
+    format!("{reason}: {}", line.chars().take(300).collect::<String>())
 }
 
 struct Reader<'a> {
@@ -143,8 +143,8 @@ impl Reader<'_> {
             .and_then(|digits| digits.parse().ok())
             .ok_or("a result that is no number")?;
         let (name, arguments) = parts(call)?;
-        let deed = self.parse_op(name, &arguments, number)?;
-        Ok(deed.map(|deed| Step { begun, op: deed }))
+        let op = self.parse_op(name, &arguments, number)?;
+        Ok(op.map(|op| Step { begun, op }))
     }
 
     /// The effect of a call that never returned.
@@ -156,14 +156,14 @@ impl Reader<'_> {
         }
         // For a write this is its byte count. The result of other calls does not matter.
         let whole = arguments.get(2).and_then(|bytes| bytes.parse().ok()).unwrap_or(0);
-        let deed = self.parse_op(name, &arguments, whole)?.and_then(|deed| self.observed(deed));
-        Ok(deed.map(|deed| Step { begun, op: deed }))
+        let op = self.parse_op(name, &arguments, whole)?.and_then(|op| self.observed(op));
+        Ok(op.map(|op| Step { begun, op }))
     }
 
     /// The part of an operation that is visible in the folder.
-    fn observed(&self, mut deed: FileOp) -> Option<FileOp> {
+    fn observed(&self, mut op: FileOp) -> Option<FileOp> {
         let length = |path: &Path| fs::metadata(self.root.join(path)).ok().map(|file| file.len());
-        let is_seen = match &mut deed {
+        let is_seen = match &mut op {
             FileOp::Write { path, at, bytes } => {
                 let file = fs::read(self.root.join(path)).unwrap_or_default();
                 let arrived = arrived(&file, *at, bytes);
@@ -176,7 +176,7 @@ impl Reader<'_> {
             FileOp::Link(_, path) | FileOp::Folder(path) => length(path).is_some(),
             FileOp::Sync(_) => false,
         };
-        is_seen.then_some(deed)
+        is_seen.then_some(op)
     }
 
     fn parse_op(
@@ -186,7 +186,7 @@ impl Reader<'_> {
         result: u64,
     ) -> Result<Option<FileOp>, String> {
         let argument = |nth: usize| all.get(nth).copied().ok_or("too few arguments");
-        let deed = match name {
+        let op = match name {
             "openat" | "open" | "creat" => {
                 let at = usize::from(name == "openat");
                 let path = if at == 1 {
@@ -197,8 +197,11 @@ impl Reader<'_> {
                 let flags = if name == "creat" { "O_CREAT|O_TRUNC" } else { argument(at + 1)? };
                 let file = u32::try_from(result).map_err(|_| "no file")?;
                 self.files.insert(file, (!flags.contains("O_APPEND")).then_some(0));
-                let (made, empty) = (flags.contains("O_CREAT"), flags.contains("O_TRUNC"));
-                (made || empty).then_some(path).flatten().map(|path| FileOp::Open { path, empty })
+                let (created, empty) = (flags.contains("O_CREAT"), flags.contains("O_TRUNC"));
+                (created || empty)
+                    .then_some(path)
+                    .flatten()
+                    .map(|path| FileOp::Open { path, empty })
             }
             // It took effect when it began.
             "close" => None,
@@ -256,7 +259,7 @@ impl Reader<'_> {
                 None => None,
             },
         };
-        Ok(deed)
+        Ok(op)
     }
 
     /// The file of `3</path>`, if it is one of ours.

@@ -191,26 +191,26 @@ impl Fault {
     }
 
     /// Picks the fault's victims and parameters at random.
-    pub fn draw(self, dice: &mut FaultRng) -> Box<dyn FaultInjection> {
+    pub fn draw(self, rng: &mut FaultRng) -> Box<dyn FaultInjection> {
         match self {
-            Self::Kill => Box::new(processes::Kill::draw(dice)),
-            Self::KillAll => Box::new(processes::KillAll::draw(dice)),
-            Self::Stop => Box::new(processes::Stop::draw(dice)),
+            Self::Kill => Box::new(processes::Kill::draw(rng)),
+            Self::KillAll => Box::new(processes::KillAll::draw(rng)),
+            Self::Stop => Box::new(processes::Stop::draw(rng)),
             Self::RollingRestart => Box::new(processes::RollingRestart::default()),
-            Self::CutPair => Box::new(links::Cut::draw_pair(dice)),
-            Self::CutOneWay => Box::new(links::Cut::draw_one_way(dice)),
-            Self::Isolate => Box::new(links::Isolate::draw(dice)),
-            Self::Loss => Box::new(links::Loss::draw(dice)),
-            Self::Narrow => Box::new(links::BandwidthFault::draw(dice)),
-            Self::Far => Box::new(relayed::HighLatency::draw(dice)),
-            Self::Reorder => Box::new(relayed::Reorder::draw(dice)),
-            Self::Wipe => Box::new(disks::Wipe::draw(dice)),
-            Self::Copy => Box::new(disks::DuplicateServer::draw(dice)),
-            Self::Rollback => Box::new(disks::Rollback::draw(dice)),
-            Self::FullDisk => Box::new(disks::FullDisk::draw(dice)),
-            Self::Clock => Box::new(clock::Skew::draw(dice)),
-            Self::Power => Box::new(power::Power::draw(dice)),
-            Self::DeadDisk => Box::new(power::DeadDisk::draw(dice)),
+            Self::CutPair => Box::new(links::Cut::draw_pair(rng)),
+            Self::CutOneWay => Box::new(links::Cut::draw_one_way(rng)),
+            Self::Isolate => Box::new(links::Isolate::draw(rng)),
+            Self::Loss => Box::new(links::Loss::draw(rng)),
+            Self::Narrow => Box::new(links::BandwidthFault::draw(rng)),
+            Self::Far => Box::new(relayed::HighLatency::draw(rng)),
+            Self::Reorder => Box::new(relayed::Reorder::draw(rng)),
+            Self::Wipe => Box::new(disks::Wipe::draw(rng)),
+            Self::Copy => Box::new(disks::DuplicateServer::draw(rng)),
+            Self::Rollback => Box::new(disks::Rollback::draw(rng)),
+            Self::FullDisk => Box::new(disks::FullDisk::draw(rng)),
+            Self::Clock => Box::new(clock::Skew::draw(rng)),
+            Self::Power => Box::new(power::Power::draw(rng)),
+            Self::DeadDisk => Box::new(power::DeadDisk::draw(rng)),
         }
     }
 }
@@ -228,9 +228,9 @@ pub struct FaultRng {
 impl FaultRng {
     /// For this many servers, and faults that last at most this long.
     pub fn new(seed: u64, servers: usize, longest: Duration) -> Self {
-        let mut dice = Self { rng: Rng::new(seed), victims: Vec::new(), servers, longest };
-        dice.victims = dice.shuffled();
-        dice
+        let mut rng = Self { rng: Rng::new(seed), victims: Vec::new(), servers, longest };
+        rng.victims = rng.shuffled();
+        rng
     }
 
     /// How many servers there are.
@@ -301,7 +301,7 @@ pub trait FaultInjection {
     ///
     /// # Errors
     /// What went wrong.
-    fn prepare(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn prepare(&mut self, _context: &mut RoundContext<'_>) -> Result<(), String> {
         Ok(())
     }
 
@@ -309,13 +309,13 @@ pub trait FaultInjection {
     ///
     /// # Errors
     /// What went wrong.
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String>;
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String>;
 
     /// Waits until the fault and its required consequences are visible.
     ///
     /// # Errors
     /// What did not appear.
-    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String>;
+    fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String>;
 
     /// How long it lasts after it has taken effect.
     fn duration(&self) -> Duration;
@@ -324,7 +324,7 @@ pub trait FaultInjection {
     ///
     /// # Errors
     /// What did not heal, or that there is no evidence.
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String>;
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String>;
 
     /// Whether it can be healed only after the other faults.
     fn ends_last(&self) -> bool {

@@ -110,10 +110,10 @@ struct CheckedRound {
 }
 
 impl CheckedRound {
-    fn new(history: History, troubles: Vec<String>) -> Self {
+    fn new(history: History, errors: Vec<String>) -> Self {
         let (Found { violations: broken, exercised: judged }, figures) =
             (evaluate(&history), stats(&history));
-        Self { history, violations: broken, judged, figures, errors: troubles }
+        Self { history, violations: broken, judged, figures, errors }
     }
 
     fn passed(&self) -> bool {

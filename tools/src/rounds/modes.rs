@@ -31,9 +31,8 @@ const LONGEST: Duration = Duration::from_secs(10);
 
 impl Mode {
     fn plan(self, round: u32, options: &Options) -> RoundPlan {
-        let mut dice = FaultRng::new(options.seed ^ (u64::from(round) << 32), SERVERS, LONGEST);
-        let mut one =
-            |fault: Fault| -> Vec<Box<dyn FaultInjection>> { vec![fault.draw(&mut dice)] };
+        let mut rng = FaultRng::new(options.seed ^ (u64::from(round) << 32), SERVERS, LONGEST);
+        let mut one = |fault: Fault| -> Vec<Box<dyn FaultInjection>> { vec![fault.draw(&mut rng)] };
         let (acts, from, to) = match self {
             Self::Kill => (vec![one(Fault::Kill)], 300, 3300),
             Self::All => (vec![one(Fault::KillAll)], 1000, 3000),
@@ -45,7 +44,7 @@ impl Mode {
             founder: round as usize % SERVERS,
             rate: options.rate,
             mix: ClientMix::Plain,
-            lead: dice.millis(from, to),
+            lead: rng.millis(from, to),
             afterwards: AFTERWARDS,
             ends: HealMode::UnderLoad,
             acts,
@@ -86,7 +85,7 @@ pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict,
     let folder = &options.folder;
     let ports = options.port.is_none().then(Ports::take);
     let port = options.port.or(ports.as_ref().map(Ports::base)).unwrap_or_default();
-    let mut stage =
+    let mut testbed =
         Testbed::build(folder, SERVERS, NetworkMode::Loopback(port), Membership::Roster)?;
     let mut earlier = Vec::new();
     let mut table = Table::default();
@@ -94,27 +93,27 @@ pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict,
     let mut verdict = Verdict::Passed;
     for round in 1..=rounds {
         let began = Instant::now();
-        let lived = run_round(&mut stage, mode.plan(round, options))?;
+        let result = run_round(&mut testbed, mode.plan(round, options))?;
         let mut cells = vec![("round", Cell::Text(round.to_string()))];
-        cells.extend(merged(lived.cells.clone()));
-        cells.extend(lived.judged.cells());
-        cells.extend(mode.cells(&lived.judged));
+        cells.extend(merged(result.cells.clone()));
+        cells.extend(result.judged.cells());
+        cells.extend(mode.cells(&result.judged));
         cells.push(("took", Cell::Longest(began.elapsed())));
         table.add(cells);
-        cases.add(&lived.judged.judged);
+        cases.add(&result.judged.judged);
         eprintln!("{}", table.last_row());
-        if !lived.judged.passed() {
+        if !result.judged.passed() {
             verdict = Verdict::Failed;
-            save_artifacts(&folder.join(format!("round-{round}")), &lived, &stage.servers)?;
+            save_artifacts(&folder.join(format!("round-{round}")), &result, &testbed.servers)?;
         }
-        if !lived.judged.errors.is_empty() {
+        if !result.judged.errors.is_empty() {
             eprintln!("the servers did not come to rest: no more rounds");
             break;
         }
-        earlier.extend(lived.timelines);
+        earlier.extend(result.timelines);
     }
     println!("{table}\n{cases}");
-    let lost = reread(&stage, &earlier)?;
+    let lost = reread(&testbed, &earlier)?;
     let messages: usize = earlier.iter().map(|(_, lines)| lines.len()).sum();
     println!(
         "after the last round, the {messages} messages of all rounds are {} on every server",
@@ -129,7 +128,7 @@ pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict,
 
 pub(super) fn partition(cut: Duration, options: &Options) -> Result<Verdict, String> {
     network::create_hosts(SERVERS)?;
-    let mut stage =
+    let mut testbed =
         Testbed::build(&options.folder, SERVERS, NetworkMode::VirtualHosts, Membership::Roster)?;
     let isolate = Isolate::of(vec![2], vec![0, 1], cut);
     eprintln!("all talk; {}", isolate.describe());
@@ -144,8 +143,8 @@ pub(super) fn partition(cut: Duration, options: &Options) -> Result<Verdict, Str
         ends: HealMode::Idle,
         acts: vec![vec![Box::new(isolate)]],
     };
-    let lived = run_round(&mut stage, plan)?;
-    let RoundResult { judged, convergence_time: rest, .. } = &lived;
+    let result = run_round(&mut testbed, plan)?;
+    let RoundResult { judged, convergence_time: rest, .. } = &result;
     println!("{}", partition_table(&judged.history));
     let mut cells = vec![("partition", Cell::Text(format!("{} s", cut.as_secs_f64())))];
     cells.extend(judged.cells());
@@ -160,22 +159,22 @@ pub(super) fn partition(cut: Duration, options: &Options) -> Result<Verdict, Str
     if judged.passed() {
         return Ok(Verdict::Passed);
     }
-    save_artifacts(&options.folder.join("round-1"), &lived, &stage.servers)?;
+    save_artifacts(&options.folder.join("round-1"), &result, &testbed.servers)?;
     Ok(Verdict::Failed)
 }
 
 /// Rereads the timelines of all rounds from every server and describes those that have changed.
 pub(super) fn reread(
-    stage: &Testbed,
+    testbed: &Testbed,
     earlier: &[(Timeline, Vec<SeenMessage>)],
 ) -> Result<Vec<String>, String> {
     let mut lost = Vec::new();
     let timelines: Vec<_> = earlier.iter().map(|(timeline, _)| timeline.clone()).collect();
-    for server in 0..stage.servers.len() {
-        let read = stage.read(server, &timelines)?;
+    for server in 0..testbed.servers.len() {
+        let read = testbed.read(server, &timelines)?;
         for ((timeline, before), now) in earlier.iter().zip(read) {
             if *before != now {
-                let (room, name) = (&timeline.name, stage.name(server));
+                let (room, name) = (&timeline.name, testbed.name(server));
                 let (before, now) = (before.len(), now.len());
                 lost.push(format!("{room} on {name}: {before} messages then, {now} now"));
             }

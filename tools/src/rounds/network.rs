@@ -153,8 +153,8 @@ impl Drop for DropRule {
     fn drop(&mut self) {
         let chain = &self.chain;
         let rules = format!("-D INPUT -j {chain}\n-F {chain}\n-X {chain}\n");
-        if let Err(why) = restore(&self.machine, &rules) {
-            eprintln!("{} stays deaf: {why}", self.machine);
+        if let Err(reason) = restore(&self.machine, &rules) {
+            eprintln!("{} stays deaf: {reason}", self.machine);
         }
     }
 }
@@ -217,9 +217,10 @@ impl Drop for BandwidthLimit {
         for device in
             [format!("-n {machine} qdisc del dev eth0"), format!("qdisc del dev to-{machine}")]
         {
-            if let Err(why) = succeed(Command::new("tc").args(format!("{device} root").split(' ')))
+            if let Err(reason) =
+                succeed(Command::new("tc").args(format!("{device} root").split(' ')))
             {
-                eprintln!("{machine} stays narrow: {why}");
+                eprintln!("{machine} stays narrow: {reason}");
             }
         }
     }
@@ -247,8 +248,9 @@ impl RelayRoute {
 impl Drop for RelayRoute {
     fn drop(&mut self) {
         let Self { machine, to } = self;
-        if let Err(why) = run(&format!("ip -n {machine} route del {to}/32 via {RELAY_ADDRESS}")) {
-            eprintln!("packets of {machine} to {to} still go by the relay: {why}");
+        if let Err(reason) = run(&format!("ip -n {machine} route del {to}/32 via {RELAY_ADDRESS}"))
+        {
+            eprintln!("packets of {machine} to {to} still go by the relay: {reason}");
         }
     }
 }

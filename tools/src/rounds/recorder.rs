@@ -79,8 +79,8 @@ impl Recorder {
     }
 
     /// Records a session's operation or event.
-    pub fn did(&self, session: Session, did: ClientOp) {
-        self.note(OpKind::Client(session, did));
+    pub fn did(&self, session: Session, client_op: ClientOp) {
+        self.note(OpKind::Client(session, client_op));
     }
 
     /// Records something that happened at `at`.
@@ -119,9 +119,9 @@ impl Recorder {
     }
 
     /// Records that a session ended prematurely.
-    pub fn ended(&self, session: Session, why: String) {
+    pub fn ended(&self, session: Session, reason: String) {
         self.did(session, ClientOp::Ended);
-        self.live().ended.insert(session, why);
+        self.live().ended.insert(session, reason);
     }
 
     /// How many acknowledgements have arrived so far.
@@ -133,10 +133,10 @@ impl Recorder {
     /// The sessions that ended prematurely, with the reasons.
     pub fn all_ended(&self) -> Vec<String> {
         let live = self.live();
-        let told = |(session, why): (&Session, &String)| {
-            format!("{}: {why}", live.history.sessions.get(*session).map_or("?", String::as_str))
+        let reported = |(session, reason): (&Session, &String)| {
+            format!("{}: {reason}", live.history.sessions.get(*session).map_or("?", String::as_str))
         };
-        live.ended.iter().map(told).collect()
+        live.ended.iter().map(reported).collect()
     }
 
     /// How many messages are not known to be replicated, over all sessions that have not ended.

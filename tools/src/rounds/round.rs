@@ -73,27 +73,27 @@ pub struct RoundResult {
 }
 
 /// Runs a round.
-pub fn run_round(stage: &mut Testbed, mut plan: RoundPlan) -> Result<RoundResult, String> {
+pub fn run_round(testbed: &mut Testbed, mut plan: RoundPlan) -> Result<RoundResult, String> {
     let began_ms = unix_ms();
     let rooms: Vec<_> = plan.rooms.iter().chain([&plan.activity_room]).cloned().collect();
-    let recorder = Arc::new(Recorder::new(stage.names(), &rooms));
-    let crowd = connect_clients(stage, &plan, recorder.clone())?;
-    crowd.set_phase(Phase::Sending);
-    let mut scene = RoundContext { stage, recorder: &recorder, notes: Vec::new() };
+    let recorder = Arc::new(Recorder::new(testbed.names(), &rooms));
+    let clients = connect_clients(testbed, &plan, recorder.clone())?;
+    clients.set_phase(Phase::Sending);
+    let mut context = RoundContext { stage: testbed, recorder: &recorder, notes: Vec::new() };
     let mut proofs = Vec::new();
     let mut spans = Vec::new();
-    let mut troubles = Vec::new();
+    let mut errors = Vec::new();
     for act in &mut plan.acts {
         // The timing is part of the fault, so it is random rather than awaited.
         std::thread::sleep(plan.lead);
-        match inject_faults(act, &mut scene, plan.ends, &crowd, &mut proofs) {
+        match inject_faults(act, &mut context, plan.ends, &clients, &mut proofs) {
             Ok(span) => spans.push(span),
-            Err(why) => {
-                scene.note(&why);
-                troubles.push(why);
+            Err(reason) => {
+                context.note(&reason);
+                errors.push(reason);
                 // Heal the act's other faults, so that the rest of the round can be checked.
-                for strike in act.iter_mut().filter(|strike| !strike.ends_last()) {
-                    let _ = strike.heal(&mut scene);
+                for injection in act.iter_mut().filter(|injection| !injection.ends_last()) {
+                    let _ = injection.heal(&mut context);
                 }
                 act.clear();
                 break;
@@ -102,88 +102,90 @@ pub fn run_round(stage: &mut Testbed, mut plan: RoundPlan) -> Result<RoundResult
     }
     std::thread::sleep(plan.afterwards);
     if plan.ends == HealMode::UnderLoad {
-        troubles.extend(crowd.wait_turns().err());
+        errors.extend(clients.wait_turns().err());
     }
-    crowd.set_phase(Phase::Quiet);
+    clients.set_phase(Phase::Quiet);
     let quiet = Instant::now();
-    let mut same = scene.stage.converge();
+    let mut same = context.stage.converge();
     let rest = quiet.elapsed();
-    troubles.extend(recorder.all_ended());
-    troubles.extend(crowd.settle().err());
+    errors.extend(recorder.all_ended());
+    errors.extend(clients.settle().err());
     // Messages that were in flight to an unreachable server have now arrived.
-    same = same.and_then(|()| scene.stage.converge());
-    troubles.extend(same.err());
-    scene.note(format!("at rest after {} ms", rest.as_millis()));
-    let (stage, notes) = (scene.stage, scene.notes);
-    let public = rooms.iter().map(|room| Timeline::public(room, stage.accounts()));
-    let all: Vec<_> = public.chain(crowd.conversations()).collect();
-    let timelines = read_all(stage, &all, &recorder, &crowd, &mut troubles);
-    read_states(stage, &plan.activity_room, &recorder, &mut troubles);
-    troubles.extend(crowd.end(stage.watcher()).err());
+    same = same.and_then(|()| context.stage.converge());
+    errors.extend(same.err());
+    context.note(format!("at rest after {} ms", rest.as_millis()));
+    let (testbed, notes) = (context.stage, context.notes);
+    let public = rooms.iter().map(|room| Timeline::public(room, testbed.accounts()));
+    let all: Vec<_> = public.chain(clients.conversations()).collect();
+    let timelines = read_all(testbed, &all, &recorder, &clients, &mut errors);
+    read_states(testbed, &plan.activity_room, &recorder, &mut errors);
+    errors.extend(clients.end(testbed.watcher()).err());
     let history = recorder.history();
     for (act, (from, until)) in plan.acts.iter().zip(spans) {
-        troubles.extend(unanswered(act, &history, from, until));
-        troubles.extend(act.iter().flat_map(|strike| strike.check_history(&history)));
+        errors.extend(unanswered(act, &history, from, until));
+        errors.extend(act.iter().flat_map(|injection| injection.check_history(&history)));
     }
-    troubles.extend(wrong_timestamps(&timelines, began_ms));
-    troubles.extend(rejected_messages(&history));
-    let cells = plan.acts.iter().flatten().flat_map(|strike| strike.cells()).collect();
-    let mut judged = CheckedRound::new(history, troubles);
+    errors.extend(wrong_timestamps(&timelines, began_ms));
+    errors.extend(rejected_messages(&history));
+    let cells = plan.acts.iter().flatten().flat_map(|injection| injection.cells()).collect();
+    let mut judged = CheckedRound::new(history, errors);
     if plan.acts.iter().all(|act| leaves_servers(act)) {
-        let too_long = stalled(&judged, stage.servers.len());
+        let too_long = stalled(&judged, testbed.servers.len());
         judged.errors.extend(too_long);
     }
     Ok(RoundResult { judged, notes, evidence: proofs, timelines, convergence_time: rest, cells })
 }
 
 fn connect_clients(
-    stage: &Testbed,
+    testbed: &Testbed,
     plan: &RoundPlan,
     recorder: Arc<Recorder>,
 ) -> Result<ClientPool, String> {
-    let names = stage.names();
+    let names = testbed.names();
     // Each server has one sender.
     let talkers = u32::try_from(names.len()).unwrap_or(u32::MAX);
     let says_every = Duration::from_secs(1) * talkers / plan.rate.max(1);
     let guests = names.iter().enumerate().flat_map(|(server, name)| {
-        let place = stage.client_runtime(server);
-        clients_for(place, name, &plan.rooms, says_every, plan.mix, stage.accounts())
+        let runtime = testbed.client_runtime(server);
+        clients_for(runtime, name, &plan.rooms, says_every, plan.mix, testbed.accounts())
     });
     // The activity room's founder connects first.
     let order = (0..names.len()).map(|n| (n + plan.founder) % names.len());
-    let comers = order.flat_map(|server| {
+    let actors = order.flat_map(|server| {
         let (name, is_founder) = (&names[server], server == plan.founder);
-        let all = actors_for(name, &plan.activity_room, &plan.rooms, is_founder, stage.accounts());
-        all.into_iter().map(move |comer| (stage.client_runtime(server), comer))
+        let all =
+            actors_for(name, &plan.activity_room, &plan.rooms, is_founder, testbed.accounts());
+        all.into_iter().map(move |actor| (testbed.client_runtime(server), actor))
     });
-    ClientPool::connect(stage.cluster(), recorder, guests.collect(), comers.collect())
+    ClientPool::connect(testbed.cluster(), recorder, guests.collect(), actors.collect())
 }
 
 /// Injects concurrent faults and heals them. Returns when all had taken effect and when the first
 /// was healed.
 fn inject_faults(
     act: &mut [Box<dyn FaultInjection>],
-    scene: &mut RoundContext<'_>,
+    context: &mut RoundContext<'_>,
     ends: HealMode,
-    crowd: &ClientPool,
+    clients: &ClientPool,
     proofs: &mut Vec<String>,
 ) -> Result<(Time, Time), String> {
-    act.iter_mut().try_for_each(|fault| fault.prepare(scene))?;
-    for strike in &mut *act {
-        scene.note(strike.describe());
-        strike.inject(scene)?;
-        strike.wait_for_effect(scene)?;
+    act.iter_mut().try_for_each(|fault| fault.prepare(context))?;
+    for injection in &mut *act {
+        context.note(injection.describe());
+        injection.inject(context)?;
+        injection.wait_for_effect(context)?;
     }
-    let from = scene.recorder.now();
-    std::thread::sleep(act.iter().map(|strike| strike.duration()).max().unwrap_or_default());
-    let until = scene.recorder.now();
+    let from = context.recorder.now();
+    std::thread::sleep(act.iter().map(|injection| injection.duration()).max().unwrap_or_default());
+    let until = context.recorder.now();
     if ends == HealMode::Idle {
-        crowd.set_phase(Phase::Quiet);
+        clients.set_phase(Phase::Quiet);
     }
-    let (last, first): (Vec<_>, Vec<_>) = act.iter_mut().partition(|strike| strike.ends_last());
-    for strike in first.into_iter().chain(last) {
-        let proof = strike.heal(scene)?;
-        scene.note(&proof);
+    let (last, first): (Vec<_>, Vec<_>) =
+        act.iter_mut().partition(|injection| injection.ends_last());
+    for injection in first.into_iter().chain(last) {
+        let proof = injection.heal(context)?;
+        context.note(&proof);
         proofs.push(proof);
     }
     Ok((from, until))
@@ -191,37 +193,37 @@ fn inject_faults(
 
 /// Reads all timelines from all servers.
 fn read_all(
-    stage: &Testbed,
+    testbed: &Testbed,
     all: &[Timeline],
     recorder: &Recorder,
-    crowd: &ClientPool,
-    troubles: &mut Vec<String>,
+    clients: &ClientPool,
+    errors: &mut Vec<String>,
 ) -> Vec<(Timeline, Vec<SeenMessage>)> {
     let mut timelines = Vec::new();
-    for server in 0..stage.servers.len() {
-        match stage.read(server, all) {
+    for server in 0..testbed.servers.len() {
+        match testbed.read(server, all) {
             Ok(read) => {
                 let read: Vec<_> = all.iter().cloned().zip(read).collect();
                 for (timeline, lines) in &read {
                     recorder.note(OpKind::Final(server, timeline.room, lines.clone()));
                 }
                 if timelines.is_empty() {
-                    crowd.wait_shown(&read);
+                    clients.wait_shown(&read);
                     timelines = read;
                 }
             }
-            Err(why) => troubles.push(why),
+            Err(reason) => errors.push(reason),
         }
     }
     timelines
 }
 
 /// Reads the activity room's state, other than its timeline, from all servers.
-fn read_states(stage: &Testbed, square: &str, recorder: &Recorder, troubles: &mut Vec<String>) {
-    for server in 0..stage.servers.len() {
-        match stage.read_state(server, square) {
+fn read_states(testbed: &Testbed, square: &str, recorder: &Recorder, errors: &mut Vec<String>) {
+    for server in 0..testbed.servers.len() {
+        match testbed.read_state(server, square) {
             Ok(state) => recorder.note(OpKind::RoomState(server, RoomId::public(square), state)),
-            Err(why) => troubles.push(why),
+            Err(reason) => errors.push(reason),
         }
     }
 }
@@ -235,20 +237,20 @@ fn unanswered(
     until: Time,
 ) -> Option<String> {
     let span = until.since(from);
-    let majority = matches!(act, [strike] if strike.leaves_majority());
+    let majority = matches!(act, [injection] if injection.leaves_majority());
     if span < ANSWERED_FROM || !majority {
         return None;
     }
-    let mut said = std::collections::BTreeSet::new();
+    let mut sent = std::collections::BTreeSet::new();
     for op in history.ops.iter().filter(|op| from < op.at && op.at < until) {
         match &op.what {
             OpKind::Client(session, ClientOp::Sent { ticket, .. }) => {
-                said.insert((*session, *ticket));
+                sent.insert((*session, *ticket));
             }
             OpKind::Client(
                 session,
                 ClientOp::Answered { ticket, level: Level::Replicated, .. },
-            ) if said.contains(&(*session, *ticket)) => {
+            ) if sent.contains(&(*session, *ticket)) => {
                 return None;
             }
             _ => {}
@@ -262,8 +264,8 @@ fn unanswered(
 
 /// Whether every client can always reach some server.
 fn leaves_servers(act: &[Box<dyn FaultInjection>]) -> bool {
-    let one = matches!(act, [strike] if strike.leaves_majority());
-    one || act.iter().all(|strike| strike.allows_failover())
+    let one = matches!(act, [injection] if injection.leaves_majority());
+    one || act.iter().all(|injection| injection.allows_failover())
 }
 
 /// Reports a client that waited longer than a failover and an acknowledgement should take.
@@ -288,10 +290,12 @@ fn rejected_messages(history: &History) -> Option<String> {
     let mut all = history.ops.iter().filter_map(|op| match &op.what {
         OpKind::Client(
             session,
-            ClientOp::Refused { ticket, why } | ClientOp::Indeterminate { ticket, why },
-        ) if talks(session) => {
-            Some(format!("message {ticket} of {} was not taken: {why}", history.sessions[*session]))
-        }
+            ClientOp::Refused { ticket, why: reason }
+            | ClientOp::Indeterminate { ticket, why: reason },
+        ) if talks(session) => Some(format!(
+            "message {ticket} of {} was not taken: {reason}",
+            history.sessions[*session]
+        )),
         _ => None,
     });
     let first = all.next()?;
@@ -328,18 +332,20 @@ mod tests {
     use super::*;
 
     fn act(faults: &[Fault]) -> Vec<Box<dyn FaultInjection>> {
-        let mut dice = FaultRng::new(1, 3, Duration::from_secs(5));
-        faults.iter().map(|fault| fault.draw(&mut dice)).collect()
+        let mut rng = FaultRng::new(1, 3, Duration::from_secs(5));
+        faults.iter().map(|fault| fault.draw(&mut rng)).collect()
     }
 
     /// A history with one message, sent and acknowledged at these seconds.
-    fn answered(said: u64, told: u64, level: Level) -> History {
-        let op =
-            |s: u64, did| Op { at: Time::from_micros(s * 1_000_000), what: OpKind::Client(0, did) };
+    fn answered(messages: u64, acknowledged_at: u64, level: Level) -> History {
+        let op = |s: u64, client_op| Op {
+            at: Time::from_micros(s * 1_000_000),
+            what: OpKind::Client(0, client_op),
+        };
         let sent = ClientOp::Sent { ticket: 1, room: RoomId::public("lobby") };
         let (mid, key) = (Mid::default(), None);
         let answer = ClientOp::Answered { ticket: 1, mid, key, level, server: 0 };
-        History { ops: vec![op(said, sent), op(told, answer)], ..History::default() }
+        History { ops: vec![op(messages, sent), op(acknowledged_at, answer)], ..History::default() }
     }
 
     #[test]
@@ -374,11 +380,11 @@ mod tests {
         let found = waits(14).expect("a finding");
         assert!(found.contains("14000 ms (talker-s1)"), "{found}");
 
-        let mut dice = FaultRng::new(1, 5, Duration::from_secs(5));
+        let mut rng = FaultRng::new(1, 5, Duration::from_secs(5));
         let isolate = |apart: Vec<Server>| -> Box<dyn FaultInjection> {
             Box::new(Isolate::of(apart, vec![2, 3, 4], Duration::from_secs(5)))
         };
-        let mut stop = || Fault::Stop.draw(&mut dice);
+        let mut stop = || Fault::Stop.draw(&mut rng);
         assert!(leaves_servers(&[isolate(vec![0])]), "every client keeps its server");
         assert!(leaves_servers(&[isolate(vec![0, 1]), stop()]));
         assert!(!leaves_servers(&[isolate(vec![0]), stop()]), "it may be the one that is apart");
@@ -388,8 +394,8 @@ mod tests {
     #[test]
     fn rejected_sender_is_a_finding() {
         let refused = |name: &str| {
-            let why = String::from("no");
-            let what = OpKind::Client(0, ClientOp::Refused { ticket: 7, why });
+            let reason = String::from("no");
+            let what = OpKind::Client(0, ClientOp::Refused { ticket: 7, why: reason });
             let ops = vec![Op { at: Time::default(), what }];
             rejected_messages(&History { sessions: vec![name.into()], ops, ..History::default() })
         };

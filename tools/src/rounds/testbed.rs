@@ -98,23 +98,23 @@ impl Testbed {
             succeed(init.arg("init").arg("--dir").arg(&dir).args(list))?;
         }
         let cluster = Cluster::load(&dir).map_err(|error| error.to_string())?;
-        let places = (0..if on_machines { count } else { 0 })
+        let runtimes = (0..if on_machines { count } else { 0 })
             .map(|server| NetRuntime::in_namespace(&network::client_host(server)));
-        let places = places.collect::<Result<_, _>>()?;
+        let runtimes = runtimes.collect::<Result<_, _>>()?;
         let watcher = NetRuntime::here()?;
-        let mut stage = Self {
+        let mut testbed = Self {
             dir,
             accounts,
             cluster,
             network_mode,
             membership,
             watcher,
-            client_runtimes: places,
+            client_runtimes: runtimes,
             servers,
         };
-        stage.start_all()?;
-        stage.converge()?;
-        Ok(stage)
+        testbed.start_all()?;
+        testbed.converge()?;
+        Ok(testbed)
     }
 
     /// The folder of the cluster.
@@ -178,9 +178,9 @@ impl Testbed {
         let name = self.name(server);
         let addr = self.cluster.address_of(name).map_err(|error| error.to_string())?;
         let cluster = self.cluster.clone();
-        let asked =
+        let requested =
             async move { chatty_client::query::status(&cluster, &addr, STATUS_TIMEOUT).await };
-        self.watcher.run(asked)?.map_err(|why| format!("{name}: {why}"))
+        self.watcher.run(requested)?.map_err(|reason| format!("{name}: {reason}"))
     }
 
     /// The status of all servers.

@@ -105,8 +105,8 @@ pub async fn state(
     chat.leave_cluster().await;
     let members: Vec<(AccountId, String)> = people
         .into_iter()
-        .filter(|person| person.member)
-        .map(|person| (person.account, person.nick))
+        .filter(|user| user.member)
+        .map(|user| (user.account, user.nick))
         .collect();
     Ok(RoomState { topic, members: members.into_iter().collect() })
 }

@@ -83,7 +83,7 @@ impl Torture {
     fn schedule(&self) -> Vec<ScheduledRound> {
         let mut rng = Rng::new(self.seed);
         let mut cards = Vec::new();
-        let mut dealt = Vec::new();
+        let mut scheduled = Vec::new();
         for number in 1..=self.rounds {
             if cards.is_empty() {
                 cards = self.only.map_or_else(|| Fault::ALL.to_vec(), |only| vec![only]);
@@ -98,40 +98,44 @@ impl Torture {
                 faults.extend(second);
             }
             let turn = if ((number - 1) / ROUNDS_PER_CLUSTER).is_multiple_of(2) { 3 } else { 5 };
-            dealt.push(ScheduledRound { number, servers: self.servers.unwrap_or(turn), faults });
+            scheduled.push(ScheduledRound {
+                number,
+                servers: self.servers.unwrap_or(turn),
+                faults,
+            });
         }
-        dealt.retain(|dealt| self.round.is_none_or(|wanted| dealt.number == wanted));
-        dealt
+        scheduled.retain(|scheduled| self.round.is_none_or(|wanted| scheduled.number == wanted));
+        scheduled
     }
 
-    fn plan(&self, dealt: &ScheduledRound) -> RoundPlan {
-        let seed = Rng::new(self.seed ^ (u64::from(dealt.number) << 32)).bits();
-        let mut dice = FaultRng::new(seed, dealt.servers, self.longest);
+    fn plan(&self, scheduled: &ScheduledRound) -> RoundPlan {
+        let seed = Rng::new(self.seed ^ (u64::from(scheduled.number) << 32)).bits();
+        let mut rng = FaultRng::new(seed, scheduled.servers, self.longest);
         let mut strikes: Vec<_> =
-            dealt.faults.iter().map(|fault| (fault.rank(), fault.draw(&mut dice))).collect();
+            scheduled.faults.iter().map(|fault| (fault.rank(), fault.draw(&mut rng))).collect();
         strikes.sort_by_key(|(rank, _)| *rank);
-        let number = dealt.number;
+        let number = scheduled.number;
         RoundPlan {
             rooms: (1..=ROOMS).map(|n| format!("round-{number}-{n}")).collect(),
             activity_room: format!("round-{number}"),
-            founder: number as usize % dealt.servers,
+            founder: number as usize % scheduled.servers,
             rate: self.rate,
             mix: ClientMix::Varied,
-            lead: dice.millis(300, 1000),
+            lead: rng.millis(300, 1000),
             afterwards: AFTERWARDS,
             ends: HealMode::UnderLoad,
-            acts: vec![strikes.into_iter().map(|(_, strike)| strike).collect()],
+            acts: vec![strikes.into_iter().map(|(_, injection)| injection).collect()],
         }
     }
 
     /// The command that replays a round.
-    fn replay_command(&self, dealt: &ScheduledRound) -> String {
+    fn replay_command(&self, scheduled: &ScheduledRound) -> String {
         let Self { rounds, seed, rate, .. } = self;
         let mut command = format!("scripts/torture --rounds {rounds} --seed {seed} --rate {rate}");
         if let Some(only) = self.only {
             let _ = write!(command, " --only {}", only.name());
         }
-        let _ = write!(command, " --servers {} --round {}", dealt.servers, dealt.number);
+        let _ = write!(command, " --servers {} --round {}", scheduled.servers, scheduled.number);
         let _ = write!(command, " --longest {}", self.longest.as_secs());
         command
     }
@@ -143,11 +147,12 @@ impl Torture {
     /// Why no round can be run.
     pub(super) fn run(&self, work: &Path, broken: &Path) -> Result<Verdict, String> {
         let all = self.schedule();
-        let most = all.iter().map(|dealt| dealt.servers).max().ok_or("no round is to be lived")?;
+        let most =
+            all.iter().map(|scheduled| scheduled.servers).max().ok_or("no round is to be lived")?;
         network::create_hosts(most)?;
         let mut run = Run { torture: self, work, broken, stage: None, summary: Summary::default() };
-        for dealt in &all {
-            run.round(dealt)?;
+        for scheduled in &all {
+            run.round(scheduled)?;
         }
         run.retire_cluster()?;
         let Summary { cases, broken, .. } = &run.summary;
@@ -178,33 +183,34 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
-    fn round(&mut self, dealt: &ScheduledRound) -> Result<(), String> {
+    fn round(&mut self, scheduled: &ScheduledRound) -> Result<(), String> {
         let began = Instant::now();
         let over = |stretch: &ReusedCluster| {
-            stretch.servers != dealt.servers
-                || stretch.stage.membership() != dealt.membership()
-                || dealt.number >= stretch.first + ROUNDS_PER_CLUSTER
+            stretch.servers != scheduled.servers
+                || stretch.stage.membership() != scheduled.membership()
+                || scheduled.number >= stretch.first + ROUNDS_PER_CLUSTER
         };
         if self.stage.as_ref().is_some_and(over) {
             self.retire_cluster()?;
         }
         let stretch = match &mut self.stage {
             Some(stretch) => stretch,
-            none => none.insert(self.torture.start_cluster(self.work, dealt)?),
+            none => none.insert(self.torture.start_cluster(self.work, scheduled)?),
         };
-        let plan = self.torture.plan(dealt);
-        let drawn: Vec<_> = plan.acts.iter().flatten().map(|strike| strike.describe()).collect();
+        let plan = self.torture.plan(scheduled);
+        let drawn: Vec<_> =
+            plan.acts.iter().flatten().map(|injection| injection.describe()).collect();
         // Clients that cannot even connect are a finding like any other.
-        let lived = run_round(&mut stretch.stage, plan).unwrap_or_else(RoundResult::failed);
+        let result = run_round(&mut stretch.stage, plan).unwrap_or_else(RoundResult::failed);
         let took = began.elapsed();
-        let RoundResult { judged, evidence: proofs, convergence_time: rest, .. } = &lived;
+        let RoundResult { judged, evidence: proofs, convergence_time: rest, .. } = &result;
         let verdict = if judged.passed() { "kept" } else { "BROKEN" };
         eprintln!(
             "{:>3}/{} {} servers, {}: {}; {}; {} said, {} replicated; at rest after {} ms; longest stall {}; {verdict}, {:.1} s",
-            dealt.number,
+            scheduled.number,
             self.torture.rounds,
-            dealt.servers,
-            dealt.names(),
+            scheduled.servers,
+            scheduled.names(),
             drawn.join("; "),
             proofs.join("; "),
             judged.figures.sent,
@@ -213,40 +219,45 @@ impl Run<'_> {
             judged.longest_stall(),
             took.as_secs_f64(),
         );
-        self.summary.add(dealt, &lived, took);
+        self.summary.add(scheduled, &result, took);
         if judged.passed() {
-            stretch.earlier.extend(lived.timelines);
+            stretch.earlier.extend(result.timelines);
             return Ok(());
         }
-        self.save_failed_round(dealt, &lived)
+        self.save_failed_round(scheduled, &result)
     }
 
     /// Saves a failed round with the servers' disks. The next round gets a new cluster.
     fn save_failed_round(
         &mut self,
-        dealt: &ScheduledRound,
-        lived: &RoundResult,
+        scheduled: &ScheduledRound,
+        result: &RoundResult,
     ) -> Result<(), String> {
-        let Some(ReusedCluster { stage, .. }) = self.stage.take() else { return Ok(()) };
-        let name = format!("seed-{}-round-{}", self.torture.seed, dealt.number);
+        let Some(ReusedCluster { stage: testbed, .. }) = self.stage.take() else { return Ok(()) };
+        let name = format!("seed-{}-round-{}", self.torture.seed, scheduled.number);
         let folder = self.broken.join(name);
         if folder.exists() {
             fs::remove_dir_all(&folder).map_err(with_path(&folder))?;
         }
-        save_artifacts(&folder, lived, &stage.servers)?;
+        save_artifacts(&folder, result, &testbed.servers)?;
         let again = folder.join("again.txt");
-        fs::write(&again, self.torture.replay_command(dealt) + "\n").map_err(with_path(&again))?;
-        let dir = stage.dir().to_owned();
-        drop(stage);
+        fs::write(&again, self.torture.replay_command(scheduled) + "\n")
+            .map_err(with_path(&again))?;
+        let dir = testbed.dir().to_owned();
+        drop(testbed);
         fs::rename(&dir, folder.join("cluster")).map_err(with_path(&dir))?;
-        eprintln!("  kept in {}; again: {}", folder.display(), self.torture.replay_command(dealt));
+        eprintln!(
+            "  kept in {}; again: {}",
+            folder.display(),
+            self.torture.replay_command(scheduled)
+        );
         Ok(())
     }
 
     /// Checks that the messages of all rounds on this cluster are unchanged, then discards it.
     fn retire_cluster(&mut self) -> Result<(), String> {
         let Some(stretch) = &self.stage else { return Ok(()) };
-        let lost = reread(&stretch.stage, &stretch.earlier).unwrap_or_else(|why| vec![why]);
+        let lost = reread(&stretch.stage, &stretch.earlier).unwrap_or_else(|reason| vec![reason]);
         let messages: usize = stretch.earlier.iter().map(|(_, lines)| lines.len()).sum();
         self.summary.read_again += messages;
         if lost.is_empty() {
@@ -254,30 +265,38 @@ impl Run<'_> {
             return Ok(());
         }
         self.summary.broken += 1;
-        let lived = RoundResult::failed(lost.join("\n"));
-        let dealt =
+        let result = RoundResult::failed(lost.join("\n"));
+        let scheduled =
             ScheduledRound { number: stretch.first, servers: stretch.servers, faults: Vec::new() };
         eprintln!("what was said in the rounds from {} on is not as it was", stretch.first);
-        self.save_failed_round(&dealt, &lived)
+        self.save_failed_round(&scheduled, &result)
     }
 }
 
 impl Torture {
-    fn start_cluster(&self, work: &Path, dealt: &ScheduledRound) -> Result<ReusedCluster, String> {
-        let folder = work.join(format!("from-{}", dealt.number));
-        let stage =
-            Testbed::build(&folder, dealt.servers, NetworkMode::VirtualHosts, dealt.membership())?;
-        let (first, servers) = (dealt.number, dealt.servers);
-        Ok(ReusedCluster { stage, first, servers, earlier: Vec::new() })
+    fn start_cluster(
+        &self,
+        work: &Path,
+        scheduled: &ScheduledRound,
+    ) -> Result<ReusedCluster, String> {
+        let folder = work.join(format!("from-{}", scheduled.number));
+        let testbed = Testbed::build(
+            &folder,
+            scheduled.servers,
+            NetworkMode::VirtualHosts,
+            scheduled.membership(),
+        )?;
+        let (first, servers) = (scheduled.number, scheduled.servers);
+        Ok(ReusedCluster { stage: testbed, first, servers, earlier: Vec::new() })
     }
 }
 
 impl RoundResult {
     /// The result of a round that could not be run.
-    fn failed(why: String) -> Self {
+    fn failed(reason: String) -> Self {
         Self {
-            judged: CheckedRound::new(History::default(), vec![why.clone()]),
-            notes: vec![why],
+            judged: CheckedRound::new(History::default(), vec![reason.clone()]),
+            notes: vec![reason],
             evidence: Vec::new(),
             timelines: Vec::new(),
             convergence_time: Duration::ZERO,
@@ -296,8 +315,8 @@ struct Summary {
 }
 
 impl Summary {
-    fn add(&mut self, dealt: &ScheduledRound, lived: &RoundResult, took: Duration) {
-        let judged = &lived.judged;
+    fn add(&mut self, scheduled: &ScheduledRound, result: &RoundResult, took: Duration) {
+        let judged = &result.judged;
         let is_broken = usize::from(!judged.passed());
         self.broken += is_broken;
         self.cases.add(&judged.judged);
@@ -306,9 +325,9 @@ impl Summary {
         let mut row = vec![("broken", Cell::Count(is_broken))];
         row.extend(judged.cells());
         row.push(("longest stall", Cell::Longest(stall)));
-        row.push(("to rest", Cell::Longest(lived.convergence_time)));
+        row.push(("to rest", Cell::Longest(result.convergence_time)));
         row.push(("longest round", Cell::Longest(took)));
-        for (nth, fault) in dealt.faults.iter().enumerate() {
+        for (nth, fault) in scheduled.faults.iter().enumerate() {
             // A round's figures count once.
             let row = if nth == 0 { row.clone() } else { Row::new() };
             self.rounds.push((*fault, nth == 0, row));
@@ -351,15 +370,15 @@ mod tests {
     #[test]
     fn hundred_rounds_cover_every_fault_and_both_cluster_sizes() {
         for seed in 0..20 {
-            let dealt = torture(100, seed).schedule();
+            let scheduled = torture(100, seed).schedule();
             let mut times: BTreeMap<Fault, usize> = BTreeMap::new();
-            for round in &dealt {
+            for round in &scheduled {
                 *times.entry(round.faults[0]).or_default() += 1;
             }
             assert!(Fault::ALL.iter().all(|fault| times[fault] >= 5), "{times:?}");
-            let two = dealt.iter().filter(|round| round.faults.len() == 2).count();
+            let two = scheduled.iter().filter(|round| round.faults.len() == 2).count();
             assert!((15..=55).contains(&two), "{two} rounds have two faults");
-            let five = dealt.iter().filter(|round| round.servers == 5).count();
+            let five = scheduled.iter().filter(|round| round.servers == 5).count();
             assert_eq!(five, 50);
         }
     }
@@ -372,7 +391,7 @@ mod tests {
         assert_eq!(one.schedule(), std::slice::from_ref(among));
         let says = |torture: &Torture| {
             let plan = torture.plan(among);
-            plan.acts.iter().flatten().map(|strike| strike.describe()).collect::<Vec<_>>()
+            plan.acts.iter().flatten().map(|injection| injection.describe()).collect::<Vec<_>>()
         };
         assert_eq!(says(&one), says(&all));
     }

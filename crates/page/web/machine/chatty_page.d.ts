@@ -51,7 +51,7 @@ export class Machine {
     /**
      * Reports that a connection has closed or failed to open.
      */
-    disconnected(now_ms: number, conn: number, why: string): void;
+    disconnected(now_ms: number, conn: number, reason: string): void;
     /**
      * Reports that the tab may be about to close.
      */
@@ -97,7 +97,7 @@ export class Machine {
     /**
      * Reports that the outbox can no longer be saved.
      */
-    unkept(now_ms: number, why: string): void;
+    unkept(now_ms: number, reason: string): void;
     /**
      * Reports that the computer has slept or changed networks.
      */

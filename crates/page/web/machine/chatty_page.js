@@ -94,12 +94,12 @@ export class Machine {
      * Reports that a connection has closed or failed to open.
      * @param {number} now_ms
      * @param {number} conn
-     * @param {string} why
+     * @param {string} reason
      */
-    disconnected(now_ms, conn, why) {
+    disconnected(now_ms, conn, reason) {
         const val2 = +now_ms;
         const val3 = +conn;
-        const ptr0 = passStringToWasm0(why, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
+        const ptr0 = passStringToWasm0(reason, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
         const len0 = WASM_VECTOR_LEN;
         wasm.machine_disconnected(this.__wbg_ptr, val2, val3, ptr0, len0);
     }
@@ -228,11 +228,11 @@ export class Machine {
     /**
      * Reports that the outbox can no longer be saved.
      * @param {number} now_ms
-     * @param {string} why
+     * @param {string} reason
      */
-    unkept(now_ms, why) {
+    unkept(now_ms, reason) {
         const val2 = +now_ms;
-        const ptr0 = passStringToWasm0(why, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
+        const ptr0 = passStringToWasm0(reason, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
         const len0 = WASM_VECTOR_LEN;
         wasm.machine_unkept(this.__wbg_ptr, val2, ptr0, len0);
     }
@@ -302,7 +302,7 @@ function __wbg_get_imports() {
         __wbg___wbindgen_throw_4c88d8bf264fd984: function(arg0, arg1) {
             throw new Error(getStringFromWasm0(arg0, arg1));
         },
-        __wbg_error_4426ea095073d8a0: function(arg0, arg1) {
+        __wbg_error_fa2779dbe8c04f6d: function(arg0, arg1) {
             console.error(getStringFromWasm0(arg0, arg1));
         },
         __wbg_length_186163212ffe79c3: function(arg0) {
@@ -315,10 +315,6 @@ function __wbg_get_imports() {
         },
         __wbg_new_from_slice_b8daf545a41c6aa0: function(arg0, arg1) {
             const ret = new Uint8Array(getArrayU8FromWasm0(arg0, arg1));
-            return ret;
-        },
-        __wbg_normalize_2d352f86793b4b5f: function(arg0, arg1, arg2) {
-            const ret = arg0.normalize(getStringFromWasm0(arg1, arg2));
             return ret;
         },
         __wbg_prototypesetcall_13162965d1fe7aa3: function(arg0, arg1, arg2) {

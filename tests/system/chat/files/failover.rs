@@ -46,7 +46,7 @@ struct Transfer(Child);
 
 impl Transfer {
     fn start(cluster: &TestCluster, server: &str, arguments: &[&str]) -> Self {
-        let mut command = cluster.person("ann").on(server).command(arguments);
+        let mut command = cluster.user("ann").on(server).command(arguments);
         Self(command.stdout(Stdio::piped()).spawn().expect("chatty runs"))
     }
 

@@ -7,15 +7,15 @@ use super::{ROOM, mid};
 fn released_client_reads_current_history(release: Release) {
     let cluster = TestCluster::up(3);
     let Some(released) = release.programs(cluster.folder()) else { return };
-    let ann = cluster.person("ann").on("s1");
-    let bot = cluster.person("bot").with_programs(&released).on("s1");
+    let ann = cluster.user("ann").on("s1");
+    let bot = cluster.user("bot").with_programs(&released).on("s1");
     ann.ok(&["join", ROOM]);
     let tail = bot.tail(ROOM);
-    let mut sender = bot.flow(ROOM);
+    let mut sender = bot.sender(ROOM);
     let line = sender.send_line("spam");
     let spam = mid(&sender.replicated(line).1);
     for conversation in [ROOM, "@bot"] {
-        let [typo, secret] = ["tee", "hunter2"].map(|text| mid(&ann.say(conversation, text)));
+        let [typo, secret] = ["tee", "hunter2"].map(|text| mid(&ann.send(conversation, text)));
         ann.ok(&["edit", conversation, &typo, "tea"]);
         ann.ok(&["delete-message", conversation, &secret]);
         ann.ok(&["react", conversation, &typo, "👍"]);
@@ -31,10 +31,10 @@ fn released_client_reads_current_history(release: Release) {
     assert_eq!(texts(&tail.messages()), ["spam", "tee", "hunter2", "at five", "still here"]);
     for server in ["s2", "s3"] {
         let bot = bot.on(server);
-        bot.reads_soon(ROOM, &["tea", "at five", "still here"]);
+        bot.wait_for_history(ROOM, &["tea", "at five", "still here"]);
         assert_eq!(bot.history("@ann"), ["tea", "at five"], "{server}");
     }
-    let late = cluster.person("late").with_programs(&released);
+    let late = cluster.user("late").with_programs(&released);
     let joined = late.ok(&["join", ROOM, "--last", "10"]);
     assert_eq!(texts(&joined), ["tea", "at five", "still here", ""], "{joined:?}");
 }
@@ -53,18 +53,18 @@ fn changes_wait_for_the_upgrade(release: Release) {
     let cluster = TestCluster::down(3);
     let Some(released) = release.programs(cluster.folder()) else { return };
     let _servers = cluster.start_all_of(&released);
-    let ann = cluster.person("ann").on("s1");
-    let id = mid(&ann.say(ROOM, "tee"));
+    let ann = cluster.user("ann").on("s1");
+    let id = mid(&ann.send(ROOM, "tee"));
     let commands = [
         &["edit", ROOM, &id, "tea"][..],
         &["react", ROOM, &id, "👍"],
         &["send", ROOM, "at five", "--reply-to", &id],
         &["delete-message", ROOM, &id],
     ];
-    let assert_refused = |why: &str| {
+    let assert_refused = |reason: &str| {
         for arguments in commands {
             let error = ann.refused(arguments);
-            assert!(error.contains(why), "{arguments:?}: {error}");
+            assert!(error.contains(reason), "{arguments:?}: {error}");
         }
         assert_eq!(ann.history(ROOM), ["tee"]);
     };

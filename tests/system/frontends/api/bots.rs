@@ -17,7 +17,7 @@ impl Bot {
         let page = fs::read_to_string(repository().join("docs/api.md")).unwrap();
         let block = code_blocks(&page).into_iter().find(|block| block.info == info).unwrap();
         assert!(block.code.lines().count() <= 20);
-        let user = cluster.person("pong");
+        let user = cluster.user("pong");
         user.ok(&["join", "lobby"]);
         let token = user.ok(&["token", "create", "pong"])[0]["token"].as_str().unwrap().to_owned();
         let servers = cluster.names().into_iter().map(|name| cluster.web_address(&name));
@@ -46,7 +46,7 @@ fn answered(user: &TestUser) -> Vec<String> {
 /// Sends pings until the bot has connected and replies.
 fn wait_for_pong(user: &TestUser) {
     eventually("a reply", LONG, || {
-        user.say("lobby", "ping");
+        user.send("lobby", "ping");
         if answered(user).is_empty() { Err("none".into()) } else { Ok(()) }
     });
 }
@@ -55,17 +55,17 @@ fn wait_for_pong(user: &TestUser) {
 fn curl_bot_replies() {
     let cluster = TestCluster::up(1);
     let _bot = Bot::start(&cluster, "sh bot", "bash");
-    wait_for_pong(&cluster.person("ann"));
+    wait_for_pong(&cluster.user("ann"));
 }
 
 #[test]
 fn python_bot_replies_once_to_what_was_sent_while_its_server_was_dead() {
     let cluster = TestCluster::up(3);
     let _bot = Bot::start(&cluster, "python bot", "python3");
-    let ann = cluster.person("ann").on("s3");
+    let ann = cluster.user("ann").on("s3");
     wait_for_pong(&ann);
     cluster.signal("s1", Signal::SIGKILL);
-    let ping = ann.say("lobby", "ping")["mid"].to_string();
+    let ping = ann.send("lobby", "ping")["mid"].to_string();
     let mut replies = eventually("the reply", LONG, || {
         Some(answered(&ann)).filter(|replies| replies.contains(&ping)).ok_or("none".into())
     });

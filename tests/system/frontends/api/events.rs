@@ -19,7 +19,7 @@ fn summary(events: &mut Events) -> Vec<String> {
 #[test]
 fn stream_resumes_on_another_server_after_any_event() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "lobby"]);
     let api = Api::of(&cluster, &ann);
     api.send("lobby", "before the stream");
@@ -47,7 +47,8 @@ fn stream_resumes_on_another_server_after_any_event() {
     let all =
         ["message one", "message two", "edit two", "reaction -", "message three", "message four"];
     for server in ["s2", "s3"] {
-        ann.on(server).reads_soon("lobby", &["before the stream", "one", "two", "three", "four"]);
+        ann.on(server)
+            .wait_for_history("lobby", &["before the stream", "one", "two", "three", "four"]);
         for (seen, id) in ids.iter().enumerate() {
             let mut resumed = api.on(server).events_with("?duration=0", Some(id));
             let mut events = summary(&mut resumed);
@@ -63,26 +64,26 @@ fn stream_resumes_on_another_server_after_any_event() {
 #[test]
 fn stream_follows_memberships_and_ends_when_its_server_stops() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s1"));
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s1"));
     for room in ["lobby", "work"] {
         bob.ok(&["join", room]);
     }
     ann.ok(&["join", "lobby"]);
     let api = Api::of(&cluster, &ann);
     let mut stream = api.events(None);
-    bob.say("work", "not a member yet");
+    bob.send("work", "not a member yet");
     api.ok("PUT /rooms/work/membership");
     api.ok("DELETE /rooms/lobby/membership");
-    bob.say("lobby", "no longer a member");
-    let said = bob.say("work", "welcome");
+    bob.send("lobby", "no longer a member");
+    let sent = bob.send("work", "welcome");
     assert_eq!(text(&stream.expect("message")), "welcome");
-    bob.ok(&["delete-message", "work", said["mid"].as_str().unwrap()]);
-    assert_eq!(stream.expect("delete")["mid"], said["mid"]);
+    bob.ok(&["delete-message", "work", sent["mid"].as_str().unwrap()]);
+    assert_eq!(stream.expect("delete")["mid"], sent["mid"]);
 
     cluster.signal("s1", Signal::SIGTERM);
     assert_eq!(stream.expect("end")["code"], "not-ready");
     assert_eq!(stream.next(), None);
-    bob.on("s2").say("work", "meanwhile");
+    bob.on("s2").send("work", "meanwhile");
     let mut resumed = api.on("s3").events(Some(&stream.last_id));
     assert_eq!(text(&resumed.expect("message")), "meanwhile");
 }
@@ -91,14 +92,14 @@ fn stream_follows_memberships_and_ends_when_its_server_stops() {
 fn slow_reader_is_told_where_to_read_what_it_missed() {
     const COUNT: usize = 150;
     let cluster = TestCluster::up(1);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     ann.ok(&["join", "lobby"]);
     let api = Api::of(&cluster, &ann);
     let mut stream = api.events(None);
     let start = stream.last_id.clone();
     // Each control character takes six bytes in JSON, so these overflow every buffer.
     let padding = "\u{1}".repeat(16_000);
-    let mut sender = ann.flow("lobby");
+    let mut sender = ann.sender("lobby");
     let last = (0..COUNT).map(|n| sender.send_line(&format!("{n} {padding}"))).last().unwrap();
     sender.replicated(last);
 

@@ -28,7 +28,7 @@ fn responses(api: &Api<'_>, room: &str, message: &Value) -> Vec<String> {
 #[test]
 fn private_room_looks_like_a_missing_one_to_outsiders_and_former_members() {
     let cluster = TestCluster::up(1);
-    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.person(nick));
+    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.user(nick));
     ann.ok(&["join", "Secret-Den"]);
     bob.ok(&["join", "secret-den"]);
     ann.ok(&["room", "secret-den", "--private"]);

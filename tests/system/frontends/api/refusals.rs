@@ -9,9 +9,9 @@ use super::{LOBBY, path_of};
 #[test]
 fn bad_requests_get_a_status_a_code_and_a_reason() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     bob.ok(&["join", "lobby"]);
-    let theirs = path_of(&bob.say("lobby", "mine"));
+    let theirs = path_of(&bob.send("lobby", "mine"));
     let (api, post) = (Api::of(&cluster, &ann), format!("POST {LOBBY}"));
 
     let mut anonymous = api.clone();
@@ -67,7 +67,7 @@ fn bad_requests_get_a_status_a_code_and_a_reason() {
 #[test]
 fn rate_limit_spans_requests_and_tokens() {
     let cluster = TestCluster::up_with(1, &[("# session_rate = 1000", "session_rate = 20")]);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let [api, other] = [(); 2].map(|()| Api::of(&cluster, &ann));
     let responses = [&api, &other].into_iter().cycle().take(200).map(|api| api.call("GET /me"));
     let refused = { responses }.find(|response| response.status != 200).expect("a refusal");

@@ -107,7 +107,7 @@ fn upload_continues_without_starting_over_when_its_server_is_killed() {
         assert!(same_bytes(saved, File::open(&file).expect("the original")));
     }
     assert_eq!(ann.evaluate("Math.min(...sent.map((url) => url.split('/').at(-1)))"), PIECES / 2);
-    let cid = cluster.person("cid").on("s3");
+    let cid = cluster.user("cid").on("s3");
     assert_eq!(cid.history(ROOM), ["[file: log.pdf, 4.2 MB] The anchor log"]);
     cid.assert_downloads(ROOM, &mid_of(&cid, 0), &file);
 }
@@ -116,19 +116,19 @@ fn upload_continues_without_starting_over_when_its_server_is_killed() {
 fn upload_continues_after_a_reload_and_cancelling_deletes_its_message() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
-    let [kept, cancelled] = ["kept.bin", "cancelled.bin"]
+    let [retained, cancelled] = ["kept.bin", "cancelled.bin"]
         .map(|name| random_file(cluster.folder(), name, PIECES * PIECE_BYTES as u64));
     let ann = browser.open("ann", &cluster.web_address("s1"));
     ann.join_as_guest("ann");
-    upload_half(&cluster, &ann, &kept);
+    upload_half(&cluster, &ann, &retained);
     ann.reload();
     ann.wait_for_selector("[aria-label='Download kept.bin']");
-    let bob = cluster.person("bob");
-    bob.assert_downloads(ROOM, &mid_of(&bob, 0), &kept);
+    let bob = cluster.user("bob");
+    bob.assert_downloads(ROOM, &mid_of(&bob, 0), &retained);
 
     upload_half(&cluster, &ann, &cancelled);
     ann.click("Cancel upload");
-    bob.reads_soon(ROOM, &["[file: kept.bin, 4.2 MB]"]);
+    bob.wait_for_history(ROOM, &["[file: kept.bin, 4.2 MB]"]);
     cluster.wait_for_files("s1", 1);
 }
 
@@ -149,7 +149,7 @@ fn photo_arrives_upright_without_its_location_and_is_shown_from_another_server()
     cluster.signal("s2", Signal::SIGKILL);
     bob.click("View deck.jpg");
     assert_eq!(image_size(&bob, ".viewer img"), [800, 1200]);
-    let cid = cluster.person("cid").on("s3");
+    let cid = cluster.user("cid").on("s3");
     let stored = cid.download(ROOM, &mid_of(&cid, 0));
     for mark in [LOCATION, b"Exif"] {
         assert!(!stored.windows(mark.len()).any(|bytes| bytes == mark));

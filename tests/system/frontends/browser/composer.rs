@@ -32,7 +32,7 @@ fn composer_masks_passwords_and_confirms_long_paste() {
     ann.fill("Message to lobby", &"word ".repeat(14_000));
     ann.press("Enter");
     ann.wait_for_text("will be sent as 5 messages");
-    let bob = cluster.person("bob");
+    let bob = cluster.user("bob");
     assert_eq!(bob.history(ROOM), ["Good evening."]);
     ann.press("Enter");
     eventually("the paste arrives", LONG, || match bob.history(ROOM).len() {

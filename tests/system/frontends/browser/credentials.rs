@@ -1,6 +1,6 @@
 //! Webhooks and API tokens in the web app's settings.
 
-use chatty_tests::{Browser, LONG, TestCluster, http_request};
+use chatty_tests::{Browser, TestCluster, http_request};
 
 /// Sends a request to an `http://` URL, and returns the response's status.
 #[track_caller]

@@ -14,7 +14,7 @@ fn banner(page: &Page<'_>) -> Option<String> {
 fn only_the_owner_sees_a_problem_and_only_while_it_lasts() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
-    let owner = cluster.person("ann").on("s1");
+    let owner = cluster.user("ann").on("s1");
     owner.ok(&["own", &cluster.owner_link()]);
     registers(&cluster, &owner);
     let [ann, bob] = ["ann", "bob"].map(|name| browser.open(name, &cluster.web_address("s1")));

@@ -54,7 +54,7 @@ fn owner_names_chat_invites_to_private_room_and_revokes_link() {
 fn link_keeps_address_after_failover_and_applies_after_login() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
-    let eve = cluster.person("eve");
+    let eve = cluster.user("eve");
     registers(&cluster, &eve);
     let ann = browser.open("ann", &cluster.web_address("s1"));
     ann.join_as_guest("ann");

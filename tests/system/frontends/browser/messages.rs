@@ -25,7 +25,7 @@ fn act(page: &Page<'_>, text: &str, button: &str) {
 fn messages_are_changed_found_and_linked_while_a_server_is_killed() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
-    let cid = cluster.person("cid").on("s3");
+    let cid = cluster.user("cid").on("s3");
     registers(&cluster, &cid);
     let ann = browser.open("ann", &cluster.web_address("s1"));
     ann.join_as_guest("ann");
@@ -65,7 +65,7 @@ fn messages_are_changed_found_and_linked_while_a_server_is_killed() {
     bob.click("Delete…");
     bob.click("Delete");
     ann.wait_until("the password is gone", |screen| !screen.contains("hunter2"));
-    cid.reads_soon(ROOM, &["The **winch** slips", "Use gear two", "That works"]);
+    cid.wait_for_history(ROOM, &["The **winch** slips", "Use gear two", "That works"]);
 
     bob.evaluate(RECORD_COPIES);
     act(&bob, "winch", "More actions");
@@ -73,7 +73,7 @@ fn messages_are_changed_found_and_linked_while_a_server_is_killed() {
     let link = bob.evaluate("copied").as_str().expect("a link").to_owned();
     let later: String = (1..=LATER_MESSAGES).map(|n| format!("Entry {n}.\n")).collect();
     assert!(cid.run_with_input(&["send", ROOM, "--stdin"], later.as_bytes()).status.success());
-    cid.say(ROOM, &link);
+    cid.send(ROOM, &link);
     let target = format!("{}.target", message("winch"));
 
     // The link names another server's address, but opens in the same tab.

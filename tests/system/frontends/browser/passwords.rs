@@ -20,10 +20,10 @@ fn shows_password_offer(page: &Page<'_>) -> bool {
 fn password_reset_by_owner_is_attributed_in_old_browser() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
-    let (address, owner) = (cluster.web_address("s1"), cluster.person("ann"));
+    let (address, owner) = (cluster.web_address("s1"), cluster.user("ann"));
     owner.ok(&["own", &cluster.owner_link()]);
     registers(&cluster, &owner);
-    registers(&cluster, &cluster.person("Zoë"));
+    registers(&cluster, &cluster.user("Zoë"));
     let [ann, old] = [("ann", "ann"), ("old", "Zoë")].map(|(profile, name)| {
         let page = browser.open(profile, &address);
         page.log_in(name, PASSWORD);
@@ -68,7 +68,7 @@ fn password_reset_by_owner_is_attributed_in_old_browser() {
 fn reset_link_works_while_logged_in_to_invite_only_chat() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
-    let owner = cluster.person("ann");
+    let owner = cluster.user("ann");
     owner.ok(&["own", &cluster.owner_link()]);
     registers(&cluster, &owner);
     let tab = browser.open("ann", &cluster.web_address("s1"));
@@ -78,13 +78,13 @@ fn reset_link_works_while_logged_in_to_invite_only_chat() {
     tab.wait_for_text("▏");
 
     let dir = cluster.dir();
-    let made = cluster.run_server_command(&[
+    let created = cluster.run_server_command(&[
         "reset-password",
         "ann",
         "--dir",
         dir.to_str().expect("a path"),
     ]);
-    let links = String::from_utf8_lossy(&made.stdout);
+    let links = String::from_utf8_lossy(&created.stdout);
     let link = links.lines().find(|link| link.starts_with("http")).expect("a link for browsers");
     let page = browser.open("ann", link);
     sets_password(&page, NEW_PASSWORD);
@@ -128,7 +128,7 @@ fn guest_is_offered_password_and_warned_before_logout() {
 fn registered_name_in_new_browser_offers_login() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
-    let bob = cluster.person("bob");
+    let bob = cluster.user("bob");
     registers(&cluster, &bob);
     let page = browser.open("bob", &cluster.web_address("s1"));
     page.fill("Choose a nickname", "Bob");

@@ -37,7 +37,7 @@ fn rooms_are_created_by_name_and_only_public_ones_are_listed() {
     bob.click("Join tea-time");
     bob.wait_for_text("▏Message tea-time\n");
 
-    cluster.person("cid").ok(&["group", "bob", "--name", "crew"]);
+    cluster.user("cid").ok(&["group", "bob", "--name", "crew"]);
     bob.click("crew private New");
     bob.wait_for_text("▏Message crew\n");
 }

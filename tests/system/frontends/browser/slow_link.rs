@@ -144,7 +144,7 @@ fn reads_on_a_slow_line(servers: usize, span: Duration) -> Option<i64> {
     let (cluster, line) = behind_a_line(servers);
     let names = cluster.names();
     let (others, last) = (&names[servers / 2], &names[servers - 1]);
-    let mut bob = cluster.person("bob").on(others).flow(ROOM);
+    let mut bob = cluster.user("bob").on(others).sender(ROOM);
     let ann = browser.open("ann", &cluster.web_address("s1"));
     ann.join_as_guest("ann");
     turn(&ann, "true");
@@ -152,11 +152,11 @@ fn reads_on_a_slow_line(servers: usize, span: Duration) -> Option<i64> {
 
     line.rate.store(BYTES, Ordering::Relaxed);
     let (began, before) = (Instant::now(), more());
-    let mut said = 0;
+    let mut sent = 0;
     while began.elapsed() < span {
         let carried = line.carried.load(Ordering::Relaxed);
-        bob.send_line(&format!("{said} {}", "word ".repeat(1600)));
-        said += 1;
+        bob.send_line(&format!("{sent} {}", "word ".repeat(1600)));
+        sent += 1;
         eventually("the line carries on", LONG, || {
             let now = line.carried.load(Ordering::Relaxed);
             if now - carried >= 2 * BYTES { Ok(()) } else { Err(format!("{now} bytes so far")) }
@@ -166,8 +166,8 @@ fn reads_on_a_slow_line(servers: usize, span: Duration) -> Option<i64> {
     turn(&ann, "false");
     line.rate.store(0, Ordering::Relaxed);
     assert!(bob.finish().success());
-    ann.wait_for_text(&format!("bob {} word", said - 1));
-    assert_eq!(reads_back(&ann), said);
+    ann.wait_for_text(&format!("bob {} word", sent - 1));
+    assert_eq!(reads_back(&ann), sent);
     assert_eq!(line.sockets.load(Ordering::Relaxed), 1, "she was cut off, and came again");
     Some(cost)
 }

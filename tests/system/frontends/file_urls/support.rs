@@ -28,7 +28,7 @@ pub struct User<'a> {
 impl<'a> User<'a> {
     pub fn new(cluster: &'a TestCluster, nick: &str, device: &str) -> Self {
         let identity = cluster.folder().join(format!("{nick}-{device}.account"));
-        Self { cluster, program: cluster.person(nick).on("s1"), identity }
+        Self { cluster, program: cluster.user(nick).on("s1"), identity }
     }
 
     /// A new user who has joined a room.

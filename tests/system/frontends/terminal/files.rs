@@ -10,8 +10,8 @@ use super::{leave, opened};
 #[test]
 fn upload_outlives_its_server_and_is_saved_without_overwriting() {
     let cluster = TestCluster::up(3);
-    let ann = opened(&cluster.person("ann").on("s1"));
-    let bob = opened(&cluster.person("bob").on("s2"));
+    let ann = opened(&cluster.user("ann").on("s1"));
+    let bob = opened(&cluster.user("bob").on("s2"));
     let file = random_file(cluster.folder(), "sea chart.bin", 3_000_000);
     let folder = cluster.folder().display();
     cluster.wait_converged();
@@ -31,7 +31,7 @@ fn upload_outlives_its_server_and_is_saved_without_overwriting() {
     leave(ann);
 
     let other = random_file(cluster.folder(), "later.bin", 10);
-    cluster.person("cid").on("s2").upload("lobby", &other);
+    cluster.user("cid").on("s2").upload("lobby", &other);
     bob.wait_for_text("[file: later.bin, 10 B]");
     bob.wait_for_text("[file: sea chart.bin, 3 MB] for tonight");
     bob.wait_for_absence("  upload");
@@ -53,8 +53,8 @@ fn upload_outlives_its_server_and_is_saved_without_overwriting() {
 #[test]
 fn plain_mode_refuses_cancels_uploads_and_saves() {
     let cluster = TestCluster::up(3);
-    let person = cluster.person("ann").on("s1");
-    let ann = Terminal::run(&person.command(&["--plain"]));
+    let user = cluster.user("ann").on("s1");
+    let ann = Terminal::run(&user.command(&["--plain"]));
     ann.wait_for_text("Now in #lobby.");
     let folder = cluster.folder().display();
     let huge = fs::File::create(cluster.folder().join("huge.bin")).unwrap();
@@ -74,7 +74,7 @@ fn plain_mode_refuses_cancels_uploads_and_saves() {
     cluster.ok(&["start", "s2"]);
     ann.send(&format!("/upload {folder}/a.bin"));
     ann.wait_for_text("Uploaded a.bin.");
-    person.reads_soon("lobby", &["[file: a.bin, 1 kB]"]);
+    user.wait_for_history("lobby", &["[file: a.bin, 1 kB]"]);
     ann.send(&format!("/save {folder}/copy.bin"));
     ann.wait_for_text("Saved");
     assert!(fs::read(cluster.folder().join("copy.bin")).unwrap() == fs::read(file).unwrap());

@@ -18,9 +18,9 @@ fn edit_reaction_reply_and_deletion_reach_others_while_a_server_is_killed() {
     let cluster = TestCluster::up(3);
     let [ann, bob] = [("ann", "s1"), ("bob", "s2")].map(|(nick, server)| {
         // A guest would be offered a password, in a note that the selection would stop at.
-        let person = cluster.person(nick).on(server);
-        assert!(person.run_with_input(&["register"], b"correct horse").status.success());
-        opened(&person)
+        let user = cluster.user(nick).on(server);
+        assert!(user.run_with_input(&["register"], b"correct horse").status.success());
+        opened(&user)
     });
     let both_see = |text: &str| [&ann, &bob].map(|session| session.wait_for_text(text));
     bob.type_text("Who has the **anchor** watch?");
@@ -76,7 +76,7 @@ fn edit_reaction_reply_and_deletion_reach_others_while_a_server_is_killed() {
     bob.press("Escape");
     bob.wait_for_text("from eight.");
     leave(ann);
-    let history = cluster.person("cyn").on("s2").history("lobby");
+    let history = cluster.user("cyn").on("s2").history("lobby");
     let expected = ["Who has the **anchor** watch?", "I do, from eight.", "With cid 🎉", "Good."];
     assert_eq!(history.iter().map(|text| text.trim_end()).collect::<Vec<_>>(), expected);
 }
@@ -84,10 +84,10 @@ fn edit_reaction_reply_and_deletion_reach_others_while_a_server_is_killed() {
 #[test]
 fn cancelled_edit_restores_the_draft_and_an_edit_is_never_a_command() {
     let cluster = TestCluster::up(1);
-    let person = cluster.person("ann");
-    let ann = opened(&person);
+    let user = cluster.user("ann");
+    let ann = opened(&user);
     ann.send("Good evening.");
-    person.reads_soon("lobby", &["Good evening."]);
+    user.wait_for_history("lobby", &["Good evening."]);
     ann.type_text("Half a sentence");
     let start_edit = || {
         ann.press("M-s");
@@ -108,14 +108,14 @@ fn cancelled_edit_restores_the_draft_and_an_edit_is_never_a_command() {
 #[test]
 fn search_result_opens_in_old_history_and_end_returns_to_the_newest() {
     let cluster = TestCluster::up(1);
-    let bob = cluster.person("bob");
-    let mut flow = bob.flow("lobby");
+    let bob = cluster.user("bob");
+    let mut sender = bob.sender("lobby");
     for number in 0..200 {
         let topic = if number == 20 { "about the Café" } else { "" };
-        flow.send_line(&format!("message {number}. {topic}"));
+        sender.send_line(&format!("message {number}. {topic}"));
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
-    let ann = opened(&cluster.person("ann"));
+    assert!(sender.finish().success(), "{}", sender.stderr());
+    let ann = opened(&cluster.user("ann"));
     ann.wait_for_text("message 199.");
     ann.press("C-s");
     ann.send("cafe");

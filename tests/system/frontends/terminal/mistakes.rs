@@ -2,14 +2,14 @@
 
 use super::*;
 
-fn rooms(person: &TestUser) -> Vec<String> {
-    person.ok(&["rooms"]).iter().filter_map(|room| room["room"].as_str().map(Into::into)).collect()
+fn rooms(user: &TestUser) -> Vec<String> {
+    user.ok(&["rooms"]).iter().filter_map(|room| room["room"].as_str().map(Into::into)).collect()
 }
 
 #[test]
 fn long_paste_requires_second_enter() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (opened(&cluster.person("ann")), cluster.person("bob"));
+    let (ann, bob) = (opened(&cluster.user("ann")), cluster.user("bob"));
     let paste = format!("{}\nthe end", "word ".repeat(14_000));
     ann.paste(&paste);
     ann.press("Enter");
@@ -25,9 +25,9 @@ fn long_paste_requires_second_enter() {
 #[test]
 fn lone_hashtag_and_lone_mention_are_messages() {
     let cluster = TestCluster::up(1);
-    let eve = cluster.person("eve");
+    let eve = cluster.user("eve");
     eve.ok(&["join", "lobby"]);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     ann.send("#hashtag");
     ann.send("@eve");
     leave(ann);
@@ -38,25 +38,25 @@ fn lone_hashtag_and_lone_mention_are_messages() {
 #[test]
 fn jump_dialog_confirms_room_creation() {
     let cluster = TestCluster::up(1);
-    let person = cluster.person("ann");
-    let ann = opened(&person);
+    let user = cluster.user("ann");
+    let ann = opened(&user);
     ann.press("C-k");
     ann.send("gal");
     ann.wait_for_text("Press Enter to join or create #gal");
     ann.send("ley");
     ann.wait_for_text("Press Enter to join or create #galley");
-    assert_eq!(rooms(&person), ["lobby"]);
+    assert_eq!(rooms(&user), ["lobby"]);
     ann.press("Enter");
     ann.wait_for_text("Created the room galley");
-    assert_eq!(rooms(&person), ["galley", "lobby"]);
+    assert_eq!(rooms(&user), ["galley", "lobby"]);
 }
 
 #[test]
 fn jump_dialog_completes_unjoined_room() {
     let cluster = TestCluster::up(1);
-    let bob = cluster.person("bob");
+    let bob = cluster.user("bob");
     bob.ok(&["join", "galley"]);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     ann.press("C-k");
     ann.type_text("gal");
     ann.wait_for_text("› join #galley");
@@ -68,7 +68,7 @@ fn jump_dialog_completes_unjoined_room() {
 #[test]
 fn password_after_irc_command_is_neither_shown_nor_recalled() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     ann.send("Good evening.");
     for (command, error) in
         [("/identify", "Unknown command /identify"), ("/register", "Type your name")]

@@ -6,11 +6,11 @@ use super::{LOBBY, account_in, count, device};
 
 /// Opens two devices for one user, both with everything read and the first room selected.
 #[track_caller]
-fn two_devices(cluster: &TestCluster, person: &TestUser, rooms: [&str; 2]) -> [Terminal; 2] {
-    let account = account_in(cluster, person, &rooms);
+fn two_devices(cluster: &TestCluster, user: &TestUser, rooms: [&str; 2]) -> [Terminal; 2] {
+    let account = account_in(cluster, user, &rooms);
     let copy = format!("{account}-copy");
     std::fs::copy(&account, &copy).expect("the account is kept");
-    let devices = [device(&person.on("s1"), &account), device(&person.on("s2"), &copy)];
+    let devices = [device(&user.on("s1"), &account), device(&user.on("s2"), &copy)];
     for device in &devices {
         device.wait_for_unread(rooms[1], "");
         device.press("M-1");
@@ -21,25 +21,25 @@ fn two_devices(cluster: &TestCluster, person: &TestUser, rooms: [&str; 2]) -> [T
 
 /// Sends `count` messages that each span several rows: `line 1 of many words …`.
 #[track_caller]
-fn says_much(person: &TestUser, room: &str, count: usize) {
-    let mut flow = person.flow(room);
+fn send_long_messages(user: &TestUser, room: &str, count: usize) {
+    let mut sender = user.sender(room);
     for nth in 1..=count {
-        flow.send_line(&format!("line {nth} {}", "of many words ".repeat(8)));
+        sender.send_line(&format!("line {nth} {}", "of many words ".repeat(8)));
     }
-    assert!(flow.finish().success(), "{}", flow.stderr());
+    assert!(sender.finish().success(), "{}", sender.stderr());
 }
 
 #[test]
 fn two_devices_agree_on_unread_counts_and_show_each_message_once() {
     let cluster = TestCluster::up(2);
-    let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob"));
     let devices = two_devices(&cluster, &bob, ["lobby", "work"]);
-    ann.say("work", "bob, are you there?");
+    ann.send("work", "bob, are you there?");
     devices.iter().for_each(|device| device.wait_for_unread("work", "@1"));
 
     devices.iter().for_each(|device| device.send("ok"));
-    ann.reads_soon("lobby", &["ok", "ok"]);
-    ann.say("lobby", "Good.");
+    ann.wait_for_history("lobby", &["ok", "ok"]);
+    ann.send("lobby", "Good.");
     for device in &devices {
         device.wait_for_text("Good."); // implies all earlier messages from s1
         device.wait_until("ok stands there twice", |screen| count(screen, "ok") == 2);
@@ -53,45 +53,45 @@ fn two_devices_agree_on_unread_counts_and_show_each_message_once() {
 #[test]
 fn mute_syncs_between_devices_and_mentions_override_it() {
     let cluster = TestCluster::up(2);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     let [here, there] = two_devices(&cluster, &bob, ["lobby", "work"]);
-    ann.say("work", "Good evening.");
+    ann.send("work", "Good evening.");
     there.wait_for_unread("work", "1");
     here.send("/mute work");
     there.wait_for_unread("work", "");
-    ann.say("work", "bob, are you there?");
+    ann.send("work", "bob, are you there?");
     there.wait_for_unread("work", "@1");
 }
 
 #[test]
 fn mention_in_other_room_rings_bell() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     let account = account_in(&cluster, &bob, &["lobby", "work"]);
     let bob = device(&bob, &account);
     bob.wait_for_unread("work", "");
     bob.press("M-1");
     bob.wait_for_text(LOBBY);
     for news in ["1", "2"] {
-        ann.say("work", "Good evening.");
+        ann.send("work", "Good evening.");
         bob.wait_for_unread("work", news);
     }
     // A bell for the first message would have rung before the second was counted.
     assert!(!bob.has_rung());
-    ann.say("work", "bob, are you there?");
+    ann.send("work", "bob, are you there?");
     bob.wait_for_bell();
 }
 
 #[test]
 fn ignored_users_cause_no_unreads_and_keywords_notify() {
     let cluster = TestCluster::up(2);
-    let (ann, cyn) = (cluster.person("ann"), cluster.person("cyn"));
-    let [here, there] = two_devices(&cluster, &cluster.person("bob"), ["lobby", "work"]);
-    ann.say("work", "bob, is there soup?");
+    let (ann, cyn) = (cluster.user("ann"), cluster.user("cyn"));
+    let [here, there] = two_devices(&cluster, &cluster.user("bob"), ["lobby", "work"]);
+    ann.send("work", "bob, is there soup?");
     there.wait_for_unread("work", "@1");
     here.send("/ignore ann");
     there.wait_for_unread("work", "");
-    cyn.say("work", "There is soup.");
+    cyn.send("work", "There is soup.");
     there.wait_for_unread("work", "1");
     here.send("/highlight soup");
     there.wait_for_unread("work", "@1");
@@ -100,7 +100,7 @@ fn ignored_users_cause_no_unreads_and_keywords_notify() {
 #[test]
 fn new_device_counts_unreads_after_full_restart() {
     let cluster = TestCluster::up(2);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
     let account = account_in(&cluster, &bob, &["galley", "lobby", "work"]);
     cluster.wait_converged(); // or ann's server would not know bob
     for (room, line) in [
@@ -110,7 +110,7 @@ fn new_device_counts_unreads_after_full_restart() {
         ("lobby", "Is anybody here?"),
         ("work", "bob, are you there?"),
     ] {
-        ann.say(room, line);
+        ann.send(room, line);
     }
     ann.ok(&["dm", "bob", "psst"]);
     cluster.ok(&["down"]);
@@ -126,9 +126,9 @@ fn new_device_counts_unreads_after_full_restart() {
 #[test]
 fn room_with_many_unreads_leads_to_first_unread() {
     let cluster = TestCluster::up(1);
-    let bob = cluster.person("bob");
+    let bob = cluster.user("bob");
     let account = account_in(&cluster, &bob, &["lobby", "work"]);
-    says_much(&cluster.person("ann"), "work", 80);
+    send_long_messages(&cluster.user("ann"), "work", 80);
     let bob = device(&bob, &account);
     bob.wait_for_text("Message work"); // the room with unread messages
     bob.wait_for_text("unread messages above, Alt-U to jump");
@@ -140,9 +140,9 @@ fn room_with_many_unreads_leads_to_first_unread() {
 #[test]
 fn switching_rooms_resets_scroll_position() {
     let cluster = TestCluster::up(1);
-    let bob = cluster.person("bob");
+    let bob = cluster.user("bob");
     let account = account_in(&cluster, &bob, &["lobby", "work"]);
-    says_much(&cluster.person("ann"), "work", 2);
+    send_long_messages(&cluster.user("ann"), "work", 2);
     let bob = device(&bob, &account);
     bob.wait_for_text("  line 2 of many");
     bob.press("S-Up"); // part of the last message is off screen
@@ -161,10 +161,10 @@ mod long {
         #[test]
         fn read_state_syncs_between_devices_within_a_second() {
             let cluster = TestCluster::up(2);
-            let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+            let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
             let [here, there] = two_devices(&cluster, &bob, ["lobby", "work"]);
             let takes = || {
-                ann.say("work", "bob, are you there?");
+                ann.send("work", "bob, are you there?");
                 here.wait_for_unread("work", "@1");
                 there.wait_for_unread("work", "@1");
                 let read = Instant::now();

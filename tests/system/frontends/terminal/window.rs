@@ -15,7 +15,7 @@ fn has_colours(painted: &str) -> bool {
 #[test]
 fn help_fits_narrow_window_and_next_key_is_typed() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     ann.send("/help");
     ann.wait_for_text("/join ROOM ");
     ann.resize(40, 20);
@@ -27,9 +27,9 @@ fn help_fits_narrow_window_and_next_key_is_typed() {
 #[test]
 fn tab_cycles_through_matching_nicks() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     for nick in ["ben", "bob"] {
-        cluster.person(nick).say("lobby", &format!("I am {nick}."));
+        cluster.user(nick).send("lobby", &format!("I am {nick}."));
     }
     ann.wait_for_text("I am bob.");
     ann.type_text("b");
@@ -43,7 +43,7 @@ fn tab_cycles_through_matching_nicks() {
 fn ctrl_d_and_double_ctrl_c_exit_cleanly() {
     let cluster = TestCluster::up(1);
     for keys in [["C-d"].as_slice(), &["C-c", "C-c"]] {
-        let ann = opened(&cluster.person("ann"));
+        let ann = opened(&cluster.user("ann"));
         keys.iter().for_each(|key| ann.press(key));
         ann.assert_clean_exit();
     }
@@ -52,7 +52,7 @@ fn ctrl_d_and_double_ctrl_c_exit_cleanly() {
 #[test]
 fn second_quit_stops_waiting_for_server() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     cluster.ok(&["down"]);
     ann.send("Is anybody here?");
     ann.wait_until("the session ends", |screen| {
@@ -67,7 +67,7 @@ fn second_quit_stops_waiting_for_server() {
 #[test]
 fn ctrl_z_suspends_and_fg_resumes() {
     let cluster = TestCluster::up(1);
-    let ann = Terminal::with_jobs(&cluster.person("ann"));
+    let ann = Terminal::with_jobs(&cluster.user("ann"));
     ann.wait_for_text(LOBBY);
     ann.type_text("Good ");
     ann.press("C-z");
@@ -76,25 +76,25 @@ fn ctrl_z_suspends_and_fg_resumes() {
     ann.wait_for_text("▏Good");
     ann.send("evening.");
     leave(ann);
-    assert_eq!(cluster.person("bob").history("lobby"), ["Good evening."]);
+    assert_eq!(cluster.user("bob").history("lobby"), ["Good evening."]);
 }
 
 /// Depends on the release profile: with overflow checks, crossterm panics on these.
 #[test]
 fn reports_with_zero_coordinate_do_not_end_session() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     // A click in two encodings, and a cursor position.
     ann.type_text("\x1b[<0;0;5M\x1b[32;5;0M\x1b[0;0R");
     ann.send("Good evening.");
     leave(ann);
-    assert_eq!(cluster.person("bob").history("lobby"), ["Good evening."]);
+    assert_eq!(cluster.user("bob").history("lobby"), ["Good evening."]);
 }
 
 #[test]
 fn deleting_flag_emoji_leaves_no_artifacts() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     ann.type_text("x🇩🇪🇩🇪");
     ann.wait_for_text("x🇩🇪🇩🇪");
     ann.press("BSpace");
@@ -108,7 +108,7 @@ fn deleting_flag_emoji_leaves_no_artifacts() {
 fn signal_ends_session_and_restores_terminal() {
     let cluster = TestCluster::up(1);
     for signal in [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP] {
-        let ann = opened(&cluster.person("ann"));
+        let ann = opened(&cluster.user("ann"));
         ann.signal(signal);
         ann.assert_clean_exit();
     }
@@ -117,7 +117,7 @@ fn signal_ends_session_and_restores_terminal() {
 #[test]
 fn password_is_masked_and_not_recalled() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     ann.send("Good evening.");
     ann.type_text("/register ann correct horse");
     ann.wait_for_text("▏/register ann •••••••••••••");
@@ -133,7 +133,7 @@ fn password_is_masked_and_not_recalled() {
 #[test]
 fn megabyte_paste_can_be_cleared() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     // If handled as keys, the three Ctrl-C characters would quit.
     ann.paste(&format!("{}\u{3}\u{3}\u{3}\nthe end", "word ".repeat(200_000)));
     ann.wait_for_text("▏the end");
@@ -141,15 +141,15 @@ fn megabyte_paste_can_be_cleared() {
     ann.wait_for_text(LOBBY);
     ann.send("That was long.");
     leave(ann);
-    assert_eq!(cluster.person("bob").history("lobby"), ["That was long."]);
+    assert_eq!(cluster.user("bob").history("lobby"), ["That was long."]);
 }
 
 #[test]
 fn colors_can_be_disabled() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     assert!(has_colours(&ann.screen_with_colors()));
-    let mut wants_none = cluster.person("bob").command(&[]);
+    let mut wants_none = cluster.user("bob").command(&[]);
     wants_none.env("NO_COLOR", "1");
     let bob = Terminal::run(&wants_none);
     bob.wait_for_text(LOBBY);
@@ -159,11 +159,11 @@ fn colors_can_be_disabled() {
 #[test]
 fn works_in_40_columns_and_resize_keeps_input() {
     let cluster = TestCluster::up(1);
-    let ann = opened(&cluster.person("ann"));
+    let ann = opened(&cluster.user("ann"));
     ann.type_text("This is too long for a narrow window.");
     ann.resize(40, 20);
     ann.wait_for_text("▏This is too long for a narrow\n ▏window.");
-    cluster.person("bob").say("lobby", "Good evening.");
+    cluster.user("bob").send("lobby", "Good evening.");
     ann.wait_for_text("\n   Good evening.\n");
     ann.resize(60, 20);
     ann.resize(112, 24);
@@ -171,5 +171,5 @@ fn works_in_40_columns_and_resize_keeps_input() {
     ann.press("Enter");
     leave(ann);
     let lines = ["Good evening.", "This is too long for a narrow window."];
-    assert_eq!(cluster.person("bob").history("lobby"), lines);
+    assert_eq!(cluster.user("bob").history("lobby"), lines);
 }

@@ -56,10 +56,10 @@ fn push_opens_its_message_with_the_tab_closed_and_its_server_dead() {
     test.cluster.wait_converged();
     test.servers[0].kill().unwrap();
 
-    let bob = test.cluster.person("bob").on("s2");
-    bob.say("lobby", "@ann tea is ready");
+    let bob = test.cluster.user("bob").on("s2");
+    bob.send("lobby", "@ann tea is ready");
     // These move the message out of the first page.
-    let mut later = bob.flow("lobby");
+    let mut later = bob.sender("lobby");
     for nth in 0..60 {
         later.send_line(&format!("{nth} cups"));
     }
@@ -79,7 +79,7 @@ fn push_replaces_an_open_tabs_notification_and_stops_after_logout() {
     let laptop = open(&test, &browser, "laptop");
     join_and_register(&laptop);
     laptop.evaluate("void (document.hasFocus = () => false)");
-    let bob = test.cluster.person("bob");
+    let bob = test.cluster.user("bob");
     bob.ok(&["dm", "ann", "call me"]);
     let from_tab = only_notification(&browser, "laptop", "call me");
     assert_eq!(from_tab["renotify"], true);
@@ -103,7 +103,7 @@ fn push_replaces_an_open_tabs_notification_and_stops_after_logout() {
     // Unlike reading the screen, waiting for an element survives the reload.
     laptop.wait_for_selector("main.login");
     for nth in 1..=2 {
-        bob.say("lobby", "anyone?");
+        bob.send("lobby", "anyone?");
         assert_eq!(test.wait_for("/accept/phone", nth)["payload"]["body"], "anyone?");
     }
     assert_eq!(test.requests_to("/accept/laptop").len(), 1);

@@ -21,7 +21,7 @@ fn use_released_app(page: Page<'_>, cluster: &TestCluster) {
     page.press("Escape");
     page.click_selector(".box textarea");
     page.send("Sent before.");
-    cluster.person("bob").reads_soon(ROOM, &["Sent before."]);
+    cluster.user("bob").wait_for_history(ROOM, &["Sent before."]);
 
     cluster.server("s1").stop_background();
     page.send("Not sent yet.");
@@ -49,7 +49,7 @@ fn login_draft_unsent_message_and_settings_survive_an_upgrade() {
     let page = browser.open("ann", &cluster.web_address("s1"));
 
     page.wait_for_text("ann Not sent yet.\n▏Half a sen\n");
-    cluster.person("bob").reads_soon(ROOM, &["Sent before.", "Not sent yet."]);
+    cluster.user("bob").wait_for_history(ROOM, &["Sent before.", "Not sent yet."]);
     let history = cluster.history("s1", ROOM);
     assert_eq!(history[0]["account"], history[1]["account"]);
     page.click_selector("role=button[name=/profile and settings/]");

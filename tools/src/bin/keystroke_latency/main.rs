@@ -70,8 +70,8 @@ fn main() -> ExitCode {
                     code = ExitCode::FAILURE;
                 }
             }
-            Err(why) => {
-                eprintln!("chatty-keys: {why}");
+            Err(reason) => {
+                eprintln!("chatty-keys: {reason}");
                 return ExitCode::FAILURE;
             }
         }
@@ -129,7 +129,7 @@ mod tests {
     fn p99_ignores_one_outlier_in_a_hundred() {
         let mut times = vec![Duration::from_millis(1); 99];
         times.push(Duration::from_secs(1));
-        let told = [50, 99, 100].map(|percent| percentile(&times, percent).as_millis());
-        assert_eq!(told, [1, 1, 1000]);
+        let reported = [50, 99, 100].map(|percent| percentile(&times, percent).as_millis());
+        assert_eq!(reported, [1, 1, 1000]);
     }
 }

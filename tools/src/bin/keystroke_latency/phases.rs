@@ -97,8 +97,8 @@ impl Rig {
     fn new(sizes: Sizes, seed: u64) -> Result<Self, String> {
         let cluster = TestCluster::up(3);
         let folder = cluster.dir();
-        let servers = Cluster::load(&folder).map_err(|why| why.to_string())?;
-        let runtime = Runtime::new().map_err(|why| why.to_string())?;
+        let servers = Cluster::load(&folder).map_err(|reason| reason.to_string())?;
+        let runtime = Runtime::new().map_err(|reason| reason.to_string())?;
         let identity = cluster.folder().join("typist.identity");
         eprintln!(
             "filling {} rooms, one of them with {} lines and {} people",
@@ -107,7 +107,7 @@ impl Rig {
         runtime.block_on(population::fill(&servers, sizes, &identity))?;
         let watcher = Watcher::start(&runtime, &servers)?;
         let identity = identity.to_string_lossy();
-        let client = cluster.person(TYPIST).on("s1").command(&["--identity", &identity]);
+        let client = cluster.user(TYPIST).on("s1").command(&["--identity", &identity]);
         let window = Window::open(&client)?;
         Ok(Self { window, typist: Typist::new(seed), watcher, runtime, sizes, servers, cluster })
     }
@@ -122,7 +122,7 @@ impl Rig {
             self.window.press(&format!("{CLEAR_ALL}/join {ROOM}\r"))?;
             let lines = |screen: &vt100::Screen| first_line(&screen.contents()).map(drop);
             match self.window.wait_for("the lines of the room", Duration::from_secs(2), lines) {
-                Err(why) if began.elapsed() > TIMEOUT => return Err(why),
+                Err(reason) if began.elapsed() > TIMEOUT => return Err(reason),
                 Err(_) => {}
                 Ok(()) => return self.window.press(CLEAR_ALL),
             }
@@ -136,7 +136,8 @@ impl Rig {
             let server = self.watcher.current_server(&self.runtime)?;
             let process = self.cluster.pid(&server);
             let row = AFTER_DEATH.min(keys - times.len());
-            let dies = || kill(process, Signal::SIGKILL).map_err(|why| format!("{server}: {why}"));
+            let dies =
+                || kill(process, Signal::SIGKILL).map_err(|reason| format!("{server}: {reason}"));
             times.extend(self.typist.type_row(&mut self.window, row, dies)?);
             if self.watcher.current_server(&self.runtime)? == server {
                 return Err(format!("chatty is at {server}, which is dead"));
@@ -165,7 +166,7 @@ impl Rig {
             };
             match self.window.wait_for("older lines", REPEAT_AFTER, older) {
                 Ok(now) => (back, moved) = (now, Instant::now()),
-                Err(why) if moved.elapsed() > STUCK => return Err(why),
+                Err(reason) if moved.elapsed() > STUCK => return Err(reason),
                 Err(_) => {}
             }
             if half.is_none() && back >= wanted / 2 {

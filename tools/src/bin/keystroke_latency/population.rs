@@ -68,7 +68,7 @@ async fn connect(cluster: &Cluster, nick: &str, identity: IdentityAt) -> Result<
         Options { nick: Some(nick.into()), identity, patience: TIMEOUT, ..Options::default() };
     // Their events are not needed.
     let (chat, _) =
-        Chat::connect(cluster, options).await.map_err(|why| format!("{nick}: {why}"))?;
+        Chat::connect(cluster, options).await.map_err(|reason| format!("{nick}: {reason}"))?;
     Ok(chat)
 }
 
@@ -77,25 +77,25 @@ pub async fn fill(cluster: &Cluster, sizes: Sizes, typist: &Path) -> Result<(), 
     let (next, turns) = (Arc::new(AtomicU64::new(1)), Arc::new(Semaphore::new(AT_ONCE)));
     let mut people = JoinSet::new();
     for nth in 0..sizes.people {
-        let turn = turns.clone().acquire_owned().await.map_err(|why| why.to_string())?;
+        let turn = turns.clone().acquire_owned().await.map_err(|reason| reason.to_string())?;
         let (cluster, next) = (cluster.clone(), next.clone());
         people.spawn(async move {
-            let lived = populate_as_user(&cluster, sizes, nth, &next).await;
+            let result = populate_as_user(&cluster, sizes, nth, &next).await;
             drop(turn);
-            lived
+            result
         });
-        while let Some(lived) = people.try_join_next() {
-            lived.map_err(|why| why.to_string())??;
+        while let Some(result) = people.try_join_next() {
+            result.map_err(|reason| reason.to_string())??;
         }
     }
-    while let Some(lived) = people.join_next().await {
-        lived.map_err(|why| why.to_string())??;
+    while let Some(result) = people.join_next().await {
+        result.map_err(|reason| reason.to_string())??;
     }
     let rooms: Vec<String> = sizes.others().chain([ROOM.to_owned()]).collect();
     for rooms in rooms.chunks(ROOMS_AT_ONCE) {
         let chat = connect(cluster, TYPIST, IdentityAt::File(typist.into())).await?;
         for room in rooms {
-            chat.join(room, 0).await.map_err(|why| format!("{room}: {why}"))?;
+            chat.join(room, 0).await.map_err(|reason| format!("{room}: {reason}"))?;
         }
         chat.leave_cluster().await;
     }
@@ -110,7 +110,7 @@ async fn populate_as_user(
     next: &AtomicU64,
 ) -> Result<(), String> {
     let nick = format!("p{nth:05}");
-    let failed = |why: chatty_client::Failure| format!("{nick}: {why}");
+    let failed = |reason: chatty_client::Failure| format!("{nick}: {reason}");
     let chat = connect(cluster, &nick, IdentityAt::Nowhere).await?;
     for room in sizes.others().skip(nth).step_by(sizes.people) {
         chat.send(&room, "hello").await.map_err(failed)?;
@@ -137,7 +137,7 @@ async fn count(cluster: &Cluster, sizes: Sizes) -> Result<(), String> {
     let chat = connect(cluster, "counter", IdentityAt::Nowhere).await?;
     let began = Instant::now();
     loop {
-        let rooms = chat.rooms().await.map_err(|why| why.to_string())?;
+        let rooms = chat.rooms().await.map_err(|reason| reason.to_string())?;
         let lines = rooms.iter().find(|room| room.name == ROOM).map_or(0, |room| room.messages);
         if lines == sizes.lines && rooms.len() == sizes.rooms {
             chat.leave_cluster().await;
@@ -175,11 +175,11 @@ impl BackgroundTraffic {
     pub fn end(self, runtime: &Runtime) -> Result<(), String> {
         self.is_over.store(true, Ordering::Relaxed);
         let seconds = self.began.elapsed().as_secs_f64();
-        let mut said = 0;
+        let mut sent = 0;
         for talker in self.talkers {
-            said += runtime.block_on(talker).map_err(|why| why.to_string())??;
+            sent += runtime.block_on(talker).map_err(|reason| reason.to_string())??;
         }
-        let rate = f64::from(said) / seconds;
+        let rate = f64::from(sent) / seconds;
         if rate < f64::from(RATE) * 0.9 {
             return Err(format!("only {rate:.0} lines a second were said, and not {RATE}"));
         }
@@ -190,15 +190,15 @@ impl BackgroundTraffic {
 /// Sends a message on each tick and returns how many were sent.
 async fn talk(chat: Chat, next: Arc<AtomicU64>, is_over: Arc<AtomicBool>) -> Result<u32, String> {
     let mut turns = interval(Duration::from_secs(1) * TALKERS / RATE);
-    let mut said = 0;
+    let mut sent = 0;
     while !is_over.load(Ordering::Relaxed) {
         turns.tick().await;
         let (to, text) = (Target::Room(ROOM.into()), line(next.fetch_add(1, Ordering::Relaxed)));
-        chat.submit(to, &text, Level::Stored).await.map_err(|why| why.to_string())?;
-        said += 1;
+        chat.submit(to, &text, Level::Stored).await.map_err(|reason| reason.to_string())?;
+        sent += 1;
     }
     chat.leave_cluster().await;
-    Ok(said)
+    Ok(sent)
 }
 
 /// Reports which server the typist is attached to.
@@ -214,8 +214,9 @@ impl Watcher {
     pub fn current_server(&self, runtime: &Runtime) -> Result<String, String> {
         let began = Instant::now();
         loop {
-            let person = runtime.block_on(self.0.person(TYPIST)).map_err(|why| why.to_string())?;
-            match person.servers.as_slice() {
+            let user =
+                runtime.block_on(self.0.user(TYPIST)).map_err(|reason| reason.to_string())?;
+            match user.servers.as_slice() {
                 [server] => return Ok(server.to_string()),
                 servers if began.elapsed() > TIMEOUT => {
                     return Err(format!("{TYPIST} is at {} servers", servers.len()));

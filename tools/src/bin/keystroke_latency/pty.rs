@@ -69,11 +69,12 @@ impl SharedScreen {
 impl Window {
     /// Runs a command of `chatty` in a new window.
     pub fn open(client: &Command) -> Result<Self, String> {
-        let failed = |what: &str, why: &dyn std::fmt::Display| format!("{what}: {why}");
+        let failed = |what: &str, reason: &dyn std::fmt::Display| format!("{what}: {reason}");
         let size = Winsize { ws_row: ROWS, ws_col: COLUMNS, ws_xpixel: 0, ws_ypixel: 0 };
-        let pty = openpty(&size, None).map_err(|why| failed("no pseudo-terminal", &why))?;
+        let pty = openpty(&size, None).map_err(|reason| failed("no pseudo-terminal", &reason))?;
         // Unlike the originals, the copies are not inherited by child processes.
-        let copy = |of: &OwnedFd| of.try_clone().map_err(|why| failed("a pseudo-terminal", &why));
+        let copy =
+            |of: &OwnedFd| of.try_clone().map_err(|reason| failed("a pseudo-terminal", &reason));
         let (keys, drawn) = (copy(&pty.master)?, copy(&pty.master)?);
         let (input, output, errors) = (copy(&pty.slave)?, copy(&pty.slave)?, copy(&pty.slave)?);
         drop(pty);
@@ -88,7 +89,7 @@ impl Window {
             .stdin(Stdio::from(input))
             .stdout(Stdio::from(output))
             .stderr(Stdio::from(errors));
-        let child = command.spawn().map_err(|why| failed("setsid (util-linux)", &why))?;
+        let child = command.spawn().map_err(|reason| failed("setsid (util-linux)", &reason))?;
         // This closes our copy of the program's end of the terminal, so reading ends when the
         // program does.
         drop(command);
@@ -120,7 +121,9 @@ impl Window {
 
     /// Presses keys.
     pub fn press(&mut self, keys: &str) -> Result<(), String> {
-        self.keys.write_all(keys.as_bytes()).map_err(|why| format!("chatty reads no keys: {why}"))
+        self.keys
+            .write_all(keys.as_bytes())
+            .map_err(|reason| format!("chatty reads no keys: {reason}"))
     }
 
     /// Presses the last letter of a text and measures the time until the text is on the screen.
@@ -172,7 +175,8 @@ impl Window {
     /// The program's current and peak memory, in MiB.
     pub fn memory(&self) -> Result<(f64, f64), String> {
         let file = format!("/proc/{}/status", self.child.id());
-        let status = std::fs::read_to_string(&file).map_err(|why| format!("{file}: {why}"))?;
+        let status =
+            std::fs::read_to_string(&file).map_err(|reason| format!("{file}: {reason}"))?;
         let field = |name: &str| {
             let line = status.lines().find_map(|line| line.strip_prefix(name))?;
             let kib: f64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;

@@ -20,10 +20,10 @@ fn interrupted_write_is_ordered_by_completion() {
         hex("hi"),
     );
     let steps = read(log.as_bytes(), Path::new("/d")).unwrap();
-    let deeds: Vec<FileOp> = steps.into_iter().map(|step| step.op).collect();
+    let ops: Vec<FileOp> = steps.into_iter().map(|step| step.op).collect();
     let a = PathBuf::from("a");
     assert_eq!(
-        deeds,
+        ops,
         [
             FileOp::Open { path: a.clone(), empty: false },
             FileOp::Folder("b".into()),
@@ -78,13 +78,13 @@ fn unfinished_write_is_inferred_from_directory_state() {
                 hex("/"),
             );
             let steps = read(log.as_bytes(), &root).unwrap();
-            let deeds: Vec<FileOp> = steps.into_iter().map(|step| step.op).collect();
+            let ops: Vec<FileOp> = steps.into_iter().map(|step| step.op).collect();
             let write = |(at, text): (Option<u64>, &str)| {
                 let (path, bytes) = ("a".into(), text.as_bytes().to_vec());
                 (!text.is_empty()).then_some(FileOp::Write { path, at, bytes })
             };
             let due: Vec<FileOp> = at.into_iter().zip(["old", arrived]).filter_map(write).collect();
-            assert_eq!(deeds, due, "{flags}, {end}");
+            assert_eq!(ops, due, "{flags}, {end}");
             fs::remove_dir_all(root).unwrap();
         }
     }
@@ -108,9 +108,9 @@ fn other_unfinished_calls_are_inferred_from_directory_state() {
         (format!("write(3<{a}>, 0x7f0123456789, 3"), None),
         ("???(".to_owned(), None),
     ];
-    for (call, deed) in calls {
+    for (call, op) in calls {
         let steps = read(format!("7 2.0 {call} <detached ...>\n").as_bytes(), &root).unwrap();
-        assert_eq!(steps.into_iter().next().map(|step| step.op), deed, "{call}");
+        assert_eq!(steps.into_iter().next().map(|step| step.op), op, "{call}");
     }
     fs::remove_dir_all(root).unwrap();
 }

@@ -138,40 +138,40 @@ impl Actor {
     /// A description of the failure.
     pub async fn start(
         cluster: &Cluster,
-        comer: ActorConfig,
+        actor: ActorConfig,
         recorder: Arc<Recorder>,
         book: Arc<ContactBook>,
     ) -> Result<Self, String> {
         let options = Options {
-            nick: Some(comer.name.clone()),
-            identity: IdentityAt::File(comer.identity.clone()),
-            start: Start::At(comer.server.clone()),
+            nick: Some(actor.name.clone()),
+            identity: IdentityAt::File(actor.identity.clone()),
+            start: Start::At(actor.server.clone()),
             patience: TIMEOUT,
             direct: Direct::Take,
             ..Options::default()
         };
-        let failed = |error: &dyn std::fmt::Display| format!("{}: {error}", comer.name);
+        let failed = |error: &dyn std::fmt::Display| format!("{}: {error}", actor.name);
         let (chat, mut events) = Chat::connect(cluster, options).await.map_err(|e| failed(&e))?;
-        let mut pen = SessionRecorder::new(recorder, &comer.name);
+        let mut session_recorder = SessionRecorder::new(recorder, &actor.name);
         // Record the attach before anything that follows from it.
         while let Some(event) = events.next_ready() {
-            pen.on_event(event);
+            session_recorder.on_event(event);
         }
         let state = chat.state();
         let account = state.account.ok_or_else(|| failed(&"it has no account"))?;
-        let opened = chat.join(&comer.activity_room, 0).await.map_err(|error| failed(&error))?;
+        let opened = chat.join(&actor.activity_room, 0).await.map_err(|error| failed(&error))?;
         let (square, since) = (opened.room.id, opened.room.since);
-        pen.did(ClientOp::Opened { room: square, since });
-        if comer.role == ActorRole::Actor {
-            let (identity, session) = (comer.identity.clone(), pen.session());
+        session_recorder.did(ClientOp::Opened { room: square, since });
+        if actor.role == ActorRole::Actor {
+            let (identity, session) = (actor.identity.clone(), session_recorder.session());
             book.add(Contact { account, nick: state.nick, identity, session });
         }
         let (stands, tried, turns) = (ActorPresence::Inside, false, 0);
         Ok(Self {
-            comer,
+            comer: actor,
             chat,
             events,
-            recorder: pen,
+            recorder: session_recorder,
             account,
             activity_room: square,
             book,
@@ -197,8 +197,8 @@ impl Actor {
             }
             tokio::select! {
                 event = self.events.next() => match event.map(|event| self.recorder.on_event(event)) {
-                    Some(Observation::Ended(why)) => return self.recorder.ended(why),
-                    Some(heard) => self.on_observation(&heard),
+                    Some(Observation::Ended(reason)) => return self.recorder.ended(reason),
+                    Some(observation) => self.on_observation(&observation),
                     None => return self.recorder.ended("ended".into()),
                 },
                 _ = turns.tick(), if now == Phase::Sending => {
@@ -216,8 +216,8 @@ impl Actor {
         self.chat.leave_cluster().await;
     }
 
-    fn on_observation(&mut self, heard: &Observation) {
-        match heard {
+    fn on_observation(&mut self, observation: &Observation) {
+        match observation {
             Observation::RemovedFrom(room) if *room == self.activity_room => {
                 self.tried = false;
                 self.presence = ActorPresence::Outside(Instant::now());
@@ -318,16 +318,16 @@ impl Actor {
         for (of, room) in timelines.into_iter().cycle().skip(nth).take(2) {
             let mut before: Option<Key> = None;
             for _ in 0..PAGES {
-                let asked = self.recorder.now();
+                let started = self.recorder.now();
                 // A page that timed out proves nothing.
                 let Ok(page) = self.chat.page(of.clone(), before, PAGE_LINES).await else { break };
                 // Record the attach first, which tells where the page was read and whether that
                 // server is stale.
                 while let Some(event) = self.events.next_ready() {
-                    let heard = self.recorder.on_event(event);
-                    self.on_observation(&heard);
+                    let observation = self.recorder.on_event(event);
+                    self.on_observation(&observation);
                 }
-                self.recorder.read(room, asked, before, &page);
+                self.recorder.read(room, started, before, &page);
                 before = page.lines.first().map(|line| line.key());
                 if !page.more {
                     break;

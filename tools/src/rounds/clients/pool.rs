@@ -76,7 +76,7 @@ enum Lifetime {
 
 /// The clients for one server.
 pub fn clients_for<'a>(
-    place: &'a NetRuntime,
+    runtime: &'a NetRuntime,
     server: &str,
     rooms: &[String],
     says_every: Duration,
@@ -98,7 +98,7 @@ pub fn clients_for<'a>(
             patience,
             identity,
         };
-        ClientSpec { place, who, stays }
+        ClientSpec { place: runtime, who, stays }
     };
     let mut guests = vec![
         guest("talker", Some(says_every), Lifetime::WholeRound),
@@ -111,7 +111,7 @@ pub fn clients_for<'a>(
 }
 
 /// Repeatedly connects, sends and disconnects. It is counted in `busy` while connected.
-async fn come_and_go(
+async fn reconnect_repeatedly(
     cluster: Cluster,
     who: SenderConfig,
     recorder: Arc<Recorder>,
@@ -153,7 +153,7 @@ pub fn actors_for(
     founder: bool,
     accounts: &Path,
 ) -> Vec<ActorConfig> {
-    let comer = |part: ActorRole| {
+    let actor = |part: ActorRole| {
         let what = if part == ActorRole::Founder { "founder" } else { "regular" };
         // Use separate accounts for each room, so that direct messages of earlier rounds do not
         // interfere.
@@ -162,8 +162,8 @@ pub fn actors_for(
         let (server, square, rooms) = (server.into(), square.into(), rooms.into());
         ActorConfig { name, role: part, server, activity_room: square, rooms, identity }
     };
-    let founder = founder.then(|| comer(ActorRole::Founder));
-    founder.into_iter().chain([comer(ActorRole::Actor)]).collect()
+    let founder = founder.then(|| actor(ActorRole::Founder));
+    founder.into_iter().chain([actor(ActorRole::Actor)]).collect()
 }
 
 /// A client being started: its connection result and its task.
@@ -171,19 +171,19 @@ type PendingClient = (oneshot::Receiver<Result<(), String>>, JoinHandle<()>);
 
 /// Spawns a client that reports when it has connected and then keeps running.
 fn spawn_client<T: Send + 'static, F: Future<Output = ()> + Send>(
-    place: &NetRuntime,
+    runtime: &NetRuntime,
     comes: impl Future<Output = Result<T, String>> + Send + 'static,
     stays: impl FnOnce(T) -> F + Send + 'static,
 ) -> PendingClient {
     let (arrived, arrives) = oneshot::channel();
-    let task = place.spawn(async move {
+    let task = runtime.spawn(async move {
         match comes.await {
             Ok(there) => {
                 // An error means that nobody is waiting any more, in which case the phases end too.
                 let _ = arrived.send(Ok(()));
                 stays(there).await;
             }
-            Err(why) => drop(arrived.send(Err(why))),
+            Err(reason) => drop(arrived.send(Err(reason))),
         }
     });
     (arrives, task)
@@ -198,38 +198,38 @@ impl ClientPool {
         cluster: &Cluster,
         recorder: Arc<Recorder>,
         guests: Vec<ClientSpec<'_>>,
-        comers: Vec<(&NetRuntime, ActorConfig)>,
+        actors: Vec<(&NetRuntime, ActorConfig)>,
     ) -> Result<Self, String> {
         let (phase, phases) = watch::channel(Phase::Quiet);
         let (busy, book) = (Arc::new(AtomicUsize::new(0)), Arc::new(ContactBook::default()));
-        let mut crowd =
+        let mut clients =
             Self { recorder, phase, running: Vec::new(), busy, book, turns: Vec::new() };
         // Connect them in order, because the first one creates the room.
-        for (place, comer) in comers {
-            let (book, busy, phases) = (crowd.book.clone(), crowd.busy.clone(), phases.clone());
-            let (cluster, recorder) = (cluster.clone(), crowd.recorder.clone());
-            let comes = async move { Actor::start(&cluster, comer, recorder, book).await };
+        for (runtime, actor) in actors {
+            let (book, busy, phases) = (clients.book.clone(), clients.busy.clone(), phases.clone());
+            let (cluster, recorder) = (cluster.clone(), clients.recorder.clone());
+            let comes = async move { Actor::start(&cluster, actor, recorder, book).await };
             let turns = Arc::new(AtomicUsize::new(0));
-            crowd.turns.push(turns.clone());
-            let came = spawn_client(place, comes, |regular| regular.run(phases, busy, turns));
-            crowd.wait_for(vec![came])?;
+            clients.turns.push(turns.clone());
+            let came = spawn_client(runtime, comes, |regular| regular.run(phases, busy, turns));
+            clients.wait_for(vec![came])?;
         }
-        crowd.introduce();
+        clients.introduce();
         let mut coming = Vec::new();
-        for ClientSpec { place, who, stays } in guests {
+        for ClientSpec { place: runtime, who, stays } in guests {
             let cluster = cluster.clone();
-            let (recorder, phases) = (crowd.recorder.clone(), phases.clone());
+            let (recorder, phases) = (clients.recorder.clone(), phases.clone());
             if stays == Lifetime::OneMessage {
-                let busy = crowd.busy.clone();
-                let visits = come_and_go(cluster, who, recorder, phases, busy);
-                crowd.running.push(place.spawn(visits));
+                let busy = clients.busy.clone();
+                let visits = reconnect_repeatedly(cluster, who, recorder, phases, busy);
+                clients.running.push(runtime.spawn(visits));
                 continue;
             }
             let comes = async move { RoundClient::start(&cluster, who, recorder).await };
-            coming.push(spawn_client(place, comes, |talker| talker.run(phases)));
+            coming.push(spawn_client(runtime, comes, |talker| talker.run(phases)));
         }
-        crowd.wait_for(coming)?;
-        Ok(crowd)
+        clients.wait_for(coming)?;
+        Ok(clients)
     }
 
     fn wait_for(&mut self, coming: Vec<PendingClient>) -> Result<(), String> {
@@ -321,8 +321,8 @@ impl ClientPool {
     ///
     /// # Errors
     /// One of them panicked.
-    pub fn end(self, place: &NetRuntime) -> Result<(), String> {
+    pub fn end(self, runtime: &NetRuntime) -> Result<(), String> {
         self.set_phase(Phase::Over);
-        self.running.into_iter().try_for_each(|task| place.wait(task))
+        self.running.into_iter().try_for_each(|task| runtime.wait(task))
     }
 }

@@ -33,19 +33,19 @@ impl NetRuntime {
         let path = Path::new("/run/netns").join(name);
         let file = File::open(&path).map_err(|e| format!("{}: {e}", path.display()))?;
         let refused = Arc::new(AtomicBool::new(false));
-        let told = refused.clone();
+        let shared = refused.clone();
         let mut builder = Builder::new_multi_thread();
         builder.worker_threads(1).on_thread_start(move || {
             if setns(&file, CloneFlags::CLONE_NEWNET).is_err() {
-                told.store(true, Ordering::Release);
+                shared.store(true, Ordering::Release);
             }
         });
-        let place = Self::build(&mut builder)?;
-        place.run(std::future::ready(()))?;
+        let runtime = Self::build(&mut builder)?;
+        runtime.run(std::future::ready(()))?;
         if refused.load(Ordering::Acquire) {
             return Err(format!("cannot enter the network namespace {name}: needs root"));
         }
-        Ok(place)
+        Ok(runtime)
     }
 
     fn build(builder: &mut Builder) -> Result<Self, String> {

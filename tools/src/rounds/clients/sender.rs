@@ -99,11 +99,11 @@ impl RoundClient {
         };
         let failed = |error: &dyn std::fmt::Display| format!("{}: {error}", who.name);
         let (chat, events) = Chat::connect(cluster, options).await.map_err(|e| failed(&e))?;
-        let pen = SessionRecorder::new(recorder, &who.name);
+        let session_recorder = SessionRecorder::new(recorder, &who.name);
         let mut talker = Self {
             chat,
             events,
-            recorder: pen,
+            recorder: session_recorder,
             rooms: Vec::new(),
             said: 0,
             pages: 0,
@@ -140,12 +140,12 @@ impl RoundClient {
             let talks = now == Phase::Sending && self.who.send_interval.is_some();
             tokio::select! {
                 event = self.events.next() => match event.map(|event| self.recorder.on_event(event)) {
-                    Some(Observation::Ended(why)) => return self.recorder.ended(why),
+                    Some(Observation::Ended(reason)) => return self.recorder.ended(reason),
                     Some(_) => {}
                     None => return self.recorder.ended("ended".into()),
                 },
                 _ = says.tick(), if talks => self.send_message().await,
-                _ = reads.tick(), if talks && self.reading.is_none() => self.ask_page(),
+                _ = reads.tick(), if talks && self.reading.is_none() => self.request_page(),
                 reading = answer(&mut self.reading) => self.on_page(reading),
                 changed = phase.changed() => if changed.is_err() { break },
             }
@@ -196,28 +196,28 @@ impl RoundClient {
         }
     }
 
-    fn ask_page(&mut self) {
+    fn request_page(&mut self) {
         self.pages += 1;
         let Some((name, room)) = self.rooms.get(self.pages % self.rooms.len().max(1)) else {
             return;
         };
         let (chat, of, room) = (self.chat.clone(), Target::Room(name.clone()), *room);
-        let asked = self.recorder.now();
+        let started = self.recorder.now();
         self.reading = Some(tokio::spawn(async move {
-            Reading { room, asked, page: chat.page(of, None, PAGE_LINES).await }
+            Reading { room, asked: started, page: chat.page(of, None, PAGE_LINES).await }
         }));
     }
 
     fn on_page(&mut self, reading: Option<Reading>) {
         self.reading = None;
         // A page that timed out proves nothing.
-        if let Some(Reading { room, asked, page: Ok(page) }) = reading {
+        if let Some(Reading { room, asked: requested, page: Ok(page) }) = reading {
             // Record the attach first, which tells where the page was read and whether that server
             // is stale.
             while let Some(event) = self.events.next_ready() {
                 self.recorder.on_event(event);
             }
-            self.recorder.read(room, asked, None, &page);
+            self.recorder.read(room, requested, None, &page);
         }
     }
 }

@@ -64,13 +64,13 @@ impl SessionRecorder {
     }
 
     /// Records an operation.
-    pub fn did(&self, did: ClientOp) {
-        self.recorder.did(self.session, did);
+    pub fn did(&self, client_op: ClientOp) {
+        self.recorder.did(self.session, client_op);
     }
 
     /// Records that the session ended prematurely.
-    pub fn ended(&self, why: String) {
-        self.recorder.ended(self.session, why);
+    pub fn ended(&self, reason: String) {
+        self.recorder.ended(self.session, reason);
     }
 
     /// Records that the session left cleanly before the end of the round.
@@ -88,9 +88,9 @@ impl SessionRecorder {
     }
 
     /// Records a page that was read.
-    pub fn read(&self, room: RoomId, asked: Time, before: Option<Key>, page: &Page) {
+    pub fn read(&self, room: RoomId, started: Time, before: Option<Key>, page: &Page) {
         let (lines, more, complete) = (shown_on(page), page.more, page.complete);
-        self.did(ClientOp::Read { room, asked, before, lines, more, complete });
+        self.did(ClientOp::Read { room, asked: started, before, lines, more, complete });
     }
 
     /// Records an event.
@@ -113,9 +113,9 @@ impl SessionRecorder {
                 return Observation::RemovedFrom(closed.room);
             }
             Event::Happened(happening) => self.on_happening(happening),
-            Event::Ended(why) => {
+            Event::Ended(reason) => {
                 return Observation::Ended(
-                    why.map_or_else(|| "ended".into(), |why| why.to_string()),
+                    reason.map_or_else(|| "ended".into(), |reason| reason.to_string()),
                 );
             }
             Event::Unreachable { .. }
@@ -143,11 +143,11 @@ impl SessionRecorder {
     fn on_failed(&mut self, ticket: Ticket, failure: &Failure) -> Observation {
         self.unanswered.remove(&ticket);
         self.unsettled.remove(&ticket);
-        let (number, why) = (ticket.0, failure.to_string());
+        let (number, reason) = (ticket.0, failure.to_string());
         self.did(if failure.is_certain() {
-            ClientOp::Refused { ticket: number, why }
+            ClientOp::Refused { ticket: number, why: reason }
         } else {
-            ClientOp::Indeterminate { ticket: number, why }
+            ClientOp::Indeterminate { ticket: number, why: reason }
         });
         self.report_unsettled();
         Observation::Settled(ticket)

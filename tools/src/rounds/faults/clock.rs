@@ -40,23 +40,23 @@ enum SkewStart {
 }
 
 impl Skew {
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        let seconds = OFFSETS[dice.number(0, OFFSETS.len() as u64) as usize];
-        let seconds = if dice.one_in(2) { -seconds } else { seconds };
-        let when = if dice.one_in(3) { SkewStart::AtStartup } else { SkewStart::WhileRunning };
-        let (victim, lasts) = (dice.victim(), dice.millis(1000, 3000));
-        Self { victim, seconds, when, duration: lasts, clock: None, fenced: None, corrected: None }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        let seconds = OFFSETS[rng.number(0, OFFSETS.len() as u64) as usize];
+        let seconds = if rng.one_in(2) { -seconds } else { seconds };
+        let when = if rng.one_in(3) { SkewStart::AtStartup } else { SkewStart::WhileRunning };
+        let (victim, duration) = (rng.victim(), rng.millis(1000, 3000));
+        Self { victim, seconds, when, duration, clock: None, fenced: None, corrected: None }
     }
 
     /// Restarts the server with the fake clock, or with the host's if there is none.
-    fn restart(&self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        scene.recorder.note(OpKind::Down(self.victim));
-        let server = scene.stage.server(self.victim)?;
+    fn restart(&self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        context.recorder.note(OpKind::Down(self.victim));
+        let server = context.stage.server(self.victim)?;
         server.stop()?;
         let rules = self.clock.as_ref().map(FakeClock::environment);
         server.start(rules.as_slice().as_flattened())?;
-        scene.stage.wait_linked(self.victim)?;
-        scene.recorder.note(OpKind::Up(self.victim));
+        context.stage.wait_linked(self.victim)?;
+        context.recorder.note(OpKind::Up(self.victim));
         Ok(())
     }
 
@@ -75,29 +75,29 @@ impl FaultInjection for Skew {
         format!("the clock of s{victim} {:+} s, {when}, for {ms} ms", self.seconds)
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        let file = scene.stage.dir().join("clock");
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        let file = context.stage.dir().join("clock");
         let first = if self.when == SkewStart::AtStartup { self.seconds } else { 0 };
         self.clock = Some(FakeClock::new(file, first)?);
-        self.restart(scene)?;
+        self.restart(context)?;
         if self.when == SkewStart::WhileRunning {
             // Wait for its clients to return, so that the clock changes while they write.
-            scene.stage.wait_status(self.victim, "takes messages", |now| {
+            context.stage.wait_status(self.victim, "takes messages", |now| {
                 now.state == ServerState::Ready
                     && now.vector.upto(Log::of(now.origin)) >= ACTIVE_EVENTS
             })?;
         }
         self.clock()?.set_offset(self.seconds)?;
-        scene.note(format!("the clock of s{} is {:+} s off", self.victim + 1, self.seconds));
+        context.note(format!("the clock of s{} is {:+} s off", self.victim + 1, self.seconds));
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        let server = scene.stage.server(self.victim)?;
+    fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        let server = context.stage.server(self.victim)?;
         server.wait_for_log("that the clock is off", |line| line.contains("clock is off"))?;
-        let status = scene.stage.wait_status(self.victim, "takes no writes", rejects_writes)?;
-        self.fenced = Some((status.origin, scene.recorder.now()));
-        scene.note("it takes no writes");
+        let status = context.stage.wait_status(self.victim, "takes no writes", rejects_writes)?;
+        self.fenced = Some((status.origin, context.recorder.now()));
+        context.note("it takes no writes");
         Ok(())
     }
 
@@ -105,18 +105,18 @@ impl FaultInjection for Skew {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
-        let status = scene.stage.status(self.victim)?;
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
+        let status = context.stage.status(self.victim)?;
         if !rejects_writes(&status) {
             return Err(format!("its clock is off, and it is {}", status.state));
         }
-        self.corrected = Some(scene.recorder.now());
+        self.corrected = Some(context.recorder.now());
         self.clock()?.set_offset(0)?;
-        scene.note("the clock is mended");
+        context.note("the clock is mended");
         let ready = ServerState::Ready;
-        scene.stage.wait_status(self.victim, "takes writes again", |now| now.state == ready)?;
+        context.stage.wait_status(self.victim, "takes writes again", |now| now.state == ready)?;
         self.clock = None;
-        self.restart(scene)?;
+        self.restart(context)?;
         Ok(format!("s{} took no writes until its clock was mended", self.victim + 1))
     }
 

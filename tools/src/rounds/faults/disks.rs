@@ -24,19 +24,19 @@ use crate::rounds::testbed::{CONVERGE_MAX, NetworkMode};
 const EVENTS_SINCE_BACKUP: u64 = 20;
 
 /// What all other servers hold together.
-fn held_by_others(scene: &RoundContext<'_>, server: Server) -> Result<Vector, String> {
+fn held_by_others(context: &RoundContext<'_>, server: Server) -> Result<Vector, String> {
     let mut held = Vector::default();
-    let others = (0..scene.stage.servers.len()).filter(|other| *other != server);
+    let others = (0..context.stage.servers.len()).filter(|other| *other != server);
     for other in others {
-        held.join(&scene.stage.status(other)?.vector);
+        held.join(&context.stage.status(other)?.vector);
     }
     Ok(held)
 }
 
 /// Waits until a server has all that the others hold now.
-fn wait_caught_up(scene: &mut RoundContext<'_>, server: Server) -> Result<(), String> {
-    let held = until("the others answer", CONVERGE_MAX, || held_by_others(scene, server))?;
-    scene.stage.wait_status(server, "has caught up", |status| {
+fn wait_caught_up(context: &mut RoundContext<'_>, server: Server) -> Result<(), String> {
+    let held = until("the others answer", CONVERGE_MAX, || held_by_others(context, server))?;
+    context.stage.wait_status(server, "has caught up", |status| {
         status.state == ServerState::Ready
             && status.standing == Standing::Sound
             && status.vector.covers_all(&held)
@@ -45,13 +45,13 @@ fn wait_caught_up(scene: &mut RoundContext<'_>, server: Server) -> Result<(), St
 }
 
 /// Empties a stopped server and starts it as a new one.
-fn wipe_and_start(scene: &mut RoundContext<'_>, server: Server) -> Result<(), String> {
+fn wipe_and_start(context: &mut RoundContext<'_>, server: Server) -> Result<(), String> {
     // It no longer reports anything that was on that disk.
-    scene.recorder.note(OpKind::DiskLost(server));
-    scene.stage.wipe(server)?;
-    scene.stage.start(server)?;
-    scene.recorder.note(OpKind::Up(server));
-    scene.note(format!("s{} is back, empty", server + 1));
+    context.recorder.note(OpKind::DiskLost(server));
+    context.stage.wipe(server)?;
+    context.stage.start(server)?;
+    context.recorder.note(OpKind::Up(server));
+    context.note(format!("s{} is back, empty", server + 1));
     Ok(())
 }
 
@@ -64,8 +64,8 @@ pub struct Wipe {
 }
 
 impl Wipe {
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        Self { victim: dice.victim(), before: None, up: None, catch_up: None }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        Self { victim: rng.victim(), before: None, up: None, catch_up: None }
     }
 }
 
@@ -74,19 +74,21 @@ impl FaultInjection for Wipe {
         format!("s{} wiped", self.victim + 1)
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        self.before = Some(scene.stage.status(self.victim)?.disk);
-        scene.recorder.note(OpKind::Down(self.victim));
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        self.before = Some(context.stage.status(self.victim)?.disk);
+        context.recorder.note(OpKind::Down(self.victim));
         // Kill it without a drain, so that unreplicated events may be lost with the disk.
-        scene.stage.server(self.victim)?.kill()?;
+        context.stage.server(self.victim)?.kill()?;
         self.up = Some(Instant::now());
-        wipe_and_start(scene, self.victim)?;
+        wipe_and_start(context, self.victim)?;
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         let before = self.before;
-        scene.stage.wait_status(self.victim, "has another disk", |now| Some(now.disk) != before)?;
+        context
+            .stage
+            .wait_status(self.victim, "has another disk", |now| Some(now.disk) != before)?;
         Ok(())
     }
 
@@ -98,8 +100,8 @@ impl FaultInjection for Wipe {
         true
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
-        wait_caught_up(scene, self.victim)?;
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
+        wait_caught_up(context, self.victim)?;
         let took = self.up.map(|up| up.elapsed()).unwrap_or_default();
         self.catch_up = Some(took);
         Ok(format!(
@@ -126,14 +128,14 @@ pub struct DuplicateServer {
 }
 
 impl DuplicateServer {
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        let (victim, lasts) = (dice.victim(), dice.millis(500, 2000));
-        Self { victim, duration: lasts, copied: None, run: String::new() }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        let (victim, duration) = (rng.victim(), rng.millis(500, 2000));
+        Self { victim, duration, copied: None, run: String::new() }
     }
 
     /// Waits until all other servers log a line with these words and the original's run.
-    fn others_log(&self, scene: &RoundContext<'_>, words: &str) -> Result<(), String> {
-        let all = scene.stage.servers.iter().enumerate();
+    fn others_log(&self, context: &RoundContext<'_>, words: &str) -> Result<(), String> {
+        let all = context.stage.servers.iter().enumerate();
         let mut others = all.filter(|(server, _)| *server != self.victim);
         others.try_for_each(|(_, other)| {
             let what = format!("{words:?} and {}", self.run);
@@ -147,39 +149,39 @@ impl FaultInjection for DuplicateServer {
         format!("a copy of s{} beside it for {} ms", self.victim + 1, self.duration.as_millis())
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        if scene.stage.network_mode() != NetworkMode::VirtualHosts {
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        if context.stage.network_mode() != NetworkMode::VirtualHosts {
             return Err("a copy needs a machine of its own".into());
         }
-        let folder = scene.stage.dir().join("copy");
-        let original = scene.stage.server(self.victim)?;
+        let folder = context.stage.dir().join("copy");
+        let original = context.stage.server(self.victim)?;
         let (name, home) = (original.name().to_owned(), original.home().to_owned());
-        scene.recorder.note(OpKind::Down(self.victim));
-        scene.stage.server(self.victim)?.kill()?;
+        context.recorder.note(OpKind::Down(self.victim));
+        context.stage.server(self.victim)?.kill()?;
         copy_folder(&home, &folder)?;
-        scene.stage.start(self.victim)?;
-        scene.recorder.note(OpKind::Up(self.victim));
-        self.run = scene.stage.wait_linked(self.victim)?.origin.to_string();
+        context.stage.start(self.victim)?;
+        context.recorder.note(OpKind::Up(self.victim));
+        self.run = context.stage.wait_linked(self.victim)?.origin.to_string();
         // With high latency one end of a link is up before the other, and a server that has not
         // linked to the original would mistake the copy for it.
-        self.others_log(scene, &format!("linked peer={name} "))?;
+        self.others_log(context, &format!("linked peer={name} "))?;
         let mut copied = Process::in_folder(folder).inside(network::on(SPARE, "env"));
         copied.start(&[])?;
         self.copied = Some(copied);
-        scene.note(format!("a copy of {name} runs"));
+        context.note(format!("a copy of {name} runs"));
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         let copied = self.copied.as_ref().ok_or("no copy was started")?;
-        self.others_log(scene, "DUPLICATE")?;
-        for other in (0..scene.stage.servers.len()).filter(|other| *other != self.victim) {
-            let refused = format!("{} refused", scene.stage.name(other));
+        self.others_log(context, "DUPLICATE")?;
+        for other in (0..context.stage.servers.len()).filter(|other| *other != self.victim) {
+            let refused = format!("{} refused", context.stage.name(other));
             copied.wait_for_log(&refused, |line| {
                 line.contains("DUPLICATE") && line.contains(&refused)
             })?;
         }
-        scene.note("all others refuse it");
+        context.note("all others refuse it");
         Ok(())
     }
 
@@ -187,12 +189,12 @@ impl FaultInjection for DuplicateServer {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
         let mut copied = self.copied.take().ok_or("no copy was started")?;
         copied.stop()?;
         let home = copied.home().to_owned();
         fs::remove_dir_all(&home).map_err(with_path(&home))?;
-        let others = scene.stage.servers.len() - 1;
+        let others = context.stage.servers.len() - 1;
         Ok(format!("the copy of s{} was refused by all {others} others", self.victim + 1))
     }
 }
@@ -204,8 +206,8 @@ pub struct Rollback {
 }
 
 impl Rollback {
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        Self { victim: dice.victim(), duration: dice.millis(500, 2000) }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        Self { victim: rng.victim(), duration: rng.millis(500, 2000) }
     }
 }
 
@@ -218,42 +220,44 @@ impl FaultInjection for Rollback {
         )
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        let backup = scene.stage.dir().join("backup");
-        scene.recorder.note(OpKind::Down(self.victim));
-        let server = scene.stage.server(self.victim)?;
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        let backup = context.stage.dir().join("backup");
+        context.recorder.note(OpKind::Down(self.victim));
+        let server = context.stage.server(self.victim)?;
         let data = server.data();
         server.stop()?;
         copy_folder(&data, &backup)?;
-        scene.stage.start(self.victim)?;
-        scene.recorder.note(OpKind::Up(self.victim));
-        scene.note("backed up");
+        context.stage.start(self.victim)?;
+        context.recorder.note(OpKind::Up(self.victim));
+        context.note("backed up");
         // The backup becomes stale once a peer has received more from that disk.
-        let disk = scene.stage.status(self.victim)?;
-        let told = until("others have heard more from that disk", CONVERGE_MAX, || {
-            let held = held_by_others(scene, self.victim)?;
+        let disk = context.stage.status(self.victim)?;
+        let reported = until("others have heard more from that disk", CONVERGE_MAX, || {
+            let held = held_by_others(context, self.victim)?;
             let log = chatty_core::id::Log::of(disk.origin);
             let upto = held.upto(log);
             if upto >= EVENTS_SINCE_BACKUP { Ok(()) } else { Err(format!("{upto} events")) }
         });
-        told?;
-        scene.recorder.note(OpKind::Down(self.victim));
-        scene.stage.server(self.victim)?.kill()?;
-        scene.recorder.note(OpKind::DiskLost(self.victim));
+        reported?;
+        context.recorder.note(OpKind::Down(self.victim));
+        context.stage.server(self.victim)?.kill()?;
+        context.recorder.note(OpKind::DiskLost(self.victim));
         fs::remove_dir_all(&data).map_err(with_path(&data))?;
         fs::rename(&backup, &data).map_err(with_path(&backup))?;
-        scene.stage.start(self.victim)?;
-        scene.recorder.note(OpKind::Up(self.victim));
-        scene.note("put back");
+        context.stage.start(self.victim)?;
+        context.recorder.note(OpKind::Up(self.victim));
+        context.note("put back");
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         let rolled_back = Standing::RolledBack;
-        scene.stage.wait_status(self.victim, "is found out", |now| now.standing == rolled_back)?;
-        let server = scene.stage.server(self.victim)?;
+        context
+            .stage
+            .wait_status(self.victim, "is found out", |now| now.standing == rolled_back)?;
+        let server = context.stage.server(self.victim)?;
         server.wait_for_log("it, too", |line| line.contains("ROLLED BACK"))?;
-        scene.note("found out");
+        context.note("found out");
         Ok(())
     }
 
@@ -265,11 +269,11 @@ impl FaultInjection for Rollback {
         true
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
-        scene.recorder.note(OpKind::Down(self.victim));
-        scene.stage.server(self.victim)?.stop()?;
-        wipe_and_start(scene, self.victim)?;
-        wait_caught_up(scene, self.victim)?;
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
+        context.recorder.note(OpKind::Down(self.victim));
+        context.stage.server(self.victim)?.stop()?;
+        wipe_and_start(context, self.victim)?;
+        wait_caught_up(context, self.victim)?;
         Ok(format!("s{} was found out, and came back as a new one", self.victim + 1))
     }
 }
@@ -284,9 +288,9 @@ pub struct FullDisk {
 }
 
 impl FullDisk {
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        let (victim, lasts) = (dice.victim(), dice.millis(1000, 4000));
-        Self { victim, duration: lasts, volume: None, full: None, ended: None }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        let (victim, duration) = (rng.victim(), rng.millis(1000, 4000));
+        Self { victim, duration, volume: None, full: None, ended: None }
     }
 }
 
@@ -295,23 +299,23 @@ impl FaultInjection for FullDisk {
         format!("the disk of s{} full for {} ms", self.victim + 1, self.duration.as_millis())
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        let volume = while_stopped(scene, self.victim, move_onto_small)?;
-        scene.note("its data is on a small volume");
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        let volume = while_stopped(context, self.victim, move_onto_small)?;
+        context.note("its data is on a small volume");
         let filled = self.volume.insert(volume).fill(0)?;
-        scene.note(format!("full, {filled} bytes of it by others"));
+        context.note(format!("full, {filled} bytes of it by others"));
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        let server = scene.stage.server(self.victim)?;
+    fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        let server = context.stage.server(self.victim)?;
         server.wait_for_log("that the disk is full", |line| line.contains("the disk is full"))?;
         // A server that lacks events for which it has no space accepts no clients at all.
-        let status = scene.stage.wait_status(self.victim, "takes no writes", |now| {
+        let status = context.stage.wait_status(self.victim, "takes no writes", |now| {
             matches!(now.state, ServerState::ReadOnly | ServerState::CatchingUp)
         })?;
-        self.full = Some((status.origin, scene.recorder.now()));
-        scene.note("it takes no writes");
+        self.full = Some((status.origin, context.recorder.now()));
+        context.note("it takes no writes");
         Ok(())
     }
 
@@ -323,15 +327,15 @@ impl FaultInjection for FullDisk {
         true
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
-        self.ended = Some(scene.recorder.now());
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
+        self.ended = Some(context.recorder.now());
         self.volume.as_ref().ok_or("it has no volume of its own")?.empty()?;
-        scene.note("there is room");
-        scene.stage.wait_status(self.victim, "takes writes again", |status| {
+        context.note("there is room");
+        context.stage.wait_status(self.victim, "takes writes again", |status| {
             matches!(status.state, ServerState::Ready | ServerState::CatchingUp)
         })?;
         let volume = self.volume.take().ok_or("it has no volume of its own")?;
-        while_stopped(scene, self.victim, |stopped| move_back_from_small(stopped, volume))?;
+        while_stopped(context, self.victim, |stopped| move_back_from_small(stopped, volume))?;
         Ok(format!("s{} took no writes until there was room", self.victim + 1))
     }
 

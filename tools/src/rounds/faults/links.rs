@@ -56,13 +56,13 @@ impl DropRules {
 /// Waits until server `of` no longer considers its link to `upon` up. Returns false if it does not
 /// respond, because another fault has taken it down.
 pub(super) fn wait_until_suspected(
-    scene: &RoundContext<'_>,
+    context: &RoundContext<'_>,
     of: Server,
     upon: Server,
 ) -> Result<bool, String> {
-    let (name, other) = (scene.stage.name(of), scene.stage.name(upon));
+    let (name, other) = (context.stage.name(of), context.stage.name(upon));
     until(&format!("{name} does not count upon {other}"), SHOW_MAX, || {
-        let Ok(status) = scene.stage.status(of) else { return Ok(false) };
+        let Ok(status) = context.stage.status(of) else { return Ok(false) };
         let link = status.links.iter().find(|link| link.server.as_str() == other);
         match link.map(|link| link.state) {
             Some(LinkState::Up) => Err("the link is up".into()),
@@ -73,7 +73,7 @@ pub(super) fn wait_until_suspected(
 
 /// If the cut lasted long enough, reports how many of these links are no longer up.
 fn count_suspected(
-    scene: &RoundContext<'_>,
+    context: &RoundContext<'_>,
     lasted: Duration,
     ways: &[(Server, Server)],
 ) -> Result<String, String> {
@@ -82,7 +82,7 @@ fn count_suspected(
     }
     let mut count = 0;
     for (of, upon) in ways {
-        count += usize::from(wait_until_suspected(scene, *of, *upon)?);
+        count += usize::from(wait_until_suspected(context, *of, *upon)?);
     }
     Ok(format!(", {count} links not up"))
 }
@@ -105,18 +105,18 @@ enum Direction {
 }
 
 impl Cut {
-    pub fn draw_pair(dice: &mut FaultRng) -> Self {
-        Self::draw(dice, Direction::Both)
+    pub fn draw_pair(rng: &mut FaultRng) -> Self {
+        Self::draw(rng, Direction::Both)
     }
 
-    pub fn draw_one_way(dice: &mut FaultRng) -> Self {
-        Self::draw(dice, Direction::One)
+    pub fn draw_one_way(rng: &mut FaultRng) -> Self {
+        Self::draw(rng, Direction::One)
     }
 
-    fn draw(dice: &mut FaultRng, ways: Direction) -> Self {
-        let order = dice.shuffled();
+    fn draw(rng: &mut FaultRng, ways: Direction) -> Self {
+        let order = rng.shuffled();
         let (one, other) = (order[0], order[1]);
-        Self { one, other, ways, duration: dice.millis(500, 6000), silence: DropRules(Vec::new()) }
+        Self { one, other, ways, duration: rng.millis(500, 6000), silence: DropRules(Vec::new()) }
     }
 }
 
@@ -129,7 +129,7 @@ impl FaultInjection for Cut {
         }
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         let deaf = |of: Server, to: Server| {
             DropRule::install(&server_host(of), &[server_address(to)], DropRate::All)
         };
@@ -137,11 +137,11 @@ impl FaultInjection for Cut {
         if self.ways == Direction::Both {
             self.silence.0.push(deaf(self.one, self.other)?);
         }
-        scene.note("cut");
+        context.note("cut");
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, _context: &mut RoundContext<'_>) -> Result<(), String> {
         self.silence.wait_for_drops_at(&[server_host(self.one), server_host(self.other)])
     }
 
@@ -149,11 +149,11 @@ impl FaultInjection for Cut {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
         let ways = [(self.other, self.one), (self.one, self.other)];
         let ways = if self.ways == Direction::Both { &ways[..] } else { &ways[..1] };
-        let unheard = count_suspected(scene, self.duration, ways)?;
-        scene.note("the cut ends");
+        let unheard = count_suspected(context, self.duration, ways)?;
+        context.note("the cut ends");
         Ok(self.silence.end()? + &unheard)
     }
 }
@@ -167,16 +167,16 @@ pub struct Isolate {
 }
 
 impl Isolate {
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        let minority = dice.number(1, dice.servers() as u64 / 2 + 1) as usize;
-        let mut apart = dice.shuffled();
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        let minority = rng.number(1, rng.servers() as u64 / 2 + 1) as usize;
+        let mut apart = rng.shuffled();
         let rest = apart.split_off(minority);
-        Self::of(apart, rest, dice.millis(1000, 6000))
+        Self::of(apart, rest, rng.millis(1000, 6000))
     }
 
     /// A partition with these sides and this duration.
-    pub fn of(apart: Vec<Server>, rest: Vec<Server>, lasts: Duration) -> Self {
-        Self { apart, rest, duration: lasts, silence: DropRules(Vec::new()) }
+    pub fn of(apart: Vec<Server>, rest: Vec<Server>, duration: Duration) -> Self {
+        Self { apart, rest, duration, silence: DropRules(Vec::new()) }
     }
 }
 
@@ -193,7 +193,7 @@ impl FaultInjection for Isolate {
         self.apart.len() > 1 && self.rest.len() > 1
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         for (side, other) in [(&self.apart, &self.rest), (&self.rest, &self.apart)] {
             let servers = other.iter().map(|server| server_address(*server));
             let clients = other.iter().map(|server| client_address(*server));
@@ -205,12 +205,12 @@ impl FaultInjection for Isolate {
             }
         }
         let sides = [&self.apart, &self.rest].map(|side| side.iter().copied().collect());
-        scene.recorder.note(OpKind::Cut(sides.into()));
-        scene.note("cut");
+        context.recorder.note(OpKind::Cut(sides.into()));
+        context.note("cut");
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, _context: &mut RoundContext<'_>) -> Result<(), String> {
         let servers = self.apart.iter().chain(&self.rest);
         self.silence
             .wait_for_drops_at(&servers.map(|server| server_host(*server)).collect::<Vec<_>>())
@@ -220,15 +220,15 @@ impl FaultInjection for Isolate {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
         let across = |one: &Server| {
             let one = *one;
             self.rest.iter().flat_map(move |other| [(one, *other), (*other, one)])
         };
         let ways: Vec<_> = self.apart.iter().flat_map(across).collect();
-        let unheard = count_suspected(scene, self.duration, &ways)?;
-        scene.recorder.note(OpKind::Healed);
-        scene.note("the cut ends");
+        let unheard = count_suspected(context, self.duration, &ways)?;
+        context.recorder.note(OpKind::Healed);
+        context.note("the cut ends");
         Ok(self.silence.end()? + &unheard)
     }
 }
@@ -244,12 +244,12 @@ pub struct Loss {
 
 impl Loss {
     /// Picks up to three paths, between servers or between a server and its clients.
-    pub fn draw(dice: &mut FaultRng) -> Self {
+    pub fn draw(rng: &mut FaultRng) -> Self {
         let mut ways = Vec::new();
-        for _ in 0..dice.number(1, 4) {
-            let order = dice.shuffled();
+        for _ in 0..rng.number(1, 4) {
+            let order = rng.shuffled();
             let (from, to) = (order[0], order[1]);
-            ways.push(match dice.number(0, 4) {
+            ways.push(match rng.number(0, 4) {
                 0 => (client_host(to), server_address(to), format!("s{0} to its clients", to + 1)),
                 1 => (
                     server_host(to),
@@ -261,8 +261,8 @@ impl Loss {
                 }
             });
         }
-        let (percent, lasts) = (dice.number(1, 31), dice.millis(2000, 5000));
-        Self { percent, ways, duration: lasts, silence: DropRules(Vec::new()) }
+        let (percent, duration) = (rng.number(1, 31), rng.millis(2000, 5000));
+        Self { percent, ways, duration, silence: DropRules(Vec::new()) }
     }
 }
 
@@ -277,16 +277,16 @@ impl FaultInjection for Loss {
         )
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         for (machine, address, _) in &self.ways {
             let share = DropRate::Percent(self.percent);
             self.silence.0.push(DropRule::install(machine, std::slice::from_ref(address), share)?);
         }
-        scene.note("packets get lost");
+        context.note("packets get lost");
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, _context: &mut RoundContext<'_>) -> Result<(), String> {
         self.silence.wait_for_effect()
     }
 
@@ -294,8 +294,8 @@ impl FaultInjection for Loss {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
-        scene.note("no packet gets lost any more");
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
+        context.note("no packet gets lost any more");
         self.silence.end()
     }
 }
@@ -310,10 +310,10 @@ pub struct BandwidthFault {
 
 impl BandwidthFault {
     /// Picks a bandwidth from below the load to above it.
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        let victim = dice.shuffled()[0];
-        let (kbit, lasts) = (dice.number(64, 512), dice.millis(2000, 5000));
-        Self { victim, kbit, duration: lasts, narrow: None }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        let victim = rng.shuffled()[0];
+        let (kbit, duration) = (rng.number(64, 512), rng.millis(2000, 5000));
+        Self { victim, kbit, duration, narrow: None }
     }
 
     fn held_up(&self) -> Result<u64, String> {
@@ -327,13 +327,13 @@ impl FaultInjection for BandwidthFault {
         format!("{} kbit/s to and from s{victim} for {ms} ms", self.kbit)
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         self.narrow = Some(BandwidthLimit::install(&server_host(self.victim), self.kbit)?);
-        scene.note("narrow");
+        context.note("narrow");
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, _context: &mut RoundContext<'_>) -> Result<(), String> {
         until("packets wait for each other", SHOW_MAX, || match self.held_up()? {
             0 => Err("none does".into()),
             _ => Ok(()),
@@ -344,10 +344,10 @@ impl FaultInjection for BandwidthFault {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
         let held_up = self.held_up()?;
         self.narrow = None;
-        scene.note("wide again");
+        context.note("wide again");
         Ok(format!("{held_up} times a packet waited or was dropped"))
     }
 }

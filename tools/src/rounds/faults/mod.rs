@@ -19,31 +19,31 @@ use crate::rounds::fault::RoundContext;
 /// # Errors
 /// A step failed.
 fn while_stopped<T>(
-    scene: &mut RoundContext<'_>,
+    context: &mut RoundContext<'_>,
     server: Server,
     act: impl FnOnce(&Process) -> Result<T, String>,
 ) -> Result<T, String> {
-    scene.recorder.note(OpKind::Down(server));
-    let stopped = scene.stage.server(server)?;
+    context.recorder.note(OpKind::Down(server));
+    let stopped = context.stage.server(server)?;
     stopped.stop()?;
     let done = act(stopped)?;
-    scene.stage.start(server)?;
-    scene.recorder.note(OpKind::Up(server));
+    context.stage.start(server)?;
+    context.recorder.note(OpKind::Up(server));
     Ok(done)
 }
 
 /// How many messages that were sent and acknowledged in this interval a server's run wrote to its
 /// own log.
 pub(super) fn accepted_by(history: &History, run: Origin, from: Time, until: Time) -> usize {
-    let mut said = std::collections::BTreeSet::new();
+    let mut sent = std::collections::BTreeSet::new();
     let mut taken = std::collections::BTreeSet::new();
     for op in history.ops.iter().filter(|op| from < op.at && op.at < until) {
         match &op.what {
             OpKind::Client(session, ClientOp::Sent { ticket, .. }) => {
-                said.insert((*session, *ticket));
+                sent.insert((*session, *ticket));
             }
             OpKind::Client(session, ClientOp::Answered { ticket, key: Some(key), .. })
-                if key.origin == run && said.contains(&(*session, *ticket)) =>
+                if key.origin == run && sent.contains(&(*session, *ticket)) =>
             {
                 taken.insert((*session, *ticket));
             }
@@ -66,13 +66,13 @@ mod tests {
     fn counts_messages_accepted_by_run_in_interval() {
         let at = |s: u64| Time::from_micros(s * 1_000_000);
         let run = Origin::new(7);
-        let one = |said: u64, told: u64, origin| {
-            let sent = ClientOp::Sent { ticket: said, room: RoomId::public("lobby") };
+        let one = |messages: u64, acknowledged_at: u64, origin| {
+            let sent = ClientOp::Sent { ticket: messages, room: RoomId::public("lobby") };
             let (mid, level) = (Mid::default(), Level::Stored);
             let key = Some(Key { origin, ..Key::MIN });
-            let answer = ClientOp::Answered { ticket: said, mid, key, level, server: 0 };
-            let op = |s, did| Op { at: at(s), what: OpKind::Client(0, did) };
-            [op(said, sent), op(told, answer)]
+            let answer = ClientOp::Answered { ticket: messages, mid, key, level, server: 0 };
+            let op = |s, client_op| Op { at: at(s), what: OpKind::Client(0, client_op) };
+            [op(messages, sent), op(acknowledged_at, answer)]
         };
         let count = |ops: [Op; 2]| {
             let history = History { ops: ops.into(), ..History::default() };

@@ -20,13 +20,13 @@ const DISK_MIB: u64 = 1024;
 const ANSWERS: usize = 50;
 
 /// Gives a server a disk of its own.
-fn give_disk(scene: &mut RoundContext<'_>, server: Server) -> Result<Volume, String> {
-    let image = scene.stage.server(server)?.home().join("disk");
-    let volume = while_stopped(scene, server, |stopped| {
+fn give_disk(context: &mut RoundContext<'_>, server: Server) -> Result<Volume, String> {
+    let image = context.stage.server(server)?.home().join("disk");
+    let volume = while_stopped(context, server, |stopped| {
         move_onto(stopped, |data| Volume::on_disk(data, image, DISK_MIB))
     })?;
     // Move on to the next server only when there is a majority without it.
-    scene.stage.wait_linked(server)?;
+    context.stage.wait_linked(server)?;
     Ok(volume)
 }
 
@@ -38,8 +38,8 @@ pub struct Power {
 }
 
 impl Power {
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        Self { duration: dice.millis(0, 500), disks: Vec::new(), within: None }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        Self { duration: rng.millis(0, 500), disks: Vec::new(), within: None }
     }
 
     fn lost_within(&self) -> String {
@@ -52,33 +52,33 @@ impl FaultInjection for Power {
         format!("no power for {} ms, anywhere", self.duration.as_millis())
     }
 
-    fn prepare(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        for server in 0..scene.stage.servers.len() {
-            self.disks.push(give_disk(scene, server)?);
+    fn prepare(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        for server in 0..context.stage.servers.len() {
+            self.disks.push(give_disk(context, server)?);
         }
-        scene.note("each has a disk of its own");
+        context.note("each has a disk of its own");
         Ok(())
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         // New messages now go to these disks, and most were written only a moment ago.
-        let wanted = scene.recorder.answers() + ANSWERS;
+        let wanted = context.recorder.answers() + ANSWERS;
         until("messages are answered", CONVERGE_MAX, || {
-            let answers = scene.recorder.answers();
+            let answers = context.recorder.answers();
             if answers >= wanted { Ok(()) } else { Err(format!("{answers} of {wanted}")) }
         })?;
-        let all = 0..scene.stage.servers.len();
-        all.for_each(|server| scene.recorder.note(OpKind::Down(server)));
+        let all = 0..context.stage.servers.len();
+        all.for_each(|server| context.recorder.note(OpKind::Down(server)));
         let from = Instant::now();
-        scene.stage.servers.iter_mut().try_for_each(|server| server.signal(Signal::SIGKILL))?;
+        context.stage.servers.iter_mut().try_for_each(|server| server.signal(Signal::SIGKILL))?;
         self.disks.iter().try_for_each(Volume::lose_power)?;
         self.within = Some(from.elapsed());
-        scene.note("there is no power");
-        scene.stage.servers.iter_mut().try_for_each(|server| server.wait_killed())
+        context.note("there is no power");
+        context.stage.servers.iter_mut().try_for_each(|server| server.wait_killed())
     }
 
-    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        for server in &scene.stage.servers {
+    fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        for server in &context.stage.servers {
             if std::fs::write(server.data().join("probe"), "").is_ok() {
                 return Err(format!("the disk of {} has power", server.name()));
             }
@@ -98,14 +98,15 @@ impl FaultInjection for Power {
         false
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
         self.disks.iter().try_for_each(Volume::regain_power)?;
-        scene.stage.start_all()?;
-        (0..scene.stage.servers.len()).for_each(|server| scene.recorder.note(OpKind::Up(server)));
-        scene.note("there is power");
+        context.stage.start_all()?;
+        (0..context.stage.servers.len())
+            .for_each(|server| context.recorder.note(OpKind::Up(server)));
+        context.note("there is power");
         for (server, disk) in std::mem::take(&mut self.disks).into_iter().enumerate() {
-            scene.stage.wait_linked(server)?;
-            while_stopped(scene, server, |stopped| move_back(stopped, disk))?;
+            context.stage.wait_linked(server)?;
+            while_stopped(context, server, |stopped| move_back(stopped, disk))?;
         }
         Ok(format!("all lost their power within {}", self.lost_within()))
     }
@@ -123,8 +124,8 @@ pub struct DeadDisk {
 }
 
 impl DeadDisk {
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        Self { victim: dice.victim(), duration: dice.millis(200, 1200), disk: None }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        Self { victim: rng.victim(), duration: rng.millis(200, 1200), disk: None }
     }
 }
 
@@ -133,17 +134,17 @@ impl FaultInjection for DeadDisk {
         format!("the disk of s{} fails for {} ms", self.victim + 1, self.duration.as_millis())
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        let disk = give_disk(scene, self.victim)?;
-        scene.recorder.note(OpKind::Down(self.victim));
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        let disk = give_disk(context, self.victim)?;
+        context.recorder.note(OpKind::Down(self.victim));
         disk.lose_power()?;
         self.disk = Some(disk);
-        scene.note("the disk fails");
+        context.note("the disk fails");
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        let server = scene.stage.server(self.victim)?;
+    fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        let server = context.stage.server(self.victim)?;
         let what = format!("{} ends itself", server.name());
         let how =
             until(&what, CONVERGE_MAX, || server.exit_status()?.ok_or_else(|| "it runs".into()))?;
@@ -152,7 +153,7 @@ impl FaultInjection for DeadDisk {
             return Err("its disk failed, and it ended as if all were well".into());
         }
         server.wait()?;
-        scene.note(format!("it ended with {how}"));
+        context.note(format!("it ended with {how}"));
         Ok(())
     }
 
@@ -164,13 +165,13 @@ impl FaultInjection for DeadDisk {
         true
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
         let disk = self.disk.take().ok_or("it has no disk of its own")?;
         disk.regain_power()?;
-        scene.stage.start(self.victim)?;
-        scene.recorder.note(OpKind::Up(self.victim));
-        scene.stage.wait_linked(self.victim)?;
-        while_stopped(scene, self.victim, |stopped| move_back(stopped, disk))?;
+        context.stage.start(self.victim)?;
+        context.recorder.note(OpKind::Up(self.victim));
+        context.stage.wait_linked(self.victim)?;
+        while_stopped(context, self.victim, |stopped| move_back(stopped, disk))?;
         Ok(format!("s{} ended itself when its disk failed", self.victim + 1))
     }
 }

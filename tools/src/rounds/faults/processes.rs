@@ -25,8 +25,8 @@ pub struct Kill {
 }
 
 impl Kill {
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        Self { victim: dice.victim(), duration: dice.millis(200, 1200), name: None }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        Self { victim: rng.victim(), duration: rng.millis(200, 1200), name: None }
     }
 }
 
@@ -35,17 +35,17 @@ impl FaultInjection for Kill {
         format!("s{} killed for {} ms", self.victim + 1, self.duration.as_millis())
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        scene.recorder.note(OpKind::Down(self.victim));
-        let server = scene.stage.server(self.victim)?;
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        context.recorder.note(OpKind::Down(self.victim));
+        let server = context.stage.server(self.victim)?;
         server.kill()?;
         self.name = Some(server.name().to_owned());
-        scene.note(format!("s{} is dead", self.victim + 1));
+        context.note(format!("s{} is dead", self.victim + 1));
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        match scene.stage.status(self.victim) {
+    fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        match context.stage.status(self.victim) {
             Ok(_) => Err(format!("s{} is dead and answers", self.victim + 1)),
             Err(_) => Ok(()),
         }
@@ -55,9 +55,9 @@ impl FaultInjection for Kill {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
-        scene.stage.start(self.victim)?;
-        scene.recorder.note(OpKind::Up(self.victim));
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
+        context.stage.start(self.victim)?;
+        context.recorder.note(OpKind::Up(self.victim));
         Ok(format!("s{} ended by SIGKILL", self.victim + 1))
     }
 
@@ -74,8 +74,8 @@ pub struct KillAll {
 }
 
 impl KillAll {
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        Self { duration: dice.millis(0, 500), within: None }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        Self { duration: rng.millis(0, 500), within: None }
     }
 
     fn killed_within(&self) -> String {
@@ -88,17 +88,17 @@ impl FaultInjection for KillAll {
         format!("all killed for {} ms", self.duration.as_millis())
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        let all = 0..scene.stage.servers.len();
-        all.for_each(|server| scene.recorder.note(OpKind::Down(server)));
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        let all = 0..context.stage.servers.len();
+        all.for_each(|server| context.recorder.note(OpKind::Down(server)));
         let from = Instant::now();
-        scene.stage.servers.iter_mut().try_for_each(|server| server.signal(Signal::SIGKILL))?;
+        context.stage.servers.iter_mut().try_for_each(|server| server.signal(Signal::SIGKILL))?;
         self.within = Some(from.elapsed());
-        scene.note("all are dead");
-        scene.stage.servers.iter_mut().try_for_each(|server| server.wait_killed())
+        context.note("all are dead");
+        context.stage.servers.iter_mut().try_for_each(|server| server.wait_killed())
     }
 
-    fn wait_for_effect(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, _context: &mut RoundContext<'_>) -> Result<(), String> {
         Ok(())
     }
 
@@ -106,9 +106,10 @@ impl FaultInjection for KillAll {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
-        scene.stage.start_all()?;
-        (0..scene.stage.servers.len()).for_each(|server| scene.recorder.note(OpKind::Up(server)));
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
+        context.stage.start_all()?;
+        (0..context.stage.servers.len())
+            .for_each(|server| context.recorder.note(OpKind::Up(server)));
         Ok(format!("all ended by SIGKILL within {}", self.killed_within()))
     }
 
@@ -156,14 +157,14 @@ impl Stat {
 
 impl Stop {
     /// Picks a pause that is usually too short to be detected, and sometimes much longer.
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        let most = if dice.one_in(3) { 20_000 } else { 5000 };
-        let (victim, lasts) = (dice.victim(), dice.millis(1000, most));
-        Self { victim, duration: lasts, from: None, cpu_ticks: 0, missed: false }
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        let most = if rng.one_in(3) { 20_000 } else { 5000 };
+        let (victim, duration) = (rng.victim(), rng.millis(1000, most));
+        Self { victim, duration, from: None, cpu_ticks: 0, missed: false }
     }
 
-    fn stat(&self, scene: &mut RoundContext<'_>) -> Result<Stat, String> {
-        let pid = scene.stage.server(self.victim)?.pid()?;
+    fn stat(&self, context: &mut RoundContext<'_>) -> Result<Stat, String> {
+        let pid = context.stage.server(self.victim)?.pid()?;
         let file = format!("/proc/{pid}/stat");
         let stat = fs::read_to_string(&file).map_err(|error| format!("{file}: {error}"))?;
         Stat::parse(&stat).ok_or_else(|| format!("{file}: {stat}"))
@@ -175,16 +176,16 @@ impl FaultInjection for Stop {
         format!("s{} stands still for {} ms", self.victim + 1, self.duration.as_millis())
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        scene.stage.server(self.victim)?.signal(Signal::SIGSTOP)?;
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        context.stage.server(self.victim)?.signal(Signal::SIGSTOP)?;
         self.from = Some(Instant::now());
-        scene.note(format!("s{} stands still", self.victim + 1));
+        context.note(format!("s{} stands still", self.victim + 1));
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         let stat =
-            until("the process stands still", DETECTION_MAX, || match self.stat(scene)? {
+            until("the process stands still", DETECTION_MAX, || match self.stat(context)? {
                 stat if stat.state == 'T' => Ok(stat),
                 other => Err(format!("its state is {other:?}")),
             })?;
@@ -196,23 +197,23 @@ impl FaultInjection for Stop {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
         if self.duration > DETECTED_AFTER {
             // A peer that stalls extends its deadlines, so the pause's duration proves nothing.
-            for peer in (0..scene.stage.servers.len()).filter(|peer| *peer != self.victim) {
-                self.missed |= wait_until_suspected(scene, peer, self.victim)?;
+            for peer in (0..context.stage.servers.len()).filter(|peer| *peer != self.victim) {
+                self.missed |= wait_until_suspected(context, peer, self.victim)?;
             }
             if !self.missed {
                 return Err(format!("no server responds while s{} is paused", self.victim + 1));
             }
         }
         let before = Stat { state: 'T', cpu_ticks: self.cpu_ticks };
-        let stood = match self.stat(scene)? {
+        let stood = match self.stat(context)? {
             stat if stat == before => self.from.map(|from| from.elapsed()).unwrap_or_default(),
             other => return Err(format!("{other:?}, not {before:?}: something let it go on")),
         };
-        scene.stage.server(self.victim)?.signal(Signal::SIGCONT)?;
-        scene.stage.wait_status(self.victim, "answers", |_| true)?;
+        context.stage.server(self.victim)?.signal(Signal::SIGCONT)?;
+        context.stage.wait_status(self.victim, "answers", |_| true)?;
         let missed = if self.missed { ", missed by others" } else { "" };
         Ok(format!("s{} stood still for {} ms{missed}", self.victim + 1, stood.as_millis()))
     }
@@ -229,23 +230,23 @@ impl FaultInjection for RollingRestart {
         "all drained and started, one after the other".into()
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
-        for server in 0..scene.stage.servers.len() {
-            for every in 0..scene.stage.servers.len() {
-                scene.stage.wait_linked(every)?;
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        for server in 0..context.stage.servers.len() {
+            for every in 0..context.stage.servers.len() {
+                context.stage.wait_linked(every)?;
             }
-            let before = scene.stage.status(server)?.origin;
-            scene.stage.drain(server)?;
-            scene.recorder.note(OpKind::Down(server));
-            scene.stage.start(server)?;
-            scene.recorder.note(OpKind::Up(server));
-            scene.note(format!("s{} is restarted", server + 1));
-            self.runs.push((before, scene.stage.status(server)?.origin));
+            let before = context.stage.status(server)?.origin;
+            context.stage.drain(server)?;
+            context.recorder.note(OpKind::Down(server));
+            context.stage.start(server)?;
+            context.recorder.note(OpKind::Up(server));
+            context.note(format!("s{} is restarted", server + 1));
+            self.runs.push((before, context.stage.status(server)?.origin));
         }
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, _context: &mut RoundContext<'_>) -> Result<(), String> {
         if self.runs.iter().any(|(before, after)| before == after) {
             return Err("a server goes on with the run that it had before its restart".into());
         }
@@ -256,7 +257,7 @@ impl FaultInjection for RollingRestart {
         Duration::ZERO
     }
 
-    fn heal(&mut self, _scene: &mut RoundContext<'_>) -> Result<String, String> {
+    fn heal(&mut self, _context: &mut RoundContext<'_>) -> Result<String, String> {
         Ok(format!("{} servers run anew", self.runs.len()))
     }
 }

@@ -67,8 +67,8 @@ struct RelayedPaths {
 }
 
 impl RelayedPaths {
-    fn new(pairs: Vec<Pair>, dice: &mut FaultRng) -> Self {
-        Self { pairs, seed: dice.number(0, u64::MAX), relay: None }
+    fn new(pairs: Vec<Pair>, rng: &mut FaultRng) -> Self {
+        Self { pairs, seed: rng.number(0, u64::MAX), relay: None }
     }
 
     fn begin(&mut self) -> Result<(), String> {
@@ -122,40 +122,40 @@ pub struct HighLatency {
 impl HighLatency {
     /// Picks a server and either one or all of the others. Half the time the latency is symmetric.
     /// One time in three the server's clients are distant too.
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        let order = dice.shuffled();
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        let order = rng.shuffled();
         let (one, rest) = (Endpoint::Server(order[0]), &order[1..]);
-        let others = if dice.one_in(2) { &rest[..1] } else { rest };
+        let others = if rng.one_in(2) { &rest[..1] } else { rest };
         let mut others: Vec<_> = others.iter().map(|other| Endpoint::Server(*other)).collect();
-        if dice.one_in(3) {
+        if rng.one_in(3) {
             others.push(Endpoint::Clients(order[0]));
         }
-        let there = Self::way(dice);
-        let back = if dice.one_in(2) { there } else { Self::way(dice) };
+        let there = Self::way(rng);
+        let back = if rng.one_in(2) { there } else { Self::way(rng) };
         let pair = |other| Pair { one, other, there, back };
-        let led = RelayedPaths::new(others.into_iter().map(pair).collect(), dice);
-        Self { paths: led, duration: dice.millis(3000, 6000) }
+        let led = RelayedPaths::new(others.into_iter().map(pair).collect(), rng);
+        Self { paths: led, duration: rng.millis(3000, 6000) }
     }
 
-    fn way(dice: &mut FaultRng) -> PathProfile {
-        let base = Duration::from_millis(dice.number(100, 301));
+    fn way(rng: &mut FaultRng) -> PathProfile {
+        let base = Duration::from_millis(rng.number(100, 301));
         PathProfile {
             base,
-            jitter: Duration::from_millis(dice.number(0, 81)),
+            jitter: Duration::from_millis(rng.number(0, 81)),
             ..PathProfile::default()
         }
     }
 
     /// The round-trip time of a delayed link as its server reports it, unless another fault has
     /// taken it down.
-    fn round_trip(&self, scene: &RoundContext<'_>) -> Option<Duration> {
+    fn round_trip(&self, context: &RoundContext<'_>) -> Option<Duration> {
         let Pair { one: Endpoint::Server(one), other: Endpoint::Server(other), .. } =
             self.paths.pairs.first()?
         else {
             return None;
         };
-        let status = scene.stage.status(*one).ok()?;
-        let name = scene.stage.name(*other);
+        let status = context.stage.status(*one).ok()?;
+        let name = context.stage.name(*other);
         let link = status.links.iter().find(|link| link.server.as_str() == name)?;
         (link.state == LinkState::Up).then(|| Duration::from_micros(link.rtt_micros))
     }
@@ -180,13 +180,13 @@ impl FaultInjection for HighLatency {
         format!("{} far from {}, {length}, for {ms} ms", one.describe(), others.join(" "))
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         self.paths.begin()?;
-        scene.note("far");
+        context.note("far");
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, _context: &mut RoundContext<'_>) -> Result<(), String> {
         self.paths.wait_for_traffic()
     }
 
@@ -194,13 +194,13 @@ impl FaultInjection for HighLatency {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
         let round_trip = self
-            .round_trip(scene)
+            .round_trip(context)
             .map(|rtt| format!(", a round trip takes {} ms", rtt.as_millis()));
         let sum = self.paths.end()?;
         let (left, mean) = (sum.forwarded, sum.mean());
-        scene.note("near again");
+        context.note("near again");
         let least = self.paths.pairs.iter().map(|pair| pair.there.base.min(pair.back.base)).min();
         if Some(mean) < least {
             return Err(format!("packets took {} ms on their way", mean.as_millis()));
@@ -217,26 +217,26 @@ pub struct Reorder {
 
 impl Reorder {
     /// Up to three pairs: servers, or a server and its clients.
-    pub fn draw(dice: &mut FaultRng) -> Self {
-        let millis = |dice: &mut FaultRng, from, to| Duration::from_millis(dice.number(from, to));
+    pub fn draw(rng: &mut FaultRng) -> Self {
+        let millis = |rng: &mut FaultRng, from, to| Duration::from_millis(rng.number(from, to));
         let way = PathProfile {
-            base: millis(dice, 0, 20),
-            jitter: millis(dice, 2, 60),
-            held_percent: dice.number(5, 31),
-            hold: millis(dice, 20, 150),
-            doubled_percent: dice.number(5, 31),
+            base: millis(rng, 0, 20),
+            jitter: millis(rng, 2, 60),
+            held_percent: rng.number(5, 31),
+            hold: millis(rng, 20, 150),
+            doubled_percent: rng.number(5, 31),
         };
         let mut ends = std::collections::BTreeSet::new();
-        for _ in 0..dice.number(1, 4) {
-            let order = dice.shuffled();
+        for _ in 0..rng.number(1, 4) {
+            let order = rng.shuffled();
             let (one, other) = (order[0].min(order[1]), order[0].max(order[1]));
             let other =
-                if dice.one_in(4) { Endpoint::Clients(one) } else { Endpoint::Server(other) };
+                if rng.one_in(4) { Endpoint::Clients(one) } else { Endpoint::Server(other) };
             ends.insert((Endpoint::Server(one), other));
         }
         let pair = |(one, other)| Pair { one, other, there: way, back: way };
-        let led = RelayedPaths::new(ends.into_iter().map(pair).collect(), dice);
-        Self { paths: led, duration: dice.millis(2000, 5000) }
+        let led = RelayedPaths::new(ends.into_iter().map(pair).collect(), rng);
+        Self { paths: led, duration: rng.millis(2000, 5000) }
     }
 }
 
@@ -268,13 +268,13 @@ impl FaultInjection for Reorder {
         )
     }
 
-    fn inject(&mut self, scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         self.paths.begin()?;
-        scene.note("packets overtake each other and come twice");
+        context.note("packets overtake each other and come twice");
         Ok(())
     }
 
-    fn wait_for_effect(&mut self, _scene: &mut RoundContext<'_>) -> Result<(), String> {
+    fn wait_for_effect(&mut self, _context: &mut RoundContext<'_>) -> Result<(), String> {
         self.paths.wait_for_traffic()?;
         until("many packets are overtaken and doubled", SHOW_MAX, || {
             check_enough_disorder(&self.paths.sum()?)
@@ -285,9 +285,9 @@ impl FaultInjection for Reorder {
         self.duration
     }
 
-    fn heal(&mut self, scene: &mut RoundContext<'_>) -> Result<String, String> {
+    fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
         let sum = self.paths.end()?;
-        scene.note("packets come as they are sent");
+        context.note("packets come as they are sent");
         check_enough_disorder(&sum)?;
         let RelayCounts { forwarded: left, overtaken, doubled, .. } = sum;
         Ok(format!("of {left} packets {overtaken} were overtaken, {doubled} went twice"))

@@ -48,15 +48,15 @@ impl Relay {
     /// # Errors
     /// Its namespace cannot be entered.
     pub fn start(seed: u64) -> Result<Self, String> {
-        let place = NetRuntime::in_namespace(RELAY)?;
+        let runtime = NetRuntime::in_namespace(RELAY)?;
         let hub = Arc::new(Hub {
             began: Instant::now(),
             queue: Mutex::new(Queue::new(seed)),
             sockets: Mutex::default(),
             news: Notify::new(),
         });
-        place.spawn(hub.clone().send_all());
-        Ok(Self { detours: Vec::new(), hub, runtime: place })
+        runtime.spawn(hub.clone().send_all());
+        Ok(Self { detours: Vec::new(), hub, runtime })
     }
 
     /// Routes the packets from `machine`, which has the first address of `ends`, to the second
@@ -134,8 +134,8 @@ impl Hub {
                 Ok((length, SocketAddr::V4(from))) => {
                     // Bind the client's port now, so that replies find it open even before this
                     // packet has left.
-                    if let Err(why) = self.socket(from) {
-                        eprintln!("{why}");
+                    if let Err(reason) = self.socket(from) {
+                        eprintln!("{reason}");
                     }
                     self.queue().push(self.now(), from, end, &buffer[..length]);
                     self.news.notify_one();
@@ -163,8 +163,8 @@ impl Hub {
                 () = self.news.notified() => {}
             }
             while let Some(packet) = self.pop() {
-                if let Err(why) = self.send(&packet).await {
-                    eprintln!("the relay lost a packet: {why}");
+                if let Err(reason) = self.send(&packet).await {
+                    eprintln!("the relay lost a packet: {reason}");
                 }
             }
         }
@@ -180,12 +180,12 @@ impl Hub {
 /// Binds a socket to another host's address.
 fn bind_transparent(end: SocketAddrV4) -> std::io::Result<StdSocket> {
     let flags = SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC;
-    let made = socket(AddressFamily::Inet, SockType::Datagram, flags, None)?;
-    setsockopt(&made, sockopt::IpTransparent, &true)?;
-    setsockopt(&made, sockopt::RcvBufForce, &SOCKET_BUFFER_BYTES)?;
-    setsockopt(&made, sockopt::SndBuf, &SOCKET_BUFFER_BYTES)?;
-    bind(made.as_raw_fd(), &SockaddrIn::from(end))?;
-    Ok(made.into())
+    let created = socket(AddressFamily::Inet, SockType::Datagram, flags, None)?;
+    setsockopt(&created, sockopt::IpTransparent, &true)?;
+    setsockopt(&created, sockopt::RcvBufForce, &SOCKET_BUFFER_BYTES)?;
+    setsockopt(&created, sockopt::SndBuf, &SOCKET_BUFFER_BYTES)?;
+    bind(created.as_raw_fd(), &SockaddrIn::from(end))?;
+    Ok(created.into())
 }
 
 /// Parses an IPv4 address.

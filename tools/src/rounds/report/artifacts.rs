@@ -18,11 +18,11 @@ const PRINTED_MAX: usize = 10;
 /// An I/O error occurred.
 pub(crate) fn save_artifacts(
     folder: &Path,
-    lived: &RoundResult,
+    result: &RoundResult,
     servers: &[Server],
 ) -> Result<(), String> {
     fs::create_dir_all(folder).map_err(with_path(folder))?;
-    let judged = &lived.judged;
+    let judged = &result.judged;
     let mut found = String::new();
     for trouble in &judged.errors {
         let _ = writeln!(found, "{trouble}");
@@ -42,7 +42,7 @@ pub(crate) fn save_artifacts(
         fs::write(&file, text).map_err(with_path(&file))
     };
     write("violations.txt", found)?;
-    write("round.txt", lived.notes.join("\n") + "\n")?;
+    write("round.txt", result.notes.join("\n") + "\n")?;
     write("history.txt", judged.history.to_string())?;
     servers.iter().try_for_each(|server| write(&format!("{}.log", server.name()), server.log()))
 }

@@ -61,8 +61,8 @@ impl SideStats {
         let mut open = BTreeMap::new();
         let mut best = BTreeMap::new();
         for op in history.ops.iter().filter(|op| cut <= op.at && op.at < healed) {
-            let OpKind::Client(who, did) = &op.what else { continue };
-            match did {
+            let OpKind::Client(who, client_op) = &op.what else { continue };
+            match client_op {
                 _ if *who != session => {}
                 ClientOp::Sent { ticket, .. } => {
                     open.insert(*ticket, op.at);
