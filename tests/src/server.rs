@@ -92,6 +92,10 @@ impl Server {
         let mut command = Command::new(self.wrapper.get_program());
         command.args(self.wrapper.get_args()).arg(self.programs.join("chatty-server"));
         command.args(arguments).arg("--dir").arg(&self.home);
+        if self.programs != programs() {
+            // A released server serves its own web app.
+            command.env_remove("CHATTY_PAGE");
+        }
         command
     }
 

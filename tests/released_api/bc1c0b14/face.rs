@@ -276,7 +276,7 @@ async fn send(face: &mut Face, text: &str) -> Line {
 #[tokio::test]
 async fn a_front_end_written_for_the_released_face_chats_fails_over_and_quits() {
     let cluster = TestCluster::up(3);
-    let ann = cluster.person("ann");
+    let ann = cluster.user("ann");
     let options = Options {
         nick: Some("bob".into()),
         identity: IdentityAt::File(cluster.folder().join("bob.id")),
@@ -298,8 +298,8 @@ async fn a_front_end_written_for_the_released_face_chats_fails_over_and_quits() 
     wait_for(&mut face, "the topic", has_topic).await;
 
     face.sees(Sees::Nobody);
-    ann.reads_soon("lobby", &["hello"]);
-    ann.say("lobby", "@bob are you there?");
+    ann.wait_for_history("lobby", &["hello"]);
+    ann.send("lobby", "@bob are you there?");
     let News::Call(call) = next_event(&mut face).await else { panic!("no notification") };
     assert_eq!((call.conv, call.who.as_str()), (lobby[0].conv, "ann"));
     face.sees(Sees::Somebody);
@@ -313,5 +313,5 @@ async fn a_front_end_written_for_the_released_face_chats_fails_over_and_quits() 
     face.act(Act::Quit);
     assert_eq!(next_event(&mut face).await, News::Ended(None));
     face.settle().await;
-    ann.reads_soon("lobby", &["hello", "@bob are you there?", "still here"]);
+    ann.wait_for_history("lobby", &["hello", "@bob are you there?", "still here"]);
 }

@@ -215,7 +215,7 @@ impl Watcher {
         let began = Instant::now();
         loop {
             let user =
-                runtime.block_on(self.0.user(TYPIST)).map_err(|reason| reason.to_string())?;
+                runtime.block_on(self.0.person(TYPIST)).map_err(|reason| reason.to_string())?;
             match user.servers.as_slice() {
                 [server] => return Ok(server.to_string()),
                 servers if began.elapsed() > TIMEOUT => {
