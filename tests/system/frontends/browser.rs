@@ -235,23 +235,26 @@ fn scrolling_back_ten_thousand_messages_keeps_page_bounded() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     // The rate limit doesn't allow one user to send that many messages at once.
-    let mut talk = ["bob", "cyn", "dan", "eve"].map(|nick| cluster.user(nick).sender(ROOM));
+    let mut senders = ["bob", "cyn", "dan", "eve"].map(|nick| cluster.user(nick).sender(ROOM));
     for nth in 0..10_000 {
-        talk[nth % 4].send_line(&format!("{nth} bottles"));
+        senders[nth % 4].send_line(&format!("{nth} bottles"));
     }
-    talk.iter_mut().for_each(|sender| assert!(sender.finish().success()));
+    senders.iter_mut().for_each(|sender| assert!(sender.finish().success()));
+    // The senders run at different speeds, so the numbers say nothing about the order.
+    let history = cluster.history("s1", ROOM);
     let ann = browser.open("ann", &cluster.web_address("s1"));
     ann.join_as_guest("ann");
     // Only count the messages. Hundreds of screenshots would be useless.
     ann.evaluate("void (document.querySelector('.log').style.opacity = 0)");
     let weights = [5000, 0].map(|nth| {
+        let text = &history[nth]["text"];
         let reads = format!(
             "new Promise((done) => {{
                 const log = document.querySelector('.log');
                 const up = () => {{
                     log.scrollTop = 0;
                     const lines = [...log.querySelectorAll('.entry .text')];
-                    if (lines.some((line) => line.textContent === '{nth} bottles')) done(lines.length);
+                    if (lines.some((line) => line.textContent === {text})) done(lines.length);
                     else requestAnimationFrame(up);
                 }};
                 up();

@@ -250,7 +250,7 @@ fn bad_requests_are_refused_with_a_reason_and_store_nothing() {
         for (nth, response) in responses.iter().enumerate() {
             assert_eq!(response.refusal(), refusal, "request {nth}");
             assert_eq!(response.header("access-control-allow-origin"), None);
-            assert_sandboxed(&response);
+            assert_sandboxed(response);
         }
     }
     assert_eq!(http.request(&format!("DELETE {path}"), &[], b"").status, 405);

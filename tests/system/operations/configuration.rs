@@ -7,12 +7,6 @@ use chatty_tests::{LONG, TestCluster, eventually};
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
-/// Initializes a single-server cluster without starting it.
-fn set_up() -> TestCluster {
-    let cluster = TestCluster::stopped(1);
-    cluster
-}
-
 /// Replaces text in the server's config file.
 #[track_caller]
 fn change(cluster: &TestCluster, from: &str, to: &str) {
@@ -36,7 +30,7 @@ fn init_prints_next_steps_and_url_last() {
 
 #[test]
 fn check_and_run_report_invalid_value_with_line_and_hint() {
-    let cluster = set_up();
+    let cluster = TestCluster::stopped(1);
     change(&cluster, "# level = \"info\"", "level = \"loud\"");
     for command in ["check", "run"] {
         let printed = cluster.run_server_command_on("s1", command, &[]).expect_err("it is wrong");
@@ -50,7 +44,7 @@ fn check_and_run_report_invalid_value_with_line_and_hint() {
 
 #[test]
 fn warning_log_level_logs_warnings() {
-    let cluster = set_up();
+    let cluster = TestCluster::stopped(1);
     change(&cluster, "# level = \"info\"", "level = \"Warning\"");
     // A single server logs no warnings at startup, so configure an address that the machine doesn't
     // have.
@@ -64,7 +58,7 @@ fn warning_log_level_logs_warnings() {
 
 #[test]
 fn check_passes_while_server_is_running() {
-    let cluster = set_up();
+    let cluster = TestCluster::stopped(1);
     cluster.ok(&["start", "s1"]);
     let reported = cluster.run_server_command_on("s1", "check", &[]).expect("it is good");
     assert!(reported.starts_with("s1: good"), "{reported}");
@@ -72,7 +66,7 @@ fn check_passes_while_server_is_running() {
 
 #[test]
 fn sighup_reloads_log_level() {
-    let cluster = set_up();
+    let cluster = TestCluster::stopped(1);
     cluster.ok(&["start", "s1"]);
     let pid = cluster.pid("s1");
     change(&cluster, "# level = \"info\"", "level = \"debug\"");
@@ -96,7 +90,7 @@ fn sighup_reloads_log_level() {
 
 #[test]
 fn every_json_log_line_is_an_object() {
-    let cluster = set_up();
+    let cluster = TestCluster::stopped(1);
     change(&cluster, "# format = \"human\"", "format = \"json\"");
     // Standard output goes to the same file. The second server fails because the data directory is
     // locked.
@@ -118,7 +112,7 @@ fn every_json_log_line_is_an_object() {
 
 #[test]
 fn repeated_stop_signals_exit_cleanly() {
-    let cluster = set_up();
+    let cluster = TestCluster::stopped(1);
     let mut server = cluster.server("s1").started(&[]);
     server.wait_until_listening(LONG).expect("it is good");
     // A paused client keeps the server from exiting before the second signal.

@@ -357,8 +357,8 @@ mod tests {
     /// All contents of file `a` that a power cut after these operations can leave. `None` means no
     /// file.
     fn left(ops: &[FileOp], names: DirectoryDurability) -> BTreeSet<Option<Vec<u8>>> {
-        let folder =
-            std::env::temp_dir().join(format!("chatty-cut-{}-{names:?}", std::process::id()));
+        let (process, thread) = (std::process::id(), std::thread::current().id());
+        let folder = std::env::temp_dir().join(format!("chatty-cut-{process}-{thread:?}"));
         let mut disk = Disk { now: vec![BTreeMap::new()], ..Disk::default() };
         (disk.in_order, disk.synced) = (disk.now.clone(), disk.now.clone());
         ops.iter().for_each(|op| disk.apply(op).unwrap());
