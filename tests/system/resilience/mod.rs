@@ -7,5 +7,6 @@ mod disks;
 mod incomplete_history;
 mod overload;
 mod switched_off;
+mod under_load;
 mod untimed;
 mod watchdog;
