@@ -14,6 +14,9 @@ use serde_json::Value;
 use super::{key, parse_line, text};
 use crate::wait::{LONG, eventually};
 
+/// The part of a key that names the log in which a server accepted the message.
+const KEY_LOG: std::ops::Range<usize> = 16..48;
+
 /// What a running client has printed so far.
 #[derive(Debug, Default)]
 struct Printed {
@@ -158,6 +161,21 @@ impl Tail {
         let mut messages = self.messages();
         messages.sort_by(|a, b| key(a).cmp(key(b)));
         messages
+    }
+
+    /// Asserts that each message of `history` is shown once, with its key. If two servers accepted
+    /// a message, the history has the earlier copy, and the other server's may be the one shown.
+    #[track_caller]
+    pub fn assert_shows_each_once(&self, history: &[Value]) {
+        self.wait_for_count(history.len());
+        let messages = self.messages();
+        assert_eq!(messages.len(), history.len(), "nothing is shown twice");
+        let keys: BTreeMap<_, _> = messages.iter().map(|it| (text(it), key(it))).collect();
+        for message in history {
+            let Some(&shown) = keys.get(text(message)) else { panic!("not shown: {message}") };
+            let is_later_copy = shown > key(message) && shown[KEY_LOG] != key(message)[KEY_LOG];
+            assert!(shown == key(message) || is_later_copy, "shown at {shown}: {message}");
+        }
     }
 
     /// Waits until a message with this text is shown, and returns when that happened.

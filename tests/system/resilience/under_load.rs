@@ -33,13 +33,11 @@ impl Clients {
         self.load.finish().into_keys().collect()
     }
 
-    /// Asserts that every reader's output, once sorted, equals `history`.
+    /// Asserts that every reader shows `history`.
     #[track_caller]
     fn all_show(&self, history: &[Value]) {
         for tail in &self.tails {
-            tail.wait_for_count(history.len());
-            let shown = tail.sorted();
-            assert_eq!(texts(&shown), texts(history), "what a client saw, sorted by key");
+            tail.assert_shows_each_once(history);
         }
     }
 }
@@ -146,4 +144,30 @@ fn paused_server_rejoins_after_peers_time_out() {
     let history = cluster.converged_history(ROOM);
     assert_each_once(&history, &acknowledged);
     clients.all_show(&history);
+}
+
+#[test]
+fn message_accepted_by_two_servers_is_shown_once_and_keeps_the_earlier_key() {
+    let cluster = TestCluster::up(3);
+    let mut sender = cluster.user("ann").on("s3").sender(ROOM);
+    let first = sender.send_line("first");
+    sender.replicated(first);
+    cluster.ok(&["kill", "s1", "s2"]);
+    let twice = sender.send_line("twice");
+    assert_eq!(sender.acknowledged(twice).1["level"], "stored");
+    let original = cluster.history("s3", ROOM);
+    cluster.ok(&["kill", "s3"]);
+
+    cluster.ok(&["start", "s1", "s2"]);
+    sender.replicated(twice);
+    let tail = cluster.user("bob").on("s1").tail_with(&[ROOM, "--last", "10"]);
+    let (_, resent) = tail.shows("twice");
+    assert!(key(&resent) > key(&original[1]), "{resent} {original:?}");
+
+    cluster.ok(&["start", "s3"]);
+    assert_eq!(cluster.converged_history(ROOM), original);
+    sender.send_line("last");
+    tail.shows("last");
+    assert_eq!(texts(&tail.messages()), ["first", "twice", "last"]);
+    tail.assert_shows_each_once(&cluster.converged_history(ROOM));
 }
