@@ -28,10 +28,18 @@ const EVENTS_WITH_TABLES: u64 = 20_000;
 /// Events in a batch.
 pub(super) const BATCH: u64 = 100;
 
+/// Returns a journal without its preallocated space, which is too large to search byte by byte.
+pub(super) fn without_padding(mut journal: &[u8]) -> &[u8] {
+    while let Some(rest) = journal.strip_suffix(&[0; 4096]).or(journal.strip_suffix(&[0])) {
+        journal = rest;
+    }
+    journal
+}
+
 /// Where each batch of a journal ends.
 pub(super) fn batch_ends(journal: &[u8]) -> Vec<usize> {
     let ends = |(_, bytes): &(usize, &[u8])| *bytes == b"FJL\x03";
-    journal.windows(4).enumerate().filter(ends).map(|(at, _)| at + 4).collect()
+    without_padding(journal).windows(4).enumerate().filter(ends).map(|(at, _)| at + 4).collect()
 }
 
 /// Writes more than fits in the memtables, so that tables exist. Returns the number of events.
@@ -115,7 +123,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 
 /// Returns the length of a file without a journal's preallocated space.
 fn written_bytes(file: &Path) -> u64 {
-    fs::read(file).unwrap().iter().rposition(|byte| *byte != 0).map_or(0, |last| last as u64 + 1)
+    without_padding(&fs::read(file).unwrap()).len() as u64
 }
 
 /// Scrubs the whole store, and returns the first problem.
@@ -261,7 +269,10 @@ fn oversized_table_of_contents_is_damage_and_does_not_abort() {
     let mut changed = 0;
     for path in files(folder.path()) {
         let mut content = fs::read(&path).unwrap();
-        let Some(at) = content.windows(4).rposition(|bytes| bytes == b"TOC!") else { continue };
+        let Some(at) = without_padding(&content).windows(4).rposition(|bytes| bytes == b"TOC!")
+        else {
+            continue;
+        };
         if content.ends_with(&[0; 8]) || !content[at..].windows(4).any(|bytes| bytes == b"SFA!") {
             continue; // a journal
         }
@@ -332,7 +343,7 @@ fn journal_is_cut_before_an_oversized_row() {
     // The first row of the last batch comes after the previous batch's end and its own start
     // marker.
     let ends = |bytes: &[u8]| bytes == b"FJL\x03";
-    let last = intact.windows(4).rposition(ends).unwrap();
+    let last = without_padding(&intact).windows(4).rposition(ends).unwrap();
     let batch = intact[..last].windows(4).rposition(ends).unwrap() + 4;
     let row = batch + 13;
     assert_eq!(intact[row], 2, "the database's journal looks otherwise");

@@ -370,7 +370,7 @@ fn a_torn_tail_costs_whole_batches_and_nothing_before_them() {
     drop(store);
     let journal = folder.path().join("db/0.jnl");
     let whole = fs::read(&journal).unwrap();
-    let end = whole.iter().rposition(|byte| *byte != 0).unwrap() + 1;
+    let end = super::damage_tests::without_padding(&whole).len();
     for cut in [end - 1, end - 100, end - 300, end - 700] {
         fs::write(&journal, &whole[..cut]).unwrap();
         // The high-water mark may be behind after a power cut.
