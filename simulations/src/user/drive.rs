@@ -174,7 +174,7 @@ impl World {
         let _ = self.client_delay(p);
         let Some(conn) = self.users[p].own_conn(conn.0) else { return };
         let result = self.drive(p, Some(Input::Connected(conn)));
-        debug_assert!(result.is_ok(), "a connection breaks no promise");
+        assert!(result.is_ok(), "a connection breaks no promise");
     }
 
     pub(crate) fn deliver_item(&mut self, p: usize, conn: Conn, item: Item) -> Result<(), String> {
