@@ -296,6 +296,10 @@ mod chosen {
         DeletedAccountJoins = "deleted-account-joins",
         /// A deleted account can own the cluster.
         DeletedAccountOwns = "deleted-account-owns",
+        /// The founder of a private room has access without being a member.
+        RoleWithoutMembership = "role-without-membership",
+        /// A user who leaves a private room keeps their role.
+        RoleOutlastsLeave = "role-outlasts-leave",
         /// Nobody inherits the rooms of a deleted account.
         RoomsOrphaned = "rooms-orphaned",
         /// Messages do not name the deletions of accounts.

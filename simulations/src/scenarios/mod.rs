@@ -182,6 +182,8 @@ scenes! {
     GatewayOrder = "gateway-order": gateways::messages_precede_what_follows_them,
     /// A gateway's client loses its connection, and returns on another server.
     GatewayReplay = "gateway-replay": gateways::device_returns_elsewhere,
+    /// A private room's founder and their heir leave on opposite sides of a partition.
+    HeirLeavesToo = "heir-leaves-too": rooms::founder_and_heir_leave,
 }
 
 /// A scenario that is scheduled in a world.

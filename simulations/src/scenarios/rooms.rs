@@ -136,6 +136,35 @@ pub(super) fn nobody_is_left(context: &mut ScenarioContext<'_>) -> ScenarioResul
     context.expect_roles([a, b], room, &users, [Rank::Op, Rank::Founder, Rank::Op])
 }
 
+/// A private room passes to a member who has just left it. Neither can read it or return, and the
+/// cluster's owner can appoint a moderator.
+pub(super) fn founder_and_heir_leave(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let servers @ [a, b, _] = context.servers()?;
+    let (room, name, users) = context.private_room(servers)?;
+    let [founder, heir, member] = &users;
+    context.set_role(founder, &name, heir, Rank::Op)?;
+    context.wait_for_sync(&servers)?;
+    context.cut_off(b);
+    context.leave_room(heir.id, &name)?;
+    context.leave_room(founder.id, &name)?;
+    context.heal();
+    context.wait_for_sync(&servers)?;
+    for (user, mode) in
+        [founder, heir].into_iter().flat_map(|user| [(user, Mode::Watch), (user, Mode::Join)])
+    {
+        if let Item::RoomOpened(_) = context.open_room(user.id, &name, mode)? {
+            return Err(
+                context.violation(format!("{} reads a private room after leaving it", user.nick))
+            );
+        }
+    }
+    let owner = context.guest(a)?;
+    context.claim_ownership(&owner)?;
+    context.perform(owner.id, &Appoint { room, account: member.account, rank: Rank::Op })?;
+    context.wait_for_sync(&servers)?;
+    context.expect_roles([a, b], room, &users, [Rank::Member, Rank::Founder, Rank::Op])
+}
+
 /// A founder and two moderators make random changes at two servers without waiting for answers.
 /// After healing, all servers must have the same result.
 pub(super) fn much_is_changed_at_once(context: &mut ScenarioContext<'_>) -> ScenarioResult {

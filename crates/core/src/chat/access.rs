@@ -49,7 +49,7 @@ pub enum AccessLevel {
     Member,
     /// Moderates the room.
     Op,
-    /// Owns the room, or owns the cluster and is allowed to know of the room.
+    /// Owns the room or the cluster.
     Founder,
 }
 
@@ -271,8 +271,8 @@ pub(crate) fn removal_of(
     }
 }
 
-/// Whether a user owns a room: its founder, or the cluster's owner if allowed to know of it. They
-/// cannot be kicked or made read-only.
+/// Whether a user owns a room: its founder, or the cluster's owner, as a member if it is private.
+/// They cannot be kicked or made read-only.
 pub(crate) fn is_founder(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     let join_policy = RoomRules::of(rooms, room).door;
     access_level(rooms, account, room, join_policy, None) == AccessLevel::Founder
@@ -308,21 +308,18 @@ fn access_level(
         None => {}
     }
     let is_in = rooms.is_member(room, by);
-    let own = match (rooms.rank(room, by), join_policy) {
-        (Rank::Founder, _) => AccessLevel::Founder,
-        (Rank::Op, Door::Open) => AccessLevel::Op,
-        (Rank::Op, Door::Invited) if is_in => AccessLevel::Op,
-        // A moderator who left can rejoin, but cannot read until then.
-        (Rank::Op, Door::Invited) => AccessLevel::Admitted,
-        (Rank::Member, _) if is_in => AccessLevel::Member,
-        (Rank::Member, _) if is_admitted() => AccessLevel::Admitted,
-        (Rank::Member, _) => AccessLevel::Outside,
-    };
-    // The cluster's owner moderates every room that they are allowed to know of.
-    if own >= Permission::Find.least(join_policy) && owner(rooms) == Some(by) {
-        AccessLevel::Founder
-    } else {
-        own
+    // In a private room, no role counts without membership.
+    let is_exempt = bug!(RoleWithoutMembership) && rooms.founder(room) == Some(by);
+    if join_policy == Door::Invited && !is_in && !is_exempt {
+        let can_join = is_admitted() || rooms.is_unjoined_founder(room, by);
+        return if can_join { AccessLevel::Admitted } else { AccessLevel::Outside };
+    }
+    match rooms.rank(room, by) {
+        _ if owner(rooms) == Some(by) => AccessLevel::Founder,
+        Rank::Founder => AccessLevel::Founder,
+        Rank::Op => AccessLevel::Op,
+        Rank::Member if is_in => AccessLevel::Member,
+        Rank::Member => AccessLevel::Outside,
     }
 }
 
@@ -369,9 +366,9 @@ pub(crate) fn directory_visibility(
     let RoomRules { door: join_policy, listing, .. } = RoomRules::of(rooms, room);
     match (join_policy, listing) {
         (Door::Open, Listing::Listed) if key(rooms, room).is_none() => DirectoryVisibility::All,
-        _ if rooms.is_member(room, by) || rooms.founder(room) == Some(by) => {
-            DirectoryVisibility::All
-        }
+        _ if rooms.is_member(room, by) => DirectoryVisibility::All,
+        (Door::Open, _) if rooms.founder(room) == Some(by) => DirectoryVisibility::All,
+        _ if rooms.is_unjoined_founder(room, by) => DirectoryVisibility::Name,
         (_, Listing::Listed) => DirectoryVisibility::Name,
         (Door::Invited, Listing::Hidden) if members::is_admitted(rooms, room, by) => {
             DirectoryVisibility::Name

@@ -48,6 +48,11 @@ pub fn irreversible(command: &ParsedInput) -> Option<String> {
     Some(format!("{effect}. You can't undo it."))
 }
 
+/// The warning for the last member of a private room who is about to leave it.
+pub fn last_member_warning(room: &str) -> String {
+    format!("You are the last member of {room}. If you leave, nobody can read it or add you again.")
+}
+
 /// Whether the user has been asked about this draft already. If not, it records that they are asked now.
 pub(crate) fn is_confirmed(
     active: ConversationId,
@@ -114,6 +119,20 @@ pub(crate) fn warning(
         }
         ParsedInput::Moderation(ModerationCommand::Room(_)) if conversations.is_public(active) => {
             None
+        }
+        ParsedInput::Leave(name) => {
+            let id = name.map_or(active, |name| conversations.named(&name));
+            let room = conversation(id).filter(|room| room.join_policy == Door::Invited)?;
+            match room.members.total {
+                _ if conversations.removal_reason(id).is_some() => None,
+                // Only the active room's members are kept up to date.
+                _ if id != active => Some(format!(
+                    "{} is private. Unless a member adds you again, you can never read it again.",
+                    room.name
+                )),
+                1 => Some(last_member_warning(&room.name)),
+                _ => None,
+            }
         }
         // These fail outside a room.
         ParsedInput::Moderation(_) if matches!(active, ConversationId::Person(_)) => None,

@@ -34,7 +34,9 @@ fn room(join_policy: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
     write(RegisterKey::Feature(3, ROOM, 1), stored(postcard::to_allocvec(&join_policy).unwrap()));
     write(RegisterKey::Feature(6, ROOM, 3), stored(Vec::new()));
     let kicked = Membership::Kicked { by: "ann".into(), reason: "spam".into() };
-    for (account, state) in [(1, kicked), (4, Membership::Joined), (5, Membership::Joined)] {
+    for (account, state) in
+        [4, 5, 6].map(|member| (member, Membership::Joined)).into_iter().chain([(1, kicked)])
+    {
         let account = AccountId::new(account);
         write(RegisterKey::Member(ROOM, account), Register::Member { key, state });
     }
@@ -154,7 +156,7 @@ fn banned_founder_can_only_lift_the_ban() {
 }
 
 #[test]
-fn moderator_who_left_private_room_can_rejoin_but_not_read() {
+fn moderator_who_left_private_room_can_neither_rejoin_nor_read() {
     let (mut rooms, users) = room(Door::Invited);
     let ((op, _), key) = (users[4], Key { seq: 6, ..Key::MIN });
     let left = Register::Member { key, state: Membership::Left };
@@ -162,7 +164,7 @@ fn moderator_who_left_private_room_can_rejoin_but_not_read() {
     let permissions = [Permission::Join, Permission::Read];
     assert_eq!(
         permissions.map(|permission| authorize(&rooms, 9, op, ROOM, permission).is_ok()),
-        [true, false]
+        [false, false]
     );
 }
 

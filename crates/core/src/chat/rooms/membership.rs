@@ -3,10 +3,11 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Rooms, bans, rules};
+use super::{Rooms, bans, members, rules};
 use crate::bugs::bug;
 use crate::chat::revocation::{Revocation, room_access_registers};
 use crate::store::register::{Membership, Register, RegisterKey};
+use crate::types::event::Rank;
 use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
 
@@ -48,6 +49,25 @@ impl Rooms {
         Some(founder)
     }
 
+    /// Whether a user founded a room without ever joining it, as by sending to a new name.
+    pub(crate) fn is_unjoined_founder(&self, room: RoomId, account: AccountId) -> bool {
+        self.founder(room) == Some(account) && self.membership(room, account).is_none()
+    }
+
+    /// Who takes over a room from its founder. Moderators come first, then accounts, and among
+    /// equals the one who joined first.
+    pub(crate) fn next_founder(&self, room: RoomId) -> Option<AccountId> {
+        let founder = self.founder(room)?;
+        self.members(room).filter(|member| *member != founder).min_by_key(|member| {
+            (
+                members::is_quiet(self, room, *member),
+                self.rank(room, *member) < Rank::Op,
+                self.is_visitor(*member),
+                self.membership(room, *member).map(|(joined, _)| joined),
+            )
+        })
+    }
+
     /// A room's first creator, or the user to whom it was last transferred.
     pub(super) fn appointed_founder(&self, room: RoomId) -> Option<AccountId> {
         rules::transferred_to(self, room).or_else(|| self.creator(room))
@@ -83,7 +103,7 @@ impl Rooms {
 mod tests {
     use super::*;
     use crate::chat::register_kinds as kinds;
-    use crate::types::event::{Merge, Rank};
+    use crate::types::event::Merge;
     use crate::types::id::Origin;
     use crate::types::time::Hlc;
 

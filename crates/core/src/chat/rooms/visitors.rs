@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{Refusal, Rooms, members, rules};
 use crate::store::register::{Membership, RegisterKey};
-use crate::types::event::Rank;
 use crate::types::id::{AccountId, Origin, RoomId};
 use crate::types::time::{Hlc, Key};
 use crate::wire::session::{ROOMS_OPEN_MAX, Why};
@@ -116,21 +115,13 @@ impl Rooms {
         Some(visitor)
     }
 
-    /// Who takes over a room whose founder was a visitor and is gone. Moderators come first, then
-    /// accounts, and among equals the one who joined first.
+    /// Who takes over a room whose founder was a visitor and is gone.
     pub(crate) fn successor(&self, room: RoomId) -> Option<AccountId> {
         let founder = self.founder(room)?;
         if !founder.is_of_visitor() || self.wanted_nick(founder).is_some() {
             return None;
         }
-        self.members(room).min_by_key(|member| {
-            (
-                members::is_quiet(self, room, *member),
-                self.rank(room, *member) < Rank::Op,
-                self.is_visitor(*member),
-                self.membership(room, *member).map(|(joined, _)| joined),
-            )
-        })
+        self.next_founder(room)
     }
 
     /// The events that other servers need before they show a visitor joining a room.

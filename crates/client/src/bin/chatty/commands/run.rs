@@ -4,21 +4,26 @@
 use std::cell::OnceCell;
 use std::time::Duration;
 
+use std::io::IsTerminal as _;
+
 use chatty_client::{
     Chat, Cluster, ConnectError, DetailedMessage, Event, Events, Target, sanitize,
 };
+use chatty_core::chat::features::room::policy::Door;
 use chatty_core::event::{Rank, Retention};
 use chatty_core::id::Mid;
 use chatty_core::session::RoomOpened;
 use chatty_core::types::secret::Secret;
+use chatty_view::commands::confirm::last_member_warning;
 use chatty_view::commands::nearest::nearest;
 
+use super::delete_account::confirm;
 use crate::Trouble;
 use crate::args::{Answers, Args};
 use crate::commands::messages::{self, AuthorArg};
 use crate::commands::send::ACK_TIMEOUT;
 use crate::output::json::{DoneObject, ParticipantObject, RoomObject};
-use crate::output::printer::{self, Printer};
+use crate::output::printer::{self, Printer, note};
 
 /// How long a command waits for a server, and for its answer.
 pub const TIMEOUT: Duration = Duration::from_secs(10);
@@ -153,6 +158,17 @@ pub async fn join(
 pub async fn leave(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
+    // Older servers can't say, and a user who is outside the room has nothing to lose.
+    if chat.restrictions(room).await.is_ok_and(|it| it.rules.door == Door::Invited)
+        && chat.who(room).await?.len() == 1
+    {
+        let warning = last_member_warning(&sanitize::one_line(room));
+        if !std::io::stdin().is_terminal() {
+            note(&warning);
+        } else if !confirm(warning, "Leave it?").await? {
+            return Err(Trouble::Say("you are still a member".into()));
+        }
+    }
     chat.leave(room).await?;
     let object = DoneObject { kind: "left", room: Some(room), ..Default::default() };
     context.out.print(&object, |_| format!("left {}", sanitize::one_line(room)))

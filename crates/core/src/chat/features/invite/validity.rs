@@ -157,6 +157,7 @@ impl CreatorHistory<'_> {
         // Nobody can kick the founder, or kick the owner from a public room: they may come and go.
         let stayed_founder = rooms.founder(room) == Some(creator)
             && is_setting_unchanged(policy::FOUNDER)
+            && self.is_unchanged(RegisterKey::Role(room, creator))
             && rooms.founder_deletion(room) <= Some(created);
         let stayed_public = RoomRules::of(rooms, room).door == Door::Open
             && is_setting_unchanged(policy::JOIN_POLICY);

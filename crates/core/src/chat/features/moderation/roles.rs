@@ -63,8 +63,8 @@ pub(crate) fn set_rank(
     context.write(RegisterKey::Role(room, account), room, &body)
 }
 
-/// Updates the user's permissions and the member list. The cluster's owner can watch a private room
-/// that they left only while they are a moderator of it.
+/// Updates the user's permissions and the member list. Only a moderator can watch a room with a
+/// key that they have left.
 pub(crate) fn changed(context: &mut CommitContext<'_, event::Role>) {
     let (account, by) = (context.change.account, context.change.nick.clone());
     let reason = "you left the room and are no longer its moderator".into();

@@ -194,6 +194,7 @@ impl FeatureHandler for MakeRoom {
         // This may be a retry after a failover.
         let there = room_named(context, &self.name);
         let is_mine = there
+            .filter(|room| context.authorize(*room, Permission::Find).is_ok())
             .is_some_and(|room| context.rooms().rank(room, context.account()) == Rank::Founder);
         if !is_mine {
             check_new(context, &self.name)?;

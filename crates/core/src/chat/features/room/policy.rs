@@ -15,7 +15,7 @@ pub use crate::chat::rooms::rules::{Door, Listing, RoomRules, Writers};
 pub(crate) use crate::chat::rooms::rules::{FOUNDER, JOIN_POLICY};
 use crate::chat::rooms::rules::{LISTING, WRITERS, read};
 use crate::store::register::RegisterKey;
-use crate::types::event::Merge;
+use crate::types::event::{Merge, Rank};
 use crate::types::id::RoomId;
 
 /// The feature number of the registers about a room itself, which are keyed by setting.
@@ -84,6 +84,9 @@ impl FeatureHandler for SetRoom {
         for about in [JOIN_POLICY, LISTING, WRITERS] {
             context.require_writable(RegisterKey::Feature(FEATURE_ID, self.room, about))?;
         }
+        if self.door == Some(Door::Invited) {
+            keep_requester_in(context, self.room)?;
+        }
         set(context, self.room, JOIN_POLICY, self.door)?;
         set(context, self.room, LISTING, self.listing)?;
         set(context, self.room, WRITERS, self.writers)?;
@@ -108,6 +111,19 @@ impl FeatureHandler for SetRoom {
         }
         rest.execute(context)
     }
+}
+
+/// Adds a moderator who makes a room private from outside, and would otherwise lock themselves out.
+pub(super) fn keep_requester_in(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+) -> Result<(), Refusal> {
+    let (rooms, account) = (context.rooms(), context.account());
+    if rooms.is_member(room, account) || rooms.rank(room, account) < Rank::Op {
+        return Ok(());
+    }
+    context.require_changes_enabled()?;
+    context.add_member(room, account)
 }
 
 /// Writes one setting, unless it already has that value.

@@ -118,7 +118,7 @@ impl Rooms {
         let has_joined = |(key, state): (Key, &Membership)| {
             *state == Membership::Joined && !bans::overrides_join(self, room, account, key)
         };
-        self.founder(room) == Some(account)
+        self.is_unjoined_founder(room, account)
             || self.membership(room, account).is_some_and(has_joined)
     }
 

@@ -6,3 +6,4 @@ pub(crate) mod legacy_ids;
 pub(crate) mod modes;
 pub(crate) mod open_close;
 pub(crate) mod resolve;
+mod resign;

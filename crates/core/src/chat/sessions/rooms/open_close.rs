@@ -194,6 +194,7 @@ impl Chat {
         if is_kicked || !self.rooms.is_member(room, account) {
             return Ok(false);
         }
+        super::resign::before_leave(self, node, now, id, room)?;
         if self.rooms.is_visitor(account) {
             GatewayContext::new(self, node, now).leave_as_visitor(id, room, reason)?;
         } else {

@@ -219,7 +219,9 @@ export function RoomCard(props: RoomProps) {
         <button onClick={mute}>{isMuted ? "Unmute" : "Mute"}</button>
         {conversation.is_private ? (
           <ConfirmButton title={`Leave ${conversation.name}?`} action="Leave room" onConfirm={leave}>
-            This room is private. You may need a new invitation to rejoin it or read its messages.
+            {conversation.members.total === 1
+              ? "You are its last member. If you leave, nobody can read it or add you again."
+              : "This room is private. You need a new invitation to rejoin it or read its messages."}
           </ConfirmButton>
         ) : (
           <button class="warning" onClick={leave}>

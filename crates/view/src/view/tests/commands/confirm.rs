@@ -101,3 +101,16 @@ fn the_released_types_send_without_a_question_and_show_the_result() {
         (Kind::Said, State::Sending, true)
     );
 }
+
+#[test]
+fn last_member_is_asked_before_leaving_a_private_room() {
+    for (join_policy, members, expected) in
+        [(Door::Invited, 1, 1), (Door::Invited, 2, 0), (Door::Open, 1, 0)]
+    {
+        let mut front_end = connected();
+        let room = front_end.view.conversations.active_mut().unwrap();
+        (room.join_policy, room.members.total) = (join_policy, members);
+        front_end.types("/leave");
+        assert_eq!(questions(&front_end), expected, "{join_policy:?}, {members}");
+    }
+}

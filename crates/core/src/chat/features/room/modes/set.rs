@@ -92,6 +92,9 @@ impl SetRoomMode {
                 if context.rooms().feature(ROOM, room, LISTING).is_none() {
                     policy::set(context, room, LISTING, Some(listing))?;
                 }
+                if *on {
+                    policy::keep_requester_in(context, room)?;
+                }
                 let join_policy = if *on { Door::Invited } else { Door::Open };
                 policy::set(context, room, JOIN_POLICY, Some(join_policy))
             }

@@ -6,6 +6,7 @@ use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::transfer::TransferRoom;
+use crate::chat::features::room::modes::{RoomMode, SetRoomMode};
 use crate::chat::features::room::naming::DeleteRoom;
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::conversations::{ConversationKind, FollowAccount};
@@ -223,7 +224,7 @@ fn former_owner_loses_access_to_unjoined_rooms() {
     let (mut world, (ann, first), (bob, second)) = owned();
     world.open(bob, "den", Mode::Join);
     let room = RoomId::public("den");
-    let close = SetRoom { room, door: Some(Door::Invited), listing: None, writers: None };
+    let close = SetRoomMode { room: "den".into(), mode: RoomMode::Key(Some("key".into())) };
     assert_eq!(submit(&mut world, bob, &close), "done");
     assert_eq!(submit(&mut world, bob, &AdmitUser { room, whom: UserRef::Account(first) }), "done");
     world.open(ann, "den", Mode::Watch);
@@ -236,23 +237,23 @@ fn former_owner_loses_access_to_unjoined_rooms() {
 }
 
 #[test]
-fn demoted_owner_loses_access_to_private_room_they_left() {
-    let (mut world, (ann, _), (bob, _)) = owned();
-    [bob, ann].into_iter().for_each(|id| drop(world.open(id, "den", Mode::Join)));
+fn demoted_moderator_loses_access_to_room_with_key_that_they_left() {
+    let (mut world, _, (bob, _)) = owned();
+    let (cid, _) = world.guest("cid");
+    [bob, cid].into_iter().for_each(|id| drop(world.open(id, "den", Mode::Join)));
     let role = |world: &mut World, rank| {
-        let (request, room, nick) = (world.request(), "den".into(), "ann".into());
+        let (request, room, nick) = (world.request(), "den".into(), "cid".into());
         world.submit(bob, Request::from(Role { request, room, nick, rank }));
     };
     role(&mut world, Rank::Op);
-    let (room, join_policy) = (RoomId::public("den"), Some(Door::Invited));
-    let close = SetRoom { room, door: join_policy, listing: None, writers: None };
+    let close = SetRoomMode { room: "den".into(), mode: RoomMode::Key(Some("key".into())) };
     assert_eq!(submit(&mut world, bob, &close), "done");
     let leave = |n| Close { request: RequestId(n), room: "den".into(), mode: CloseMode::Leave };
-    world.exchange(ann, |n| Request::from(leave(n)));
-    world.open(ann, "den", Mode::Watch);
+    world.exchange(cid, |n| Request::from(leave(n)));
+    world.open(cid, "den", Mode::Watch);
     role(&mut world, Rank::Member);
     let removed = "out of den: bob, you left the room and are no longer its moderator";
-    assert_eq!(world.transcript(ann), ["bob makes ann member", removed]);
+    assert_eq!(world.transcript(cid), ["bob makes cid member", removed]);
 }
 
 #[test]

@@ -263,6 +263,9 @@ fn a_link_stays_ended_when_its_creator_regains_the_permission() {
         ("left a private room and back", |setup| {
             setup.set_visibility(Door::Invited);
             setup.leave(setup.bob);
+            let whom = UserRef::Account(setup.bob_account);
+            setup.succeeds(setup.cid, &AdmitUser { room: tea(), whom });
+            setup.set_room_role(Rank::Op);
             setup.join(setup.bob);
         }),
     ];

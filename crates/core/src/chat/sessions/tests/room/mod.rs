@@ -9,3 +9,4 @@ pub(crate) mod naming;
 pub(crate) mod webhooks;
 mod modes;
 mod mode_updates;
+mod access_table;

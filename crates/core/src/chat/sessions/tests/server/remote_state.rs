@@ -6,7 +6,7 @@ use crate::chat::features::account::devices::Whose;
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::features::members::away::SetAway;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
-use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::features::room::modes::{RoomMode, SetRoomMode};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::sessions::tests::admin::owner::{owned, submit};
 use crate::chat::sessions::tests::connect::accounts::{
@@ -128,7 +128,7 @@ fn invitation_used_on_peer_counts_as_used() {
 }
 
 #[test]
-fn false_founder_who_left_private_room_loses_access() {
+fn false_founder_who_left_room_with_key_loses_access() {
     let (mut world, _, (bob, second)) = owned();
     let mut other = with_disk_of(2, &world);
     let room = RoomId::public("den");
@@ -136,7 +136,7 @@ fn false_founder_who_left_private_room_loses_access() {
     other.pass_ms(10);
     let (eve, _) = other.guest("eve");
     other.open(eve, "den", Mode::Join);
-    let close = SetRoom { room, door: Some(Door::Invited), listing: None, writers: None };
+    let close = SetRoomMode { room: "den".into(), mode: RoomMode::Key(Some("key".into())) };
     assert_eq!(submit(&mut other, eve, &close), "done");
     let leave = |n| Close { request: RequestId(n), room: "den".into(), mode: CloseMode::Leave };
     other.exchange(eve, |n| Request::from(leave(n)));

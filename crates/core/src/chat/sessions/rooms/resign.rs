@@ -1,0 +1,45 @@
+//! A user who leaves a private room gives up their role in it, and a founder passes the room on.
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::Refusal;
+use crate::chat::register_kinds::ROOM;
+use crate::chat::rooms::rules::{Door, FOUNDER, RoomRules};
+use crate::chat::sessions::request::write::{Author, RegisterWrite};
+use crate::node::Node;
+use crate::store::register::{FeatureKey, RegisterKey};
+use crate::types::event::{Body, Merge, Rank, Role};
+use crate::types::id::{RoomId, SessionId};
+use crate::types::time::Now;
+
+/// Writes what precedes a user's leave. Only the leave carries the change ID, so that a retry
+/// completes the work of a server that crashed in between.
+pub(super) fn before_leave(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    id: SessionId,
+    room: RoomId,
+) -> Result<(), Refusal> {
+    let leaver = chat.sessions.account(id);
+    let rank = chat.rooms.rank(room, leaver);
+    if rank == Rank::Member
+        || RoomRules::of(&chat.rooms, room).door == Door::Open
+        || bug!(RoleOutlastsLeave)
+    {
+        return Ok(());
+    }
+    let set_role = |chat: &mut Chat, node: &mut Node, account, role| {
+        let (nick, account_nick) = (chat.nick_of(leaver), chat.nick_of(account));
+        let write = RegisterWrite { register: RegisterKey::Role(room, account), room, mid: None };
+        chat.write(node, now, id, write, &Body::Role(Role { nick, account, account_nick, role }))
+    };
+    if rank == Rank::Founder
+        && let Some(heir) = chat.rooms.next_founder(room)
+    {
+        set_role(chat, node, heir, Rank::Founder)?;
+        let (by, founder) = (Author::without_session(leaver), FeatureKey::new(ROOM, room, FOUNDER));
+        chat.write_change(node, now, by, founder, Merge::Last, &heir)?;
+    }
+    set_role(chat, node, leaver, Rank::Member)
+}

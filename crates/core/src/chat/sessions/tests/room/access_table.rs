@@ -1,0 +1,242 @@
+//! Crosses each role in a private room with each way of losing access, and each way of reading or
+//! posting. A feature that adds one of these adds a row here.
+
+use crate::chat::features::account::delete::DeleteAccount;
+use crate::chat::features::admin::owner::ClaimOwnership;
+use crate::chat::features::admin::suspend::{Suspend, Term};
+use crate::chat::features::moderation::admit::AdmitUser;
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::moderation::transfer::TransferRoom;
+use crate::chat::features::room::leave::LeaveRoom;
+use crate::chat::features::room::naming::DeleteRoom;
+use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
+use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
+use crate::chat::features::timeline::search::Search;
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{Feature, History, Kick, Open, Role, Topic, Who};
+use crate::chat::sessions::tests::admin::owner::{pass, submit};
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::types::event::{Identity, Rank};
+use crate::types::id::{Mid, RequestId, RoomId, SessionId};
+use crate::wire::session::{Item, Level, Mode, Request, Send};
+
+/// Ann's private room, in which bob is the user under test.
+struct Club {
+    world: World,
+    ann: SessionId,
+    bob: SessionId,
+    /// A message by bob.
+    message: Identity,
+}
+
+fn club() -> RoomId {
+    RoomId::public("club")
+}
+
+fn bob() -> UserRef {
+    UserRef::Nick("bob".into())
+}
+
+fn make_private(room: RoomId) -> SetRoom {
+    SetRoom { room, door: Some(Door::Invited), listing: None, writers: None }
+}
+
+impl Club {
+    fn new() -> Self {
+        let mut world = with_disk(Limits::default(), 1);
+        let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+        [ann, bob].into_iter().for_each(|id| drop(world.open(id, "club", Mode::Join)));
+        let message =
+            Identity { room: club(), account: welcome.account, mid: Mid::at(WALL_MS, 1001) };
+        let mut this = Self { world, ann, bob, message };
+        assert!(this.post(bob, 1001) && this.call(ann, &make_private(club())));
+        assert!(this.call(
+            ann,
+            &Pin { room: club(), author: message.account, line: message.mid, place: Place::Up }
+        ));
+        this
+    }
+
+    /// Whether a request succeeds. A session that has ended gets no response, and a hidden room
+    /// looks empty.
+    fn request<R: Into<Request>>(
+        &mut self,
+        by: SessionId,
+        make: impl FnOnce(RequestId) -> R,
+    ) -> bool {
+        self.world.take(by);
+        let request = self.world.request();
+        self.world.submit(by, make(request).into());
+        let items = self.world.take(by);
+        !items.is_empty()
+            && items.iter().all(|item| match &**item {
+                Item::Refused(_) => false,
+                Item::Page(page) => !page.lines.is_empty(),
+                Item::RoomOpened(opened) => !opened.lines.is_empty(),
+                Item::Participants(who) => !who.people.is_empty(),
+                _ => true,
+            })
+    }
+
+    fn call(&mut self, by: SessionId, feature: &impl Feature) -> bool {
+        self.request(by, |request| numbered_request(request.0, feature))
+    }
+
+    fn post(&mut self, by: SessionId, id: u128) -> bool {
+        let (to, mid, text) = (room("club"), Mid::at(WALL_MS, id), format!("secret {id}"));
+        self.request(by, |request| {
+            Request::Send(Send { request, to, mid, text, level: Level::Stored })
+        })
+    }
+
+    fn open(&mut self, mode: Mode) -> bool {
+        self.request(self.bob, |request| Open { request, room: "club".into(), last: 9, mode })
+    }
+
+    fn leave(&mut self, by: SessionId) -> bool {
+        self.call(by, &LeaveRoom { room: "club".into(), reason: String::new() })
+    }
+
+    fn own(&mut self, by: SessionId) -> bool {
+        submit(&mut self.world, by, &ClaimOwnership { secret: pass(0) }) == "done"
+    }
+}
+
+/// A named step that returns whether it succeeded.
+type Row = (&'static str, fn(&mut Club) -> bool);
+
+const ROLES: &[Row] = &[
+    ("member", |_| true),
+    ("moderator", |it| {
+        it.request(it.ann, |request| Role {
+            request,
+            room: "club".into(),
+            nick: "bob".into(),
+            rank: Rank::Op,
+        })
+    }),
+    ("founder", |it| it.call(it.ann, &TransferRoom { room: club(), to: bob() })),
+    ("owner", |it| it.own(it.bob)),
+];
+
+const LOSSES: &[Row] = &[
+    ("leave", |it| it.leave(it.bob)),
+    ("leave last", |it| it.leave(it.ann) && it.leave(it.bob)),
+    ("kick", |it| {
+        it.request(it.ann, |request| Kick {
+            request,
+            room: "club".into(),
+            nick: "bob".into(),
+            reason: String::new(),
+        })
+    }),
+    ("ban", |it| {
+        it.call(
+            it.ann,
+            &Ban {
+                room: club(),
+                whom: bob(),
+                sentence: BanAction::Banned { for_ms: 0, reason: String::new() },
+            },
+        )
+    }),
+    ("suspension", |it| {
+        it.own(it.ann)
+            && it.call(
+                it.ann,
+                &Suspend {
+                    account: it.message.account,
+                    term: Term::ForGood,
+                    reason: String::new(),
+                },
+            )
+    }),
+    ("account deletion", |it| {
+        it.own(it.ann) && it.call(it.ann, &DeleteAccount::new(it.message.account, false))
+    }),
+    ("room deletion", |it| {
+        [it.ann, it.bob].into_iter().any(|by| it.call(by, &DeleteRoom { room: club() }))
+    }),
+];
+
+/// The losses that a role protects against.
+const REFUSED: &[(&str, &str)] = &[
+    ("founder", "kick"),
+    ("founder", "ban"),
+    ("owner", "kick"),
+    ("owner", "ban"),
+    ("owner", "suspension"),
+    ("owner", "account deletion"),
+];
+
+const USES: &[Row] = &[
+    ("receive", |it| {
+        it.post(it.ann, 1002) && it.world.transcript(it.bob).concat().contains("secret 1002")
+    }),
+    ("history", |it| {
+        it.request(it.bob, |request| History { request, of: room("club"), before: None, limit: 9 })
+    }),
+    ("read by ID", |it| {
+        it.call(it.bob, &ReadMessages::new(club(), Selection::These(vec![it.message.into()])))
+    }),
+    ("search", |it| {
+        it.call(it.bob, &Search { within: Some(room("club")), ..Search::new("secret".into()) })
+    }),
+    ("pins", |it| it.call(it.bob, &ListPins { room: club() })),
+    ("members", |it| it.request(it.bob, |request| Who { request, room: "club".into() })),
+    ("read the topic", |it| {
+        it.request(it.bob, |request| Topic { request, room: "club".into(), text: None })
+    }),
+    ("set the topic", |it| {
+        it.request(it.bob, |request| Topic { request, room: "club".into(), text: Some("x".into()) })
+    }),
+    ("post", |it| it.post(it.bob, 1003)),
+    ("edit", |it| it.call(it.bob, &EditMessage::new(it.message, "x".into()))),
+    ("react", |it| it.call(it.bob, &React::new(it.message, "👍".into(), true))),
+    ("delete", |it| it.call(it.bob, &DeleteMessage::new(it.message))),
+    ("watch", |it| it.open(Mode::Watch)),
+    ("join", |it| it.open(Mode::Join)),
+];
+
+#[test]
+fn no_role_keeps_any_use_of_a_private_room_after_losing_access() {
+    for (role, grant) in ROLES {
+        let mut unchanged = Club::new();
+        assert!(grant(&mut unchanged), "{role}");
+        for (name, attempt) in USES {
+            assert!(attempt(&mut unchanged), "{role}: {name}");
+        }
+        for (loss, lose) in LOSSES {
+            let (mut club, is_refused) = (Club::new(), REFUSED.contains(&(role, loss)));
+            grant(&mut club);
+            assert_eq!(lose(&mut club), !is_refused, "{role}: {loss}");
+            for (name, attempt) in USES {
+                assert_eq!(attempt(&mut club), is_refused, "{role} after {loss}: {name}");
+            }
+        }
+    }
+}
+
+#[test]
+fn user_who_left_returns_without_their_role() {
+    for (role, grant) in ROLES {
+        let mut it = Club::new();
+        assert!(grant(&mut it) && it.leave(it.bob), "{role}");
+        assert!(it.call(it.ann, &AdmitUser { room: club(), whom: bob() }));
+        assert!(!it.open(Mode::Watch) && it.open(Mode::Join), "{role}");
+        let rooms = &it.world.replica.chat.rooms;
+        assert_eq!(rooms.rank(club(), it.message.account), Rank::Member, "{role}");
+        assert_eq!(rooms.founder(club()), rooms.account("ann"), "{role}");
+    }
+}
+
+#[test]
+fn founder_who_makes_a_room_private_from_outside_joins_it() {
+    let (mut it, notes) = (Club::new(), RoomId::public("notes"));
+    it.world.send_message(it.bob, room("notes"), 1002, "hello");
+    assert!(it.call(it.bob, &make_private(notes)));
+    assert!(it.world.replica.chat.rooms.is_member(notes, it.message.account));
+}
