@@ -300,6 +300,8 @@ mod chosen {
         RoleWithoutMembership = "role-without-membership",
         /// A user who leaves a private room keeps their role.
         RoleOutlastsLeave = "role-outlasts-leave",
+        /// A message with an idempotency key expires before older ones.
+        BackdatedExpiresFirst = "backdated-expires-first",
         /// Nobody inherits the rooms of a deleted account.
         RoomsOrphaned = "rooms-orphaned",
         /// Messages do not name the deletions of accounts.

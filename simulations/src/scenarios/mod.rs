@@ -184,6 +184,8 @@ scenes! {
     GatewayReplay = "gateway-replay": gateways::device_returns_elsewhere,
     /// A private room's founder and their heir leave on opposite sides of a partition.
     HeirLeavesToo = "heir-leaves-too": rooms::founder_and_heir_leave,
+    /// A room that retains one message gets one with a backdated ID.
+    BackdatedMessage = "backdated-message": rooms::backdated_message_is_retained,
 }
 
 /// A scenario that is scheduled in a world.

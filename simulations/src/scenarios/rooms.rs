@@ -13,10 +13,10 @@ use chatty_core::chat::features::room::group::CreateGroup;
 use chatty_core::chat::features::room::naming::{DeleteRoom, MakeRoom, RenameRoom};
 use chatty_core::chat::features::room::policy::{Door, Listing, SetRoom, Writers};
 use chatty_core::chat::features::user_ref::UserRef;
-use chatty_core::chat::features::{LegacyRequest as _, Role};
+use chatty_core::chat::features::{Keep, LegacyRequest as _, Role};
 use chatty_core::chat::rooms::Rooms;
-use chatty_core::event::Rank;
-use chatty_core::id::{Log, RequestId, RoomId};
+use chatty_core::event::{Rank, Retention};
+use chatty_core::id::{Log, Mid, RequestId, RoomId};
 use chatty_core::kit;
 use chatty_core::session::{Item, Mode, Request};
 
@@ -367,4 +367,28 @@ impl ScenarioContext<'_> {
         }
         Err(ScenarioStop::Inconclusive)
     }
+}
+
+/// A message whose ID comes from an idempotency key expires only when a newer one replaces it.
+pub(super) fn backdated_message_is_retained(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a] = context.servers()?;
+    let founder = context.guest(a)?;
+    let (room, name) = context.create_room(&founder)?;
+    let older = context.mid();
+    context.send_to_room(founder.id, &name, "older", older)?;
+    context.advance(LONG_AGO)?;
+    let id_ms = context.wall_ms() - context.wall_ms() % Mid::KEYED_PERIOD_MS;
+    context.send_to_room(founder.id, &name, "alert", Mid::at(id_ms, 1))?;
+    let (keep, mid) = (Retention { age_ms: 0, messages: 1 }, context.mid());
+    context.call(founder.id, |request| {
+        Keep { request, room: name.clone(), keep }.with_mid(request, mid)
+    })?;
+    context.advance(LONG_AGO)?;
+    if context.rooms(a)?.cutoff_ms(room) >= id_ms {
+        return Err(context.violation("a room's newest message has expired".into()));
+    }
+    let newer = context.mid();
+    context.send_to_room(founder.id, &name, "newer", newer)?;
+    context.advance(LONG_AGO)?;
+    context.until(|context| context.rooms(a).is_ok_and(|rooms| rooms.cutoff_ms(room) >= id_ms))
 }

@@ -195,7 +195,7 @@ impl Chat {
                 let cutoff = if self.rooms.is_deleted(room) {
                     now_ms
                 } else {
-                    node.time.expired_upto_ms(now.time, now_ms, age_ms)
+                    spare_backdated(node.time.expired_upto_ms(now.time, now_ms, age_ms), age_ms)
                 };
                 // Advance the cutoff in steps of a fraction of the age, not for every message.
                 self.set_cutoff(node, now, room, cutoff, age_ms / 64);
@@ -283,6 +283,17 @@ impl Chat {
         if let Err(error) = write_cutoff(node, now, room, ms) {
             node.log(Severity::Error, error);
         }
+    }
+}
+
+/// Moves a cutoff by age back to the end of a [period](Mid::KEYED_PERIOD_MS), so that it covers no
+/// newer message with a backdated ID. Users set ages in days; a shorter one stays exact.
+const fn spare_backdated(cutoff_ms: u64, age_ms: u64) -> u64 {
+    const DAY_MS: u64 = 86_400_000;
+    if age_ms < DAY_MS {
+        cutoff_ms
+    } else {
+        cutoff_ms.saturating_sub(cutoff_ms % Mid::KEYED_PERIOD_MS + 1)
     }
 }
 

@@ -4,12 +4,16 @@
 //! waited for a server has a timestamp later than its id, so the last timeline entries need not be
 //! the last ones sent. Ids are therefore scanned one by one until no earlier entry can be newer
 //! than those retained.
+//!
+//! An id from an idempotency key is [backdated](Mid::KEYED_PERIOD_MS). Its message counts by its
+//! timestamp, and while it is retained the cutoff stays before its id.
 
 use std::collections::BTreeMap;
 
 use super::View;
 use super::execute_query::entry_at;
-use crate::types::id::RoomId;
+use crate::bugs::bug;
+use crate::types::id::{Mid, RoomId};
 use crate::types::time::Key;
 
 /// How many keys one step scans, so that counting does not block other work.
@@ -29,6 +33,8 @@ pub struct RetentionCount {
     pub newest: BTreeMap<u64, u64>,
     /// How many messages these are.
     pub found: u64,
+    /// For each backdated id time, when its last message was sent.
+    pub backdated: BTreeMap<u64, u64>,
     /// Whether the scan is complete.
     pub is_finished: bool,
 }
@@ -37,17 +43,33 @@ impl RetentionCount {
     /// Starts a count at the newest entry.
     pub const fn new(keep: u64, ahead_ms: u64) -> Self {
         let newest = BTreeMap::new();
-        Self { keep, ahead_ms, below: Key::MAX, newest, found: 0, is_finished: false }
+        Self {
+            keep,
+            ahead_ms,
+            below: Key::MAX,
+            newest,
+            found: 0,
+            backdated: BTreeMap::new(),
+            is_finished: false,
+        }
     }
 
     /// The id time, in Unix milliseconds, before which scanned messages may be erased. `None` if
     /// too few were found.
     pub fn retained_from(&self) -> Option<u64> {
         let (oldest, _) = self.newest.first_key_value()?;
-        (self.found >= self.keep).then_some(*oldest)
+        let earlier = self.backdated.range(..oldest).next_back();
+        let from =
+            earlier.filter(|(_, sent_ms)| *sent_ms >= oldest).map_or(oldest, |(id_ms, _)| id_ms);
+        (self.found >= self.keep).then_some(*from)
     }
 
-    fn take(&mut self, ms: u64) {
+    fn take(&mut self, mid: Mid, key: Key) {
+        let mut ms = mid.unix_ms();
+        if ms.is_multiple_of(Mid::KEYED_PERIOD_MS) && !bug!(BackdatedExpiresFirst) {
+            ms = key.hlc.ms().clamp(ms, ms + Mid::KEYED_PERIOD_MS - 1);
+            self.backdated.entry(mid.unix_ms()).or_insert(ms);
+        }
         *self.newest.entry(ms).or_default() += 1;
         self.found += 1;
         while let Some(oldest) = self.newest.first_entry()
@@ -73,7 +95,7 @@ pub(super) fn advance<V: View>(
             break;
         }
         if let Some(entry) = entry_at(view, key)? {
-            count.take(entry.event.mid.unix_ms());
+            count.take(entry.event.mid, key);
         }
         count.below = key;
     }

@@ -216,6 +216,10 @@ const fn uuid_v7_ms(bits: u128) -> u64 {
 }
 
 impl Mid {
+    /// An ID that is derived from an idempotency key holds the start of a period of this length,
+    /// instead of the time at which its message was sent.
+    pub const KEYED_PERIOD_MS: u64 = 10 * 60 * 1000;
+
     /// A message id at `unix_ms` on the server's clock; `random` gives its other bits.
     pub const fn at(unix_ms: u64, random: u128) -> Self {
         Self(uuid_v7(unix_ms, random))

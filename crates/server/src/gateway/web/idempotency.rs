@@ -6,7 +6,7 @@
 use chatty_core::id::{AccountId, Mid};
 
 /// A key is remembered for at least this many milliseconds.
-const PERIOD_MS: u64 = 10 * 60 * 1000;
+const PERIOD_MS: u64 = Mid::KEYED_PERIOD_MS;
 
 /// A key that a sender repeats with every attempt to post one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -165,7 +165,7 @@ fn cutoff_advances_in_fractions_of_age() {
     world.input(Input::SessionDown(ann));
     world.pass_ms((64 * 2 + 8) * HOUR_MS);
     // Each must exceed the last by more than two hours, so one is set every third hour.
-    let hours: Vec<i64> = cutoffs_set(&world).iter().map(|ms| ms / HOUR).collect();
+    let hours: Vec<i64> = cutoffs_set(&world).iter().map(|ms| ms.div_euclid(HOUR)).collect();
     assert!(hours.len() > 40 && hours.windows(2).all(|two| two[1] - two[0] == 3), "{hours:?}");
 }
 
@@ -384,4 +384,19 @@ fn directory_shows_retention_policy() {
         _ => None,
     });
     assert_eq!(retained, Some(Retention { age_ms: 2 * HOUR_MS, messages: 32 }));
+}
+
+#[test]
+fn backdated_message_is_retained_for_the_whole_age() {
+    let (mut world, ann) = lobby(1);
+    keep(&mut world, ann, 24 * HOUR_MS, 0);
+    world.pass_ms(1000);
+    let mid = Mid::at(WALL_MS - WALL_MS % Mid::KEYED_PERIOD_MS, 7);
+    let (request, to, text) = (world.request(), room("lobby"), "alert".into());
+    world.submit(ann, Request::Send(Send { request, to, mid, text, level: Level::Stored }));
+    world.input(Input::SessionDown(ann));
+    world.pass_ms(24 * HOUR_MS + 2000);
+    assert_eq!(messages(&world), 1);
+    world.pass_ms(HOUR_MS);
+    assert_eq!(messages(&world), 0);
 }
