@@ -4,7 +4,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use chatty_core::config::Feeds;
-use chatty_simulations::experiments::{clock_reset, data_loss, startup};
+use chatty_simulations::experiments::{clock_reset, data_loss, retention, startup};
 use chatty_simulations::model::{self, SCOPES, Scope, Size};
 use chatty_simulations::scale::ring;
 use chatty_simulations::scenarios::{annotations, files, imports, membership, push};
@@ -178,6 +178,10 @@ fn directed(seeds: u64) -> ExitCode {
             ),
             ("behind damage", catch_panic(|| data_loss::messages_after_damage_are_recovered(seed))),
             ("a holder dies", catch_panic(|| startup::the_only_holder_dies(seed).map(drop))),
+            (
+                "retention differs",
+                catch_panic(|| retention::limit_applies_once_all_servers_have_it(seed)),
+            ),
             ("old clocks", catch_panic(|| clock_reset::all_boot_with_old_clocks(seed))),
             ("a clock was ahead", catch_panic(|| clock_reset::one_clock_was_ahead(seed))),
             ("a jump in isolation", catch_panic(|| clock_reset::isolated_server_jumps_ahead(seed))),

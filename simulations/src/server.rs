@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use chatty_core::event::Identity;
+use chatty_core::event::Retention;
 use chatty_core::id::{EventId, Generation, Log, Origin, PersistToken, RoomId, ServerId, Slot};
 use chatty_core::io::{Input, Standing};
 use chatty_core::replica::Replica;
@@ -63,6 +64,8 @@ pub(crate) struct Server {
     pub(crate) torn_write: Option<usize>,
     /// The minor version of its release.
     pub(crate) minor: u16,
+    /// Its retention setting, if that is not the swarm's.
+    pub(crate) retention: Option<Retention>,
     /// Set if it runs a newer version than the others.
     pub(crate) newer: Option<NewerVersion>,
     /// The injection that corrupted its disk, and whether its run has noticed.
@@ -135,6 +138,7 @@ impl Server {
             sluggish: (0, Time::default()),
             torn_write: None,
             minor: SERVER_MINOR,
+            retention: None,
             newer: None,
             rot_cause: None,
             damaged: false,

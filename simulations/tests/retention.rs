@@ -7,6 +7,7 @@ use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId};
 use chatty_core::store::{Batch, Outcome, RetentionCutoffs, Swept};
 use chatty_core::time::Hlc;
 use chatty_simulations::environment::disk::Disk;
+use chatty_simulations::experiments::retention::limit_applies_once_all_servers_have_it;
 
 const CUTOFF_MS: u64 = 100;
 
@@ -85,4 +86,12 @@ fn message_arriving_below_unreplicated_cutoff_is_erased_later() {
         "and it does not come back"
     );
     assert!(is_erased(&disk, 2, 2));
+}
+
+#[test]
+fn servers_that_disagree_erase_nothing() {
+    for seed in 1..=3 {
+        limit_applies_once_all_servers_have_it(seed)
+            .unwrap_or_else(|failure| panic!("seed {seed}: {}", failure.what));
+    }
 }

@@ -302,6 +302,8 @@ mod chosen {
         RoleOutlastsLeave = "role-outlasts-leave",
         /// A message with an idempotency key expires before older ones.
         BackdatedExpiresFirst = "backdated-expires-first",
+        /// A server applies its own retention setting, whatever the others have.
+        OwnRetentionDecides = "own-retention-decides",
         /// Nobody inherits the rooms of a deleted account.
         RoomsOrphaned = "rooms-orphaned",
         /// Messages do not name the deletions of accounts.

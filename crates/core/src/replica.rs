@@ -34,6 +34,7 @@ use crate::node::Node;
 use crate::node::broadcast::Broadcast;
 use crate::node::health::HealthAction;
 use crate::node::membership::{Greeting, Membership, Progress, RosterChange};
+use crate::node::settings::{PeerSettings, Settings};
 use crate::store::{Committed, LoadedState, Rows};
 use crate::types::id::{LinkId, PersistToken, ReadToken, Slot};
 use crate::types::rng::Rng;
@@ -228,6 +229,16 @@ impl Replica {
         let node = &mut self.node;
         node.membership.greet(&mut node.broadcast, now.time, peer, greeting)?;
         node.admits(peer)
+    }
+
+    /// Records what another server has announced, in its `Hello` or to an earlier run.
+    pub fn set_peer_settings(&mut self, server: Slot, settings: Settings) {
+        self.node.peer_settings.insert(server, settings);
+    }
+
+    /// What the other servers last announced.
+    pub const fn peer_settings(&self) -> &PeerSettings {
+        &self.node.peer_settings
     }
 
     /// Takes the next step towards a change of the roster. Call it until it is done or refused.

@@ -24,6 +24,7 @@ use std::time::Duration;
 use chatty_core::config::{Feeds, Limits, Timing};
 use chatty_core::event::Retention;
 use chatty_core::id::Slot;
+use chatty_core::node::settings::Settings;
 use chatty_core::session::ServerAddr;
 use chatty_core::types::file::FILE_BYTES_MAX;
 use chatty_core::types::roster::MEMBERS_MAX;
@@ -172,6 +173,14 @@ pub struct Config {
 }
 
 impl Config {
+    /// The settings that should be equal on all servers.
+    pub(crate) fn shared_settings(&self) -> Settings {
+        Settings {
+            retention: self.retention,
+            admits_guests: Some(self.guests == GuestPolicy::Allowed),
+        }
+    }
+
     /// Returns the address at which the others reach this server.
     pub fn address(&self) -> &str {
         let own = self.servers.iter().find(|server| server.name == self.name);

@@ -31,6 +31,7 @@ use crate::identity::certificate::CertificateReloader;
 use crate::identity::credentials;
 use crate::identity::owner_link::OwnerLinks;
 use crate::import::ImportService;
+use crate::links::peer_retention;
 use crate::links::{Gates, GreetError, Greeter, Links, dial_all};
 use crate::logging;
 use crate::monitoring::{Monitor, WebCertificate};
@@ -271,13 +272,14 @@ impl RunningServer {
             me: identity,
             origin,
             cluster: cluster.clone(),
-            retention: config.retention,
+            settings: config.shared_settings(),
             mismatches: Arc::default(),
             gates,
             inbox: inbox_sender.clone(),
         };
         let mut sources = JoinSet::new();
         sources.spawn(dial_all(endpoint.clone(), greeter.clone(), rng));
+        sources.spawn(peer_retention::restore(&config.data, &mut replica, inbox_sender.clone()));
         let sessions_max = config.limits.sessions;
         let sessions = Sessions::new(
             inbox_sender.clone(),

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use chatty_core::id::{LinkId, Log};
 use chatty_core::io::Input;
+use chatty_core::node::settings::Settings;
 use chatty_core::time::Time;
 use chatty_core::wire::frame::{Class, Frame};
 
@@ -310,6 +311,11 @@ impl World {
         let Some(link) = self.links.get_mut(&id) else { return };
         (link.up[side], link.was_up[side]) = (true, true);
         let peer = hello.map_or_else(|| self.servers[other].peer(), |hello| hello.peer);
+        let retention = self.servers[other].retention.unwrap_or(self.swarm.retention);
+        if let Some(replica) = &mut self.servers[to].replica {
+            replica
+                .set_peer_settings(peer.slot.clone(), Settings { retention, admits_guests: None });
+        }
         self.send_input(to, Input::LinkUp(LinkId(id), peer));
         if !self.blocked.contains_key(&(other, to)) {
             self.release_frames(id, to);

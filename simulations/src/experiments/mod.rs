@@ -6,4 +6,5 @@ pub mod deadlines;
 pub mod feed_costs;
 pub mod load_balancing;
 pub mod overload;
+pub mod retention;
 pub mod startup;

@@ -76,7 +76,7 @@ impl World {
                 marks_wait: MARKS_WAIT,
                 ..Timing::default()
             },
-            retention: self.swarm.retention,
+            retention: server.retention.unwrap_or(self.swarm.retention),
             limits: self.swarm.limits.clone(),
         };
         if server.disk.has_features() {

@@ -131,7 +131,7 @@ fn servers_with_different_retention_link_and_warn_once() {
     let reported = |by: &str, of: &str, (there, here): (&str, &str)| {
         let words = format!(
             "{of} has a different [retention] in its server.toml {there} than this server {here}: rooms \
-             without their own policy follow whichever server sets their retention limit"
+             without their own policy follow the most lenient server"
         );
         let log = cluster.log_of(by);
         log.lines().filter(|line| line.contains("WARN") && line.contains(&words)).count()
@@ -154,4 +154,45 @@ fn servers_with_different_retention_link_and_warn_once() {
     }
     assert_eq!(reported("s1", "s2", ("(days = 30, messages = 0)", usual)), 1);
     assert_eq!((in_s1(), in_s2()), (1, 2));
+}
+
+#[test]
+fn different_limit_is_reported_and_announced_limits_survive_restarts() {
+    let cluster = TestCluster::up(3);
+    let ann = cluster.user("ann").on("s1");
+    ann.send(ROOM, "old");
+    ann.send(ROOM, "new");
+    let restart_with_limit = |server: &str| {
+        cluster.ok(&["stop", server]);
+        let config = cluster.server(server).config();
+        let text = fs::read_to_string(&config).expect("a configuration");
+        fs::write(&config, text.replace("# messages = 0", "messages = 1")).expect("ours");
+        cluster.start_all();
+    };
+    restart_with_limit("s1");
+    eventually("health reports the difference", LONG, || {
+        let (_, health) = chatty_tests::http_get(cluster.base_port(), "/health", &[])?;
+        if health.contains("s1 differs from other servers in `[retention]`") {
+            Ok(())
+        } else {
+            Err(health)
+        }
+    });
+
+    ["s2", "s3"].into_iter().for_each(restart_with_limit);
+    for server in ["s1", "s2"] {
+        eventually("it has stored the limit of s3", LONG, || {
+            let stored =
+                fs::read_to_string(cluster.server(server).data().join("peer-retention.json"))
+                    .unwrap_or_default();
+            if stored.contains("s3") { Ok(()) } else { Err(stored) }
+        });
+    }
+    cluster.ok(&["kill", "s1", "s2", "s3"]);
+    cluster.ok(&["start", "s1", "s2"]);
+    eventually("the limit applies without s3", LONG, || {
+        cluster.run_server_command_on("s1", "purge", &[])?;
+        let history = ann.history(ROOM);
+        if history == ["new"] { Ok(()) } else { Err(format!("{history:?}")) }
+    });
 }

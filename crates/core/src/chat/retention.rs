@@ -3,8 +3,8 @@
 //! A cutoff is a time. Messages whose *IDs* predate it are gone, whatever their timestamps, so that
 //! all aliases of a message cross it together. It is an ordinary event, so all servers converge on
 //! it without agreeing on clocks. One server at a time sets it: the first by rendezvous hash
-//! (Thaler and Ravishankar, 1998) among the linked ones, if its clock is right and it is linked to
-//! a majority. Older messages are hidden from then on. They are erased once the cutoff is on a
+//! (Thaler and Ravishankar, 1998) among the linked ones, if its clock is right and it has caught up
+//! with a majority. Older messages are hidden from then on. They are erased once the cutoff is on a
 //! majority of disks; any earlier, its disk could be lost, leaving a message erased here but shown
 //! elsewhere. Superseded register writes are compacted at the same interval (`store/compaction.rs`),
 //! and as soon as a deletion is replicated. A deleted room's topic is replaced by an empty one, so
@@ -29,6 +29,9 @@ use crate::types::vector::Vector;
 /// How often to check whether pending cutoffs have reached a majority.
 const REPLICATION_CHECK: Duration = Duration::from_secs(1);
 
+/// How often to check whether this server has caught up.
+const CATCH_UP_CHECK: Duration = Duration::from_millis(250);
+
 /// The progress of retention work.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct RetentionState {
@@ -36,6 +39,10 @@ pub(crate) struct RetentionState {
     check_at: Time,
     /// When to check again whether cutoffs are replicated.
     replication_check_at: Option<Time>,
+    /// Whether the check waits for this server to catch up.
+    is_postponed: bool,
+    /// What each linked server held when the check was last postponed.
+    awaited: BTreeMap<Slot, Vector>,
     /// Rooms still to be checked.
     rooms: VecDeque<RoomId>,
     reading: Option<(ReadToken, RoomId)>,
@@ -58,6 +65,8 @@ impl RetentionState {
         Self {
             check_at: now.time + period,
             replication_check_at: Some(now.time + REPLICATION_CHECK),
+            is_postponed: false,
+            awaited: BTreeMap::new(),
             rooms: VecDeque::new(),
             reading: None,
             moved: false,
@@ -80,7 +89,32 @@ impl RetentionState {
     }
 
     pub(crate) fn is_checking(&self) -> bool {
-        self.reading.is_some() || !self.rooms.is_empty()
+        self.is_postponed || self.reading.is_some() || !self.rooms.is_empty()
+    }
+
+    /// Postpones the check while this server could set cutoffs by outdated policies, and returns
+    /// whether it did. A busy server always lacks the newest events, so those of the last attempt
+    /// are enough.
+    fn postpone(&mut self, node: &Node, now: Now) -> bool {
+        let broadcast = &node.broadcast;
+        let announced = node.links.iter().filter(|(link, _)| broadcast.has_announced(**link));
+        let held = announced.map(|(link, peer)| {
+            let events: Vector =
+                broadcast.held_by(*link).filter(|(log, _)| !broadcast.is_forked(*log)).collect();
+            (peer.slot.clone(), events.without_imports())
+        });
+        let (held, awaited) = (BTreeMap::from_iter(held), std::mem::take(&mut self.awaited));
+        let is_caught_up = node.members().is_quorum(|server| {
+            let mut targets = held.get(server).into_iter().chain(awaited.get(server));
+            *server == node.members().me
+                || targets.any(|events| broadcast.durable().covers_all(events))
+        });
+        self.is_postponed = !is_caught_up && node.has_quorum() && node.refuses_writes().is_none();
+        if self.is_postponed {
+            self.awaited = held;
+            self.check_at = now.time + CATCH_UP_CHECK;
+        }
+        self.is_postponed
     }
 
     pub(crate) const fn is_erasing(&self) -> bool {
@@ -97,7 +131,7 @@ impl Chat {
         if self.retention.replication_check_at.is_some_and(|at| at <= now.time) {
             self.adopt_replicated_cutoffs(node, now);
         }
-        if self.retention.check_at <= now.time {
+        if self.retention.check_at <= now.time && !self.retention.postpone(node, now) {
             self.retention.check_at = now.time + node.config.timing.floor_period;
             self.retention.rooms = self.rooms.sums().map(|(room, _)| room).collect();
             self.check_rooms(node, now);
@@ -216,7 +250,7 @@ impl Chat {
             // Messages that arrived after the deletion are from users who did not know of it.
             return Retention { age_ms: 1, messages: 0 };
         }
-        let keep = self.rooms.retention(room).unwrap_or(node.config.retention);
+        let keep = self.rooms.retention(room).unwrap_or_else(|| node.default_retention());
         Retention { messages: keep.messages.min(KEEP_MESSAGES_MAX), ..keep }
     }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::Node;
 use super::clock::Fence;
 use super::files::FileTotals;
+use super::settings::Settings;
 use crate::types::disk_health::Standing;
 use crate::types::id::Slot;
 use crate::types::roster::{Roster, Stage};
@@ -78,6 +79,8 @@ pub struct PeerObservation {
     pub round_trip: Duration,
     /// The protocol version that it spoke when it was last linked.
     pub minor: Option<u16>,
+    /// Its settings, while it is linked.
+    pub settings: Option<Settings>,
 }
 
 impl Node {
@@ -121,6 +124,7 @@ impl Node {
             stage,
             link,
             round_trip: Duration::from_micros(micros),
+            settings: linked.and(self.peer_settings.get(&server.name)).copied(),
             minor: self.broadcast.last_minor_version(&server.name),
         }
     }

@@ -173,6 +173,8 @@ pub struct Hello {
     pub common: Option<SharedConfig>,
     /// The roster on the sender's disk, unless it has a fixed list. Present from [`ROSTERS_FROM`].
     pub roster: Option<SignedRoster>,
+    /// Whether the sender admits guests. Absent up to 0.2.0.
+    pub admits_guests: Option<bool>,
 }
 
 /// The settings that must be equal on all servers of a cluster.
@@ -180,8 +182,7 @@ pub struct Hello {
 pub struct SharedConfig {
     /// The servers whose disks count. With other voters, *replicated* means something else.
     pub voters: BTreeSet<Slot>,
-    /// The default retention policy of rooms. If servers differ, the one that sets a room's cutoff
-    /// decides.
+    /// The default retention policy of rooms. If servers differ, the most lenient applies.
     pub retention: Retention,
 }
 
@@ -199,11 +200,21 @@ impl Hello {
             0 => (None, rest),
             _ => postcard::take_from_bytes(rest).map_err(malformed)?,
         };
-        let roster = match minor {
-            ..ROSTERS_FROM => None,
-            _ => postcard::take_from_bytes(rest).map_err(malformed)?.0,
+        let (roster, rest) = match minor {
+            ..ROSTERS_FROM => (None, &[][..]),
+            _ => postcard::take_from_bytes(rest).map_err(malformed)?,
         };
-        Ok(Self { minor, origin, wall_ms, addr, standing: disk_health, common, roster })
+        let admits_guests = postcard::from_bytes(rest).unwrap_or_default();
+        Ok(Self {
+            minor,
+            origin,
+            wall_ms,
+            addr,
+            standing: disk_health,
+            common,
+            roster,
+            admits_guests,
+        })
     }
 }
 
@@ -436,21 +447,24 @@ mod tests {
             standing: Standing::Lossy,
             common: Some(common),
             roster: None,
+            admits_guests: Some(true),
         };
         let mut body = postcard::to_allocvec(&hello).unwrap();
         assert_eq!(Hello::decode(&body), Ok(hello.clone()));
-        let cut = Hello::decode(&body[..body.len() - 1]);
+        let cut = Hello::decode(&body[..body.len() - 3]);
         assert_eq!(cut, Err(DecodeError::Malformed(0)));
         body.push(1);
         assert_eq!(Hello::decode(&body), Ok(hello.clone()), "a newer one goes on");
 
         // Earlier versions had fewer fields.
+        hello.admits_guests = None;
+        assert_eq!(Hello::decode(&body[..body.len() - 3]), Ok(hello.clone()));
         hello.minor = ROSTERS_FROM - 1;
         let body = postcard::to_allocvec(&hello).unwrap();
-        assert_eq!(Hello::decode(&body[..body.len() - 1]), Ok(hello.clone()));
+        assert_eq!(Hello::decode(&body[..body.len() - 2]), Ok(hello.clone()));
         (hello.minor, hello.common) = (0, None);
         let mut body = postcard::to_allocvec(&hello).unwrap();
-        body.truncate(body.len() - 2);
+        body.truncate(body.len() - 3);
         assert_eq!(Hello::decode(&body), Ok(hello.clone()));
         body.push(1);
         assert_eq!(Hello::decode(&body), Ok(hello));

@@ -65,6 +65,7 @@ impl Driver {
     }
 
     pub(super) fn link(&mut self, ready: PendingLink) {
+        let settings = ready.settings;
         let Admission::Link(link, peer, old) = self.links.admit(ready, &self.sender) else {
             return;
         };
@@ -76,6 +77,7 @@ impl Driver {
                 peer = %peer.slot, disk = %peer.server, run = %peer.origin, link = link.0, "linked"
             );
         }
+        self.replica.set_peer_settings(peer.slot.clone(), settings);
         self.handle(Input::LinkUp(link, peer));
     }
 

@@ -1,8 +1,7 @@
 //! Compares the settings that all servers must share. Servers exchange them in their hellos.
 //!
 //! Servers with different voters would disagree about what is *replicated*, so they do not link.
-//! Different retention does less harm, since a room's retention cutoff is an event that all agree
-//! on.
+//! With different retention they link, and the most lenient setting applies.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -66,7 +65,7 @@ impl MismatchLog {
         };
         let what = format!(
             "{slot} has a different [retention] in its server.toml ({}) than this server ({}): rooms without \
-             their own policy follow whichever server sets their retention limit",
+             their own policy follow the most lenient server",
             describe(there),
             describe(here)
         );

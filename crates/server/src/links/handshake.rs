@@ -11,10 +11,10 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use chatty_core::event::Retention;
 use chatty_core::id::{Origin, ServerId, Slot};
 use chatty_core::io::Peer;
 use chatty_core::node::membership::Greeting;
+use chatty_core::node::settings::Settings;
 use chatty_core::wire::Wire;
 use chatty_core::wire::frame::{Class, Frame, Hello, SERVER_MINOR, SharedConfig};
 use chatty_net::frame::FrameError;
@@ -78,7 +78,7 @@ pub(crate) struct Greeter {
     pub(crate) me: Arc<Identity>,
     pub(crate) origin: Origin,
     pub(crate) cluster: ClusterWatch,
-    pub(crate) retention: Retention,
+    pub(crate) settings: Settings,
     /// The configuration mismatches that were already logged.
     pub(crate) mismatches: Arc<MismatchLog>,
     pub(crate) gates: Gates,
@@ -156,11 +156,29 @@ impl Greeter {
         match done {
             Ok((hello, outgoing, incoming)) => {
                 let Identity { slot, generation, server, .. } = other;
-                let Hello { origin, standing: disk_health, minor, common, roster, .. } = hello;
+                let Hello {
+                    origin,
+                    standing: disk_health,
+                    minor,
+                    common,
+                    roster,
+                    admits_guests,
+                    ..
+                } = hello;
+                let retention = common.as_ref().map(|common| common.retention).unwrap_or_default();
+                let settings = Settings { retention, admits_guests };
                 let fixed = || Greeting::Fixed(common.map(|common| common.voters));
                 let greeting = roster.map_or_else(fixed, Greeting::Roster);
                 let peer = Peer { slot, generation, server, origin, standing: disk_health, minor };
-                Ok(PendingLink { peer, greeting, dialled_by, connection, outgoing, incoming })
+                Ok(PendingLink {
+                    peer,
+                    greeting,
+                    settings,
+                    dialled_by,
+                    connection,
+                    outgoing,
+                    incoming,
+                })
             }
             Err(error) => {
                 let code = match error {
@@ -197,7 +215,7 @@ impl Greeter {
             self.mismatches.error(&other.slot, &reason);
             return Err(GreetError::ConfigMismatch(reason));
         }
-        self.mismatches.compare_retention(&other.slot, self.retention, theirs.retention);
+        self.mismatches.compare_retention(&other.slot, self.settings.retention, theirs.retention);
         Ok(())
     }
 
@@ -241,7 +259,7 @@ impl Greeter {
 
     fn common(&self) -> SharedConfig {
         let voters = self.cluster.borrow().members.voters().cloned().collect();
-        SharedConfig { voters, retention: self.retention }
+        SharedConfig { voters, retention: self.settings.retention }
     }
 
     fn hello(&self) -> Frame {
@@ -255,6 +273,7 @@ impl Greeter {
             standing: cluster.disk_health,
             common: Some(common),
             roster: cluster.roster.clone(),
+            admits_guests: self.settings.admits_guests,
         })
     }
 }

@@ -15,6 +15,7 @@ mod config_check;
 mod duplicate_run;
 mod dial;
 mod handshake;
+pub(crate) mod peer_retention;
 mod streams;
 
 use std::collections::BTreeMap;

@@ -40,6 +40,7 @@ codes! {
     AcmeFailing = "acme_failing",
     JoinStuck = "join_stuck",
     ChangeStuck = "change_stuck",
+    SettingsDiffer = "settings_differ",
     UpgradeNeeded = "upgrade_needed",
     SearchIndexBehind = "search_index_behind",
 }

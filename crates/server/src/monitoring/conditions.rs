@@ -10,6 +10,7 @@ use chatty_core::io::Standing;
 use chatty_core::node::clock::Fence;
 use chatty_core::node::files::FILES_MAX;
 use chatty_core::node::observation::Observation;
+use chatty_core::node::settings::Settings;
 use chatty_core::types::file::{PIECE_BYTES, format_size};
 use chatty_core::types::roster::Stage;
 use chatty_core::types::server::LinkState;
@@ -62,6 +63,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.clock();
     search.certificates(host);
     search.roster();
+    search.settings(host.settings);
     search.versions();
     search.search_index(host);
     search.found
@@ -324,6 +326,27 @@ impl Search<'_> {
                           repair them, and the change continues by itself.";
             self.add(Code::ChangeStuck, summary, action).grace = RECOVERY_GRACE;
         }
+    }
+
+    /// Reports the settings in which this server is not with the majority of the linked ones.
+    fn settings(&mut self, own: Settings) {
+        let (me, peers) = (self.me, self.server.peers.iter().filter_map(|peer| peer.settings));
+        let retention = peers.clone().filter(|it| it.retention != own.retention).count();
+        let guests = peers
+            .clone()
+            .filter(|it| it.admits_guests.is_some() && it.admits_guests != own.admits_guests)
+            .count();
+        let half = peers.count() / 2;
+        let what = match (retention > half, guests > half) {
+            (false, false) => return,
+            (true, false) => "`[retention]`",
+            (false, true) => "`guests`",
+            (true, true) => "`[retention]` and `guests`",
+        };
+        let summary = format!("{me} differs from other servers in {what}.");
+        let action =
+            "Use the same values in every server.toml, and restart the servers that you changed.";
+        self.add(Code::SettingsDiffer, summary, action);
     }
 
     fn versions(&mut self) {

@@ -3,12 +3,15 @@
 use std::path::Path;
 use std::time::SystemTime;
 
+use chatty_core::node::settings::Settings;
+
 /// The state of a server's host.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Host {
     /// `None` if the system does not say.
     pub(super) disk: Option<DiskSpace>,
     pub(super) web_certificate: WebCertificate,
+    pub(super) settings: Settings,
     /// The number of events that the search index lacks, unless it is turned off.
     pub(super) search_index_lag: Option<u64>,
 }

@@ -14,6 +14,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use chatty_core::node::settings::Settings;
 use chatty_core::types::problem::Problem;
 use prometheus_client::metrics::gauge::Gauge;
 
@@ -39,6 +40,7 @@ pub(crate) struct Monitor {
     inbox: InboxSender,
     data: PathBuf,
     disk_reserve: u64,
+    settings: Settings,
     search: SearchIndex,
     measurements: Measurements,
     last_check: Arc<Mutex<Check>>,
@@ -58,6 +60,7 @@ impl Monitor {
             inbox,
             data: config.data.clone(),
             disk_reserve: config.disk_reserve,
+            settings: config.shared_settings(),
             search,
             measurements: Measurements::default(),
             last_check: Arc::default(),
@@ -92,6 +95,7 @@ impl Monitor {
             let host = Host {
                 disk: disk.ok().flatten(),
                 web_certificate: web_certificate(),
+                settings: self.settings,
                 search_index_lag: self.search.lag(),
             };
             let Some(server) = self.inbox.request(|replica, now| replica.observe(now)).await else {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use chatty_core::id::{LinkId, ServerId, SessionId};
 use chatty_core::io::{ClientSource, Input, Peer};
 use chatty_core::node::membership::Greeting;
+use chatty_core::node::settings::Settings;
 use chatty_core::replica::Replica;
 use chatty_core::store::NameHolder;
 use chatty_core::time::Now;
@@ -59,6 +60,7 @@ pub(crate) enum InboxEvent {
 pub(crate) struct PendingLink {
     pub(crate) peer: Peer,
     pub(crate) greeting: Greeting,
+    pub(crate) settings: Settings,
     pub(crate) dialled_by: ServerId,
     pub(crate) connection: Connection,
     /// The outgoing streams.

@@ -4,4 +4,5 @@ pub(crate) mod console;
 pub(crate) mod file_owner;
 pub mod files;
 pub mod random;
+pub(crate) mod state_file;
 pub(crate) mod wall_clock;

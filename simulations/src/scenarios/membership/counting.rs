@@ -194,7 +194,8 @@ pub(super) fn a_cutoff_meets_a_change(context: &mut ScenarioContext<'_>) -> Scen
     }
     let author = context.author(C)?;
     if context.has_left(D) {
-        context.stall(&[(A, Some(C)), (B, Some(C)), (D, Some(A))]);
+        // D must get nothing that A and B lack, or they would be behind and set no cutoff.
+        context.stall(&[(D, Some(A))]);
         context.admit(D, A)?;
         context.eventually("D links", |context| context.links(D) == 3)?;
         context.advance(Duration::from_millis(200))?;

@@ -72,6 +72,7 @@ fn hello(disk_health: chatty_core::io::Standing) -> Hello {
         standing: disk_health,
         common,
         roster: Some(signed_roster()),
+        admits_guests: Some(true),
     }
 }
 

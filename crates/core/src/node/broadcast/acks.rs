@@ -269,6 +269,17 @@ impl Broadcast {
         self.durable.covers_all(&self.claimed().without_imports())
     }
 
+    /// Whether a peer has announced everything that it holds.
+    pub fn has_announced(&self, link: LinkId) -> bool {
+        self.links.get(&link).is_some_and(|link| link.has_announced)
+    }
+
+    /// What a peer holds of each log, according to its announcements and pushes.
+    pub fn held_by(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> + '_ {
+        let has = self.links.get(&link).into_iter().flat_map(|link| &link.has);
+        has.map(|(log, upto)| (*log, *upto))
+    }
+
     /// The most events of a log that a live peer claims to hold, or 0 if it is forked.
     pub fn claims(&self, log: Log) -> u64 {
         if self.is_forked(log) { 0 } else { self.furthest_held(log) }

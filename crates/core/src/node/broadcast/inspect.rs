@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Broadcast, BroadcastStats};
 use crate::store::Batch;
-use crate::types::id::{LinkId, Log, PersistToken};
+use crate::types::id::PersistToken;
 
 impl Broadcast {
     /// Panics if a peer claims an event that is missing here and no repair is scheduled. This is
@@ -14,17 +14,6 @@ impl Broadcast {
             let is_requested = self.waiting.contains(log) || self.lacking(*log, *upto) == 0;
             assert!(is_requested, "{log}: a link has more, and nobody waits for it or asks");
         }
-    }
-
-    /// Whether a peer has announced everything that it holds.
-    pub fn has_announced(&self, link: LinkId) -> bool {
-        self.links.get(&link).is_some_and(|link| link.has_announced)
-    }
-
-    /// What a peer holds of each log, according to its announcements and pushes.
-    pub fn held_by(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> + '_ {
-        let has = self.links.get(&link).into_iter().flat_map(|link| &link.has);
-        has.map(|(log, upto)| (*log, *upto))
     }
 
     /// Whether every applied event is durable.

@@ -80,6 +80,7 @@ fn protocol_violation_closes_link() {
         standing: Standing::Sound,
         common: None,
         roster: None,
+        admits_guests: None,
     };
     assert_eq!(cut(Frame::Hello(hello)), "closed the link to s2: it sent a second Hello");
     let want = crate::wire::frame::Want {

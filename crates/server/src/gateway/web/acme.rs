@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
-use super::state_file::StateFile;
 use crate::config::Acme;
+use crate::system::state_file::StateFile;
 
 /// The file of this server's account.
 const ACCOUNT_FILE: &str = "acme-account.key";

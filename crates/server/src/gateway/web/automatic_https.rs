@@ -22,12 +22,12 @@ use super::credential::{Credential, is_due};
 use super::election::{self, Backoff, Candidate};
 use super::private_root;
 use super::site::{SiteWatch, origin_host};
-use super::state_file::StateFile;
 use super::tls::{Certificates, chain};
 use crate::config::{Config, Https};
 use crate::links::{Announced, Announcements, Topic};
 use crate::runtime::cluster_state::ClusterWatch;
 use crate::system::files;
+use crate::system::state_file::StateFile;
 use crate::system::wall_clock::unix_ms;
 
 /// The file of the certificate from an ACME authority. A removed server deletes all `.key` files.

@@ -26,7 +26,6 @@ mod upgrade;
 mod flow_control;
 mod site;
 mod known_origins;
-mod state_file;
 mod automatic_https;
 mod credential;
 mod election;

@@ -89,6 +89,22 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     ),
     (|it, _| it.peers[0].stage = Stage::Leaving, "change_stuck", "s1", 120),
     (|it, _| open_change(it), "change_stuck", "s1", 120),
+    (
+        |it, host| {
+            (it.peers[0].settings, host.settings.retention.messages) = (Some(host.settings), 2)
+        },
+        "settings_differ",
+        "s1",
+        0,
+    ),
+    (
+        |it, host| {
+            it.peers[0].settings = Some(Settings { admits_guests: Some(false), ..host.settings })
+        },
+        "settings_differ",
+        "s1",
+        0,
+    ),
     (|it, _| it.is_outdated = true, "upgrade_needed", "s1", 0),
     (|it, _| it.peers[0].minor = Some(SERVER_MINOR - 1), "upgrade_needed", "s2", 0),
     (|_, host| host.search_index_lag = Some(UNINDEXED_MAX + 1), "search_index_behind", "s1", 1800),

@@ -57,6 +57,7 @@ impl NewerPeer {
                 retention: config.retention,
             }),
             roster: None,
+            admits_guests: None,
         });
         let mut body = Vec::new();
         hello.encode_body(&mut body);

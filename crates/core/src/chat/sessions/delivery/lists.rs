@@ -151,7 +151,7 @@ impl RequestContext<'_> {
     ) -> Option<RoomInfo> {
         let rooms = self.rooms();
         let name = rooms.name(room)?.to_string();
-        let keep = self.node.config.retention;
+        let keep = self.node.default_retention();
         let bare =
             RoomInfo { id: room, name, topic: String::new(), participants: 0, messages: 0, keep };
         match seen {

@@ -7,8 +7,9 @@ use crate::io::Input;
 use crate::store::register::{Register, RegisterKey};
 use crate::store::{LoadedState, Query, RetentionCount, RoomChecksum, Rows};
 use crate::types::event::{Body, Event, Retention};
-use crate::types::id::{LinkId, Mid, Origin, RoomId, SessionId};
+use crate::types::id::{LinkId, Log, Mid, Origin, RoomId, SessionId};
 use crate::types::time::{Hlc, Key};
+use crate::wire::frame::{Frame, Have, Haves};
 use crate::wire::session::{Code, Item, Level, Mode, Request, Send};
 
 const HOUR_MS: u64 = 3_600_000;
@@ -399,4 +400,16 @@ fn backdated_message_is_retained_for_the_whole_age() {
     assert_eq!(messages(&world), 1);
     world.pass_ms(HOUR_MS);
     assert_eq!(messages(&world), 0);
+}
+
+#[test]
+fn server_that_has_not_caught_up_with_a_majority_sets_no_cutoff() {
+    let unannounced = |world: &mut World| world.input(Input::LinkUp(LinkId(2), peer(2)));
+    assert_eq!(sets(1, &[], unannounced), []);
+    let behind = |world: &mut World| {
+        let haves = vec![Have { log: Log::of(peer(2).origin), upto: 1, chain: 7 }];
+        world.input(Input::Frame(LinkId(2), Frame::Have(Haves { haves })));
+    };
+    assert_eq!(sets(1, &[2], behind), []);
+    assert_ne!(sets(1, &[2, 3], behind), [], "s1 and s3 are a majority");
 }

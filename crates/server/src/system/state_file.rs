@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::{self, FileError, Readable};
 
-pub(super) struct StateFile {
+pub(crate) struct StateFile {
     path: PathBuf,
     /// What the file is known to contain.
     contents: String,
@@ -18,7 +18,7 @@ pub(super) struct StateFile {
 
 impl StateFile {
     /// Returns the file and its value, unless it is missing or unusable.
-    pub(super) fn open<T: DeserializeOwned>(data: &Path, name: &str) -> (Self, Option<T>) {
+    pub(crate) fn open<T: DeserializeOwned>(data: &Path, name: &str) -> (Self, Option<T>) {
         let path = data.join(name);
         let contents = files::read(&path).unwrap_or_else(|error| {
             if error.source.kind() != ErrorKind::NotFound {
@@ -34,7 +34,7 @@ impl StateFile {
     }
 
     /// Writes the value if it changed. After a failure, the next call tries again.
-    pub(super) async fn save(&mut self, value: &(impl Serialize + Sync)) {
+    pub(crate) async fn save(&mut self, value: &(impl Serialize + Sync)) {
         let Ok(text) = serde_json::to_string_pretty(value) else { return };
         if text == self.contents {
             return;
