@@ -13,3 +13,8 @@ pub use read::{Archive, Catalog, Error, Format, Limits, Messages};
 pub use record::Timestamp;
 pub use tally::Tally;
 pub use write::{ExportSummary, NewFile, STILL_ERASING, Writer};
+
+/// The source that a cluster's exports name.
+pub fn source_of(cluster: chatty_core::id::ClusterId) -> String {
+    format!("chatty:{cluster}")
+}

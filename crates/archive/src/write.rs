@@ -109,7 +109,7 @@ impl Writer {
             users: BTreeSet::new(),
             summary: ExportSummary::default(),
         };
-        let header = record::Header { version: VERSION, source: format!("chatty:{cluster}") };
+        let header = record::Header { version: VERSION, source: crate::source_of(cluster) };
         writer.write(&Record::Export(header))?;
         Ok(writer)
     }

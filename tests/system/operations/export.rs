@@ -136,3 +136,24 @@ fn damaged_file_is_reported_and_not_exported() {
     assert_eq!([&file["name"], &file["path"]], [&json!("chart"), &Value::Null]);
     assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
 }
+
+#[test]
+fn cluster_refuses_its_own_export() {
+    let cluster = TestCluster::up(1);
+    let ann = cluster.user("ann");
+    ann.send(ROOM, "hello");
+    let config = cluster.server("s1").config();
+    for export in [export_cluster(&cluster), export_as(&cluster, &ann).0] {
+        let done = cluster.run_server_command(&[
+            "import",
+            "chatty",
+            path(&export),
+            "--config",
+            path(&config),
+        ]);
+        let is_explained =
+            String::from_utf8_lossy(&done.stderr).contains("was made from this cluster");
+        assert!(!done.status.success() && is_explained, "{done:?}");
+    }
+    assert_eq!(ann.ok(&["rooms"]).len(), 1);
+}

@@ -91,17 +91,19 @@ fn deleted_message_and_its_edits_are_in_no_file_after_a_purge() {
 fn deleted_room_and_expired_messages_are_in_no_file_after_a_purge() {
     let cluster = TestCluster::up(3);
     let ann = cluster.user("ann").on("s1");
-    let [message, topic, expired] = [(); 3].map(|()| Marker::random());
+    let [message, topic, key, expired] = [(); 4].map(|()| Marker::random());
     ann.send(ROOM, expired.as_str());
     ann.send("plans", message.as_str());
     ann.ok(&["topic", "plans", topic.as_str()]);
-    for marker in [&message, &topic, &expired] {
+    ann.ok(&["room", "plans", "--key", key.as_str()]);
+    for marker in [&message, &topic, &key, &expired] {
         marker.wait_until_stored(&cluster);
     }
     ann.ok(&["delete", "plans"]);
     assert_all_purged(&cluster);
     message.assert_erased(&cluster);
     topic.assert_erased(&cluster);
+    key.assert_erased(&cluster);
 
     ann.send(ROOM, "the newest");
     ann.ok(&["retention", ROOM, "--messages", "1"]);
@@ -112,6 +114,29 @@ fn deleted_room_and_expired_messages_are_in_no_file_after_a_purge() {
         if history == ["the newest"] { Ok(()) } else { Err(format!("{history:?}")) }
     });
     expired.assert_erased(&cluster);
+}
+
+#[test]
+fn backup_lacks_deleted_text_that_the_disk_still_has() {
+    let cluster = TestCluster::up(2);
+    let [ann, bob] = ["ann", "bob"].map(|nick| cluster.user(nick).on("s1"));
+    let markers @ [sent, edited, erased, retained] = &[(); 4].map(|()| Marker::random());
+    let mid = send(&ann, ROOM, sent.as_str());
+    ann.ok(&["edit", ROOM, &mid, edited.as_str()]);
+    ann.send(ROOM, retained.as_str());
+    bob.send(ROOM, erased.as_str());
+    // Without a majority, the server erases nothing.
+    cluster.ok(&["kill", "s2"]);
+    ann.ok(&["delete-message", ROOM, &mid]);
+    bob.ok(&["delete-account", "--messages", "--yes"]);
+
+    let file = cluster.folder().join("backup");
+    let arguments = ["--out", file.to_str().expect("a readable path")];
+    cluster.run_server_command_on("s1", "backup", &arguments).expect("it succeeds");
+
+    let backup = std::fs::read(&file).expect("a backup");
+    let found = markers.each_ref().map(|it| String::from_utf8_lossy(&backup).contains(it.as_str()));
+    assert_eq!(found, [false, false, false, true]);
 }
 
 #[test]
@@ -134,7 +159,7 @@ fn servers_purge_by_themselves_one_at_a_time() {
 }
 
 #[test]
-fn restored_server_keeps_annotations_and_erases_again() {
+fn restored_server_keeps_annotations_and_lacks_deleted_text() {
     let cluster = TestCluster::with_fixed_list(3);
     let (marker, ann) = (Marker::random(), cluster.user("ann").on("s1"));
     let retained = send(&ann, ROOM, "helo");
@@ -169,7 +194,7 @@ fn restored_server_keeps_annotations_and_erases_again() {
     cluster
         .run_server_command_on("s1", "restore", &["--from", backup, "--dir", dir])
         .expect("data");
-    assert!(!marker.find_in(&s1.data()).is_empty(), "the backup has the text");
+    assert!(marker.find_in(&s1.data()).is_empty(), "the backup lacks the text");
     s1.edit_config("# purge_seconds = 72000", "purge_seconds = 1").expect("it is explained there");
     cluster.start_all();
 

@@ -7,19 +7,21 @@
 //! with a majority. Older messages are hidden from then on. They are erased once the cutoff is on a
 //! majority of disks; any earlier, its disk could be lost, leaving a message erased here but shown
 //! elsewhere. Superseded register writes are compacted at the same interval (`store/compaction.rs`),
-//! and as soon as a deletion is replicated. A deleted room's topic is replaced by an empty one, so
-//! that it is compacted too.
+//! and as soon as a deletion is replicated. A deleted room's topic and key are replaced by empty
+//! ones, so that they are compacted too.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::chat::Chat;
+use crate::chat::register_kinds::ROOM_MODES;
 use crate::chat::rooms::imported::RoomDefault;
+use crate::chat::rooms::modes::{self, ModeRegister};
 use crate::chat::sessions::request::write::Author;
 use crate::io::{Output, Severity};
 use crate::node::Node;
-use crate::store::register::RegisterKey;
+use crate::store::register::{FeatureKey, RegisterKey};
 use crate::store::{Compacted, Query, RetentionCount, RetentionCutoffs, Rows, Swept};
 use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Merge, Retention, Topic, first_eight};
 use crate::types::id::{AccountId, EventId, Log, Mid, ReadToken, RoomId, Slot};
@@ -137,6 +139,7 @@ impl Chat {
             self.check_rooms(node, now);
             self.free_names(node, now);
             clear_deleted_topics(self, node, now);
+            clear_deleted_keys(self, node, now);
             if !std::mem::replace(&mut self.retention.compacting, true) {
                 node.broadcast.compact(None);
             }
@@ -371,6 +374,22 @@ fn clear_deleted_topics(chat: &mut Chat, node: &mut Node, now: Now) {
         match node.append(now, old.hlc, (room, AccountId::new(0), Mid::new(0)), &empty) {
             Ok(key) => chat.erase_when_replicated(now, key.event()),
             Err(reason) => node.log(Severity::Error, reason),
+        }
+    }
+}
+
+/// Removes the keys of deleted rooms, as events with no author.
+fn clear_deleted_keys(chat: &mut Chat, node: &mut Node, now: Now) {
+    let rooms: Vec<RoomId> = (chat.rooms.cutoffs().map(|(room, ..)| room))
+        .filter(|room| chat.rooms.is_deleted(*room) && modes::key(&chat.rooms, *room).is_some())
+        .filter(|room| chat.is_cutoff_setter(node, now, *room))
+        .collect();
+    let by = Author::without_session(AccountId::new(0));
+    for room in rooms {
+        let register = FeatureKey::new(ROOM_MODES, room, ModeRegister::Key as u128);
+        match chat.write_change(node, now, by, register, Merge::Last, &None::<String>) {
+            Ok(key) => chat.erase_when_replicated(now, key.event()),
+            Err((_, reason)) => node.log(Severity::Error, reason),
         }
     }
 }

@@ -10,6 +10,7 @@ pub mod annotations;
 pub mod deleted_accounts;
 pub mod files;
 pub mod imports;
+pub mod redact;
 pub mod register;
 pub mod salvage;
 pub mod scrub;

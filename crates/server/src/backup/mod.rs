@@ -8,7 +8,7 @@
 //! ```
 //!
 //! A restore rebuilds derived data (timelines, names, digests). A backup is a snapshot: it has
-//! everything that was durable when it began, and nothing later.
+//! everything that was durable when it began, except deleted messages, and nothing later.
 
 mod attachments;
 mod destination;
@@ -23,6 +23,7 @@ use std::time::SystemTime;
 
 use chatty_core::event::{Event, Identity};
 use chatty_core::id::{ClusterId, Generation, Log, ServerId, Slot};
+use chatty_core::store::redact::Redactor;
 use chatty_core::store::{ChainVerifier, Query, Reader, Rows, Store, StoreError};
 use chatty_core::types::file::Attachment;
 use serde::{Deserialize, Serialize};
@@ -266,6 +267,9 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
     files: Vec<Identity>,
     to: &mut RecordWriter<T>,
 ) -> Result<(), String> {
+    let redactor = reader
+        .with_view(|view| Redactor::new(view, &held.vector))
+        .map_err(|error| error.to_string())?;
     let mut count = 0;
     for (log, upto) in held.vector.iter() {
         let mut walk = ChainVerifier::START;
@@ -283,7 +287,11 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
                     walk.next
                 ));
             }
-            let events = entries.into_iter().map(|entry| entry.event).collect();
+            let events = reader
+                .with_view(|view| {
+                    entries.into_iter().map(|entry| redactor.redact(view, entry)).collect()
+                })
+                .map_err(|error| error.to_string())?;
             if !to.put(&Record::Piece { log, base, events, chain: walk.chain }) {
                 return Ok(());
             }

@@ -22,6 +22,7 @@ use super::protocol::{Request, Response, VERSION};
 use super::summary::Summary;
 use crate::config::{self, Config};
 use crate::control;
+use crate::identity::credentials;
 use crate::system::console::{print_err, print_out};
 
 /// A batch ends at about this size, so that writing it doesn't stall the server's event loop.
@@ -83,6 +84,13 @@ fn import(
     bar.set_style(ProgressStyle::with_template("{bar:30} {human_pos}/{human_len} messages {msg}")?);
     bar.set_length(archive.catalog().messages);
     let stream = control::import(config)?;
+    if archive.catalog().source
+        == chatty_archive::source_of(credentials::load(config)?.identity.cluster)
+    {
+        let reason = "this export was made from this cluster, so importing it would copy its rooms and bring \
+                      back deleted messages; import it into a new cluster, or restore a backup instead";
+        return Err(reason.into());
+    }
     let mut run = ImportRun {
         archive: &archive,
         server: Connection { stream, bar, awaited: String::new() },
