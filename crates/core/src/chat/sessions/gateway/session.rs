@@ -7,7 +7,7 @@ use crate::chat::features::members::profile::Profile;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::{Phase, Session};
 use crate::io::Output;
-use crate::types::id::SessionId;
+use crate::types::id::{RoomId, SessionId};
 use crate::types::strings::name::fold;
 use crate::wire::session::Why;
 
@@ -27,6 +27,8 @@ pub(crate) struct GatewaySession {
     /// Whether it has made no request since it last waited for them.
     pub(crate) is_synchronized: bool,
     has_quit: bool,
+    /// The rooms that its visitor joins once they have their name.
+    pub(super) rooms_to_rejoin: Vec<RoomId>,
 }
 
 /// How far an operation that involves the linked servers has got.
@@ -84,6 +86,7 @@ impl GatewayContext<'_> {
             return Ok(Progress::Waiting);
         }
         self.update_online(account);
+        self.rejoin_rooms(id)?;
         Ok(self.synchronize(id))
     }
 
@@ -133,6 +136,7 @@ impl RequestContext<'_> {
                 is_waiting: false,
                 is_synchronized: false,
                 has_quit: false,
+                rooms_to_rejoin: Vec::new(),
             }));
         }
         self.done();

@@ -10,6 +10,7 @@ use super::notices::Notice;
 use super::{GatewayContext, Progress};
 use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::access::{self, Permission};
 use crate::chat::features::account::api_tokens::CreateApiToken;
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::push::{SetNotifyAll, SubscribePush};
@@ -19,6 +20,7 @@ use crate::chat::features::invite::Invite;
 use crate::chat::features::members::activity::UserChange;
 use crate::chat::features::room::webhooks::CreateWebhook;
 use crate::chat::features::{Feature as _, Refusal};
+use crate::chat::rooms::members;
 use crate::chat::rooms::visitors::{NameClaim, Visit, Visitor};
 use crate::chat::sessions::auth::nick_claims::nick_taken;
 use crate::chat::sessions::request::context::RequestContext;
@@ -119,8 +121,8 @@ impl Homes {
 }
 
 impl GatewayContext<'_> {
-    /// Chooses the ID of a visitor who attaches. One whose server is unreachable gets their own back
-    /// by using the same name from the same address.
+    /// Chooses the ID of a visitor who attaches. The same address gets the name and the public
+    /// rooms of a visitor whose server is unreachable. It proves nothing, so the ID is always new.
     pub(crate) fn admit_visitor(
         &mut self,
         id: SessionId,
@@ -137,14 +139,33 @@ impl GatewayContext<'_> {
         }
         let too_fast = |ms| busy(SESSION, "too many new guests are joining at once", ms);
         self.chat.sessions.rates.guests.take(self.now.time, 1).map_err(too_fast)?;
-        match lost {
-            Some(lost) if address.is_some() => return Ok(lost),
-            // An address that many users share frees the name, but proves nothing.
-            Some(lost) => self.end_lost_visitor(lost),
-            None => {}
+        if let Some(lost) = lost {
+            let rooms = &self.chat.rooms;
+            let is_restored = |room: &RoomId| {
+                address.is_some()
+                    && access::is_public(rooms, *room)
+                    && !members::is_quiet(rooms, *room, lost)
+            };
+            let restored = rooms.memberships(lost).filter(is_restored).collect();
+            if let Some(session) = self.session(id) {
+                session.rooms_to_rejoin = restored;
+            }
+            self.end_lost_visitor(lost);
         }
         let host = self.node.config.token_key.sign(HOST_CONTEXT, &to_bytes(&admission.from));
         Ok(AccountId::of_visitor(self.now.wall_ms, host, self.node.rng.bits128()))
+    }
+
+    /// Joins the rooms that [`Self::admit_visitor`] chose, as far as any newcomer could.
+    pub(super) fn rejoin_rooms(&mut self, id: SessionId) -> Result<(), Refusal> {
+        let rooms = self.session(id).map(|session| std::mem::take(&mut session.rooms_to_rejoin));
+        for room in rooms.unwrap_or_default() {
+            let Some(name) = self.chat.rooms.name(room) else { continue };
+            if self.chat.authorize(self.node, self.now, id, room, name, Permission::Join).is_ok() {
+                self.join_as_visitor(id, room)?;
+            }
+        }
+        Ok(())
     }
 
     /// The holder of a name, if that is a visitor whose server is unreachable.
@@ -283,7 +304,8 @@ impl GatewayContext<'_> {
         reason: &str,
     ) {
         let (rooms, homes) = (&self.chat.rooms, &self.chat.gateways.homes);
-        // A visitor can reconnect while their first connection survives behind a partition.
+        // A server that runs 0.2.0 gives a visitor their ID back, even if their first connection
+        // survives behind a partition.
         let held = rooms.visitor(account).map(|it| it.connected).zip(self.server_of(account));
         let is_superseded = held > Some((visitor.connected, sender));
         let is_account = rooms.nick_request(account).is_some() || rooms.is_account_deleted(account);

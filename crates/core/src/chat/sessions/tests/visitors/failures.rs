@@ -1,8 +1,11 @@
 //! The visitors of a server that dies, stops or is cut off.
 
 use super::cluster::{Cluster, NOTHING};
+use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::rooms::Rooms;
 use crate::io::Input;
 use crate::types::id::RoomId;
+use crate::wire::session::Target;
 
 #[test]
 fn visitors_of_a_dead_server_quit_after_six_minutes() {
@@ -17,16 +20,25 @@ fn visitors_of_a_dead_server_quit_after_six_minutes() {
 }
 
 #[test]
-fn visitor_who_reconnects_from_the_same_address_was_never_gone() {
-    let (mut cluster, [_, bob, _]) = Cluster::in_tea(["ann", "bob", "eve"]);
+fn same_address_gets_back_only_the_name_and_the_public_rooms() {
+    let (mut cluster, [ann, bob, _]) = Cluster::in_tea(["ann", "bob", "eve"]);
+    cluster.join(ann, "club");
+    let room = RoomId::public("club");
+    cluster.submit(ann, &SetRoom { room, door: Some(Door::Invited), listing: None, writers: None });
+    cluster.post_message(bob, Target::Nick("ann".into()), "a secret");
+    cluster.settle();
+    cluster.take(bob);
+    let conversations = |rooms: &Rooms| rooms.directs(rooms.account("ann").unwrap()).count();
+    assert_eq!(conversations(cluster.rooms(2)), 1);
     cluster.servers.kill(0);
     let stranger = cluster.start(2, Some("ann"), &[]);
     assert!(cluster.outcome(stranger).is_err());
     cluster.set_address(0);
     let back = cluster.visitor(2, "ann");
-    assert_eq!(cluster.shown(back), ["entered tea: @ann bob eve"]);
+    assert_eq!(cluster.shown(back), ["entered tea: @bob ann eve"]);
+    assert_eq!(conversations(cluster.rooms(2)), 0);
     cluster.pass_ms(361_000);
-    assert_eq!(cluster.shown(bob), NOTHING);
+    assert_eq!(cluster.shown(bob), ["ann quit: Connection closed", "ann joined"]);
 }
 
 #[test]
@@ -72,16 +84,16 @@ fn healed_link_shows_only_what_changed() {
 }
 
 #[test]
-fn later_connection_wins_when_both_survive_a_partition() {
-    let (mut cluster, [ann, bob]) = Cluster::in_tea(["ann", "bob"]);
+fn first_connection_keeps_its_name_when_both_survive_a_partition() {
+    let (mut cluster, [_, bob]) = Cluster::in_tea(["ann", "bob"]);
+    let first = cluster.rooms(0).account("bob");
     cluster.servers.unlink(1);
     cluster.pass_ms(100);
-    let later = cluster.visitor(2, "bob");
+    cluster.visitor(2, "bob");
     [0, 2].into_iter().for_each(|n| cluster.servers.link(n, 1));
-    assert_eq!(
-        cluster.shown(bob),
-        ["refused: you have connected to another server under this name"]
-    );
-    assert_eq!(cluster.shown(later), ["entered tea: @ann bob"]);
-    assert_eq!(cluster.shown(ann), NOTHING);
+    assert!(cluster.synchronizes(bob));
+    for n in 0..3 {
+        assert_eq!(cluster.rooms(n).account("bob"), first);
+        assert_eq!(cluster.rooms(n).members(RoomId::public("tea")).count(), 3);
+    }
 }
