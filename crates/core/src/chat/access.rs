@@ -248,6 +248,15 @@ pub(crate) fn check_permission(
     if writes { Ok(()) } else { Err(Denied::Writers(rules.writers)) }
 }
 
+/// Whether moderators have barred this user in particular from posting in a room, short of removing
+/// them.
+pub(crate) fn is_silenced(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    let is_masked = masks::is_banned(rooms, room, account)
+        && rooms.rank(room, account) < Rank::Op
+        && !is_voiced(rooms, room, account);
+    (is_masked || members::is_quiet(rooms, room, account)) && !is_founder(rooms, room, account)
+}
+
 /// The ban or kick in force against a user, according to this server's disk.
 pub(crate) fn removal_of(
     rooms: &Rooms,

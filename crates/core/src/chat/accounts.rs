@@ -6,6 +6,8 @@
 //! invalidates all older tokens on each server as soon as it arrives, and no list of tokens is
 //! needed.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 pub(super) use super::register_kinds::ACCOUNT;
@@ -101,7 +103,30 @@ impl Rooms {
     ) -> Option<(Hlc, StoredDevice)> {
         let name = RegisterKey::Feature(DEVICE, RoomId::own(account), device.bits());
         let Some(Register::Feature { key, value, .. }) = self.register(&name) else { return None };
-        Some((key.hlc, postcard::from_bytes(value).ok()?))
+        let mut stored: StoredDevice = postcard::from_bytes(value).ok()?;
+        let is_revoked = |source: &DeviceId| {
+            self.stored_device(account, *source)
+                .is_some_and(|(it, _)| it.access == DeviceAccess::TakenBack)
+        };
+        if self.device_sources(account, device).iter().any(is_revoked) {
+            stored.access = DeviceAccess::TakenBack;
+        }
+        Some((key.hlc, stored))
+    }
+
+    /// The devices through which a certificate was added. Revoking any of them revokes it.
+    pub(crate) fn device_sources(
+        &self,
+        account: AccountId,
+        device: DeviceId,
+    ) -> BTreeSet<DeviceId> {
+        let rest = self.stored_device(account, device).map(|(_, rest)| rest);
+        postcard::from_bytes(rest.unwrap_or_default()).unwrap_or_default()
+    }
+
+    /// A device's register, and the bytes after the fields that every release reads.
+    fn stored_device(&self, account: AccountId, device: DeviceId) -> Option<(StoredDevice, &[u8])> {
+        postcard::take_from_bytes(self.feature(DEVICE, RoomId::own(account), device.bits())?.0).ok()
     }
 
     /// A guest's last visit, if their name can expire.
@@ -151,11 +176,9 @@ impl Rooms {
         let Some(given) = given else {
             return Err("this account has a password now; log in with it");
         };
-        if given.password != password.event {
-            // Another server may know a newer password.
-            let is_newer = given.set_at > password.set_at;
-            let reason = "this account's password was changed; log in with the new one";
-            return if is_newer { Ok(()) } else { Err(reason) };
+        // Another server may know a newer password.
+        if given.password != password.event && given.set_at <= password.set_at {
+            return Err("this account's password was changed; log in with the new one");
         }
         let device = self.device(account, given.device).map(|(_, device)| device);
         let is_revoked = device.is_some_and(|device| device.access == DeviceAccess::TakenBack);
@@ -258,6 +281,11 @@ mod tests {
             (Err(reason), 0)
         );
         assert_eq!(rooms.device_named(ANN, "laptop"), Some(device_id("laptop", 1)));
+        assert_eq!(
+            rooms.accepts_token(ANN, Some(&given(2, 20))),
+            Err(reason),
+            "after a lost password change"
+        );
     }
 
     #[test]

@@ -122,7 +122,11 @@ async fn list(context: &CommandContext, room: &str) -> Result<(), Trouble> {
 fn line(info: &WebhookInfo) -> String {
     let WebhookInfo { id, name, creator, .. } = info;
     let created = format_time(info.created_ms);
-    let paused = if info.is_paused { " (paused: its creator is removed or suspended)" } else { "" };
+    let paused = if info.is_paused {
+        " (paused: its creator is removed, read-only or suspended)"
+    } else {
+        ""
+    };
     sanitize::one_line(&format!("{id}  {name}, by {creator}, created {created}{paused}"))
 }
 

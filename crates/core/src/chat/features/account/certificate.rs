@@ -1,7 +1,7 @@
 //! Logging in with a TLS client certificate.
 //!
 //! A certificate is stored as one of the account's devices. It is therefore listed and revoked like
-//! any other, and stops working when the password changes.
+//! any other, and stops working when the password changes or the device that added it is revoked.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,6 +21,9 @@ use crate::wire::session::Why;
 
 /// What the device name of a certificate starts with. Its fingerprint follows.
 pub const DEVICE_PREFIX: &str = "IRC certificate ";
+
+/// The longest chain of certificates that were each added with the previous one.
+const SOURCES_MAX: usize = 16;
 
 /// The SHA-256 hash of a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,18 +63,26 @@ impl FeatureHandler for AddCertificate {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (account, id) = (context.account(), self.0.device());
-        let Some(LoginClaims { password, .. }) = context.login() else {
+        let Some(LoginClaims { password, device: source, .. }) = context.login() else {
             return Err((Why::Forbidden, "register or log in before adding a certificate".into()));
         };
         let before = context.rooms().device(account, id);
         if before.is_some_and(|(_, device)| device.access == DeviceAccess::TakenBack) {
             return Err((Why::Conflict, "that certificate was revoked; create a new one".into()));
         }
+        let mut sources = context.rooms().device_sources(account, source);
+        sources.insert(source);
+        if sources.len() > SOURCES_MAX {
+            return Err((
+                Why::Forbidden,
+                "log in with your password to add another certificate".into(),
+            ));
+        }
         let full = format!("your account has reached the limit of {DEVICES_MAX} devices");
         context.require_capacity(DEVICE, RoomId::own(account), id.bits(), DEVICES_MAX, full)?;
         let device =
             StoredDevice { name: self.0.device_name(), password, access: DeviceAccess::Open };
-        context.change(DEVICE, RoomId::own(account), id.bits(), Merge::Last, &device)?;
+        context.change(DEVICE, RoomId::own(account), id.bits(), Merge::Last, &(device, sources))?;
         context.done();
         Ok(())
     }

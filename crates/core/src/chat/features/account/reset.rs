@@ -1,8 +1,8 @@
 //! Password resets: the owner, or an operator on a server, makes a link with which one account sets a new password.
 //!
 //! Each account has at most one link, so a newer link replaces an older one. A link ends after a day, when the
-//! account's password changes (which includes using the link), and when the cluster changes owner, unless an operator
-//! made it. Disks hold only a keyed hash of its secret.
+//! account's password changes (which includes using the link), and when the cluster changes owner or the device that
+//! made it is logged out, unless an operator made it. Disks hold only a keyed hash of its secret.
 //!
 //! Using a link takes a majority of servers, so that a partitioned server cannot accept a link that has ended
 //! elsewhere. The server first writes a claim, of which the earliest counts, and waits for the other servers' claims.
@@ -254,8 +254,18 @@ impl StoredLink {
         if self.by.is_some() && self.owners != owners(rooms) {
             return Err(ended("was made before the chat changed owner"));
         }
+        if is_maker_logged_out(rooms, account) == Some(true) {
+            return Err(ended("was made on a device that has been logged out"));
+        }
         suspension(rooms, now_ms, account).map_or(Ok(()), |reason| Err((Why::Forbidden, reason)))
     }
+}
+
+/// Checks the owner's login that is stored after a link. Links of operators and of 0.2.0 have none.
+fn is_maker_logged_out(rooms: &Rooms, account: AccountId) -> Option<bool> {
+    let (value, _) = rooms.feature(LINKS, RoomId::cluster(), account.bits())?;
+    let (link, login): (StoredLink, Option<LoginClaims>) = postcard::from_bytes(value).ok()?;
+    Some(rooms.accepts_token(link.by?, login.as_ref()).is_err())
 }
 
 fn owners(rooms: &Rooms) -> usize {
@@ -305,7 +315,8 @@ impl FeatureHandler for MakeResetLink {
             (context.token_key(), Some(context.account()), random_part(context));
         let link =
             StoredLink::new(context.rooms(), key, context.clock_ms(), self.account, by, &random)?;
-        context.change(LINKS, RoomId::cluster(), self.account.bits(), Merge::Last, &link)?;
+        let value = (&link, context.login());
+        context.change(LINKS, RoomId::cluster(), self.account.bits(), Merge::Last, &value)?;
         self.answer(context, link)
     }
 

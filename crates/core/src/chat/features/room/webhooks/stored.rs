@@ -95,7 +95,7 @@ impl StoredWebhook {
             }
             Some(webhook) if webhook.is_paused(rooms, now_ms) && !bug!(PausedWebhookPosts) => (
                 Why::Forbidden,
-                "this webhook is paused, because its creator was removed from the room or suspended",
+                "this webhook is paused, because its creator was removed from the room, made read-only or suspended",
             ),
             Some(webhook) if rooms.name(webhook.room).is_some() => return Ok(webhook),
             _ if bug!(MissingWebhookUnknown) => (Why::Unknown, ""),
@@ -130,6 +130,7 @@ impl StoredWebhook {
 
     pub(super) fn is_paused(&self, rooms: &Rooms, now_ms: u64) -> bool {
         access::removal_of(rooms, now_ms, self.creator, self.room).is_some()
+            || access::is_silenced(rooms, self.room, self.creator)
             || suspend::suspension(rooms, now_ms, self.creator).is_some()
     }
 }

@@ -1,6 +1,6 @@
 //! Logging in with a client certificate.
 
-use super::accounts::{PASSWORD, attach_logged_in, registered};
+use super::accounts::{PASSWORD, attach_logged_in, log_in, registered};
 use crate::chat::features::account::certificate::{AddCertificate, Fingerprint};
 use crate::chat::features::account::devices::RevokeDevice;
 use crate::chat::features::account::password::ChangePassword;
@@ -45,4 +45,26 @@ fn certificate_must_be_added_again_after_a_password_change() {
     assert_eq!(world.replica.certificate_login("ann", LAPTOP), None);
     world.exchange(ann, |n| numbered_request(n, &AddCertificate(LAPTOP)));
     assert!(world.replica.certificate_login("ann", LAPTOP).is_some());
+}
+
+#[test]
+fn certificates_end_with_the_device_that_they_came_from() {
+    let (mut world, ann, welcome) = registered();
+    let phone = log_in(&mut world, 1, "ann", PASSWORD).unwrap();
+    attach_logged_in(&mut world, &phone);
+    world.exchange(phone.0, |n| numbered_request(n, &AddCertificate(LAPTOP)));
+    let login = (world.session(), world.replica.certificate_login("ann", LAPTOP).unwrap());
+    attach_logged_in(&mut world, &login);
+    let both = [LAPTOP, Fingerprint([2; 32])];
+    for certificate in both {
+        world.exchange(login.0, |n| numbered_request(n, &AddCertificate(certificate)));
+        assert!(world.replica.certificate_login("ann", certificate).is_some());
+    }
+
+    let device = world.replica.chat.rooms.device_named(welcome.account, "phone").unwrap();
+    world.exchange(ann, |n| numbered_request(n, &RevokeDevice { device }));
+
+    assert!(world.transcript(login.0).concat().contains("BadToken"));
+    assert_eq!(both.map(|it| world.replica.certificate_login("ann", it)), [None, None]);
+    assert_eq!(world.replica.chat.rooms.devices(welcome.account).len(), 1);
 }

@@ -3,7 +3,7 @@
 use super::accounts::{PASSWORD, attach_logged_in, log_in, register};
 use crate::chat::features::Tell;
 use crate::chat::features::account::check_name::{CheckName, NAME_IN_USE};
-use crate::chat::features::account::devices::ListDevices;
+use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
 use crate::chat::features::account::login::LoggedIn;
 use crate::chat::features::account::password::ChangePassword;
 use crate::chat::features::account::register::RegisterAccount;
@@ -287,4 +287,18 @@ fn a_taken_name_is_reported_only_to_clients_that_could_make_an_account() {
     assert_eq!(check("BOB", GuestPolicy::Allowed), format!("#1 Conflict: {NAME_IN_USE}"));
     assert_eq!(check("cid", GuestPolicy::Allowed), "#1 done");
     assert_eq!(check("bob", GuestPolicy::Refused), "#1 done");
+}
+
+#[test]
+fn link_ends_with_the_device_that_made_it() {
+    let (mut world, ann, bob) = owned();
+    world.exchange(ann.0, register("ann"));
+    let phone = log_in(&mut world, 1, "ann", PASSWORD).unwrap();
+    attach_logged_in(&mut world, &phone);
+    let secret = make_link(&mut world, phone.0, bob.1);
+    let device = world.replica.chat.rooms.device_named(ann.1, "phone").unwrap();
+    assert_eq!(submit(&mut world, ann.0, &RevokeDevice { device }), "done");
+    assert_refused(&mut world, &secret, "has been logged out");
+    let secret = make_link(&mut world, ann.0, bob.1);
+    assert!(reset(&mut world, 1, &secret, NEW).is_ok());
 }

@@ -4,6 +4,7 @@ use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::push::SubscribePush;
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::moderation::quiet::SetReadOnly;
 use crate::chat::features::room::naming::{DeleteRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, SetRoom, Writers};
 use crate::chat::features::room::webhooks::{
@@ -13,6 +14,7 @@ use crate::chat::features::room::webhooks::{
 use crate::chat::features::timeline::annotations::DeleteMessage;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Feature, History, Kick, Role, Tell};
+use crate::chat::rooms::members::Switch;
 use crate::chat::sessions::messages::webhook::WEBHOOK_BURST;
 use crate::chat::sessions::tests::admin::owner::{once, owned, submit};
 use crate::chat::sessions::tests::delivery::follow::with_disk_of;
@@ -29,7 +31,7 @@ use crate::wire::session::{Item, Mode, Request, check_nick};
 
 const POSTED: &str = "replicated on 1";
 const PAUSED: &str = "Forbidden: this webhook is paused, because its creator was removed from the \
-                      room or suspended";
+                      room, made read-only or suspended";
 
 fn ops() -> RoomId {
     RoomId::public("ops")
@@ -256,8 +258,12 @@ fn it_outlives_its_creators_role_and_account() {
 
 #[test]
 fn it_is_paused_while_its_creator_is_removed_even_if_they_delete_their_account() {
-    let removals: [fn(&mut Setup); 3] = [
+    let removals: [fn(&mut Setup); 4] = [
         |setup| setup.ban_bob(0),
+        |setup| {
+            let whom = UserRef::Account(setup.bob_account);
+            setup.succeeds(setup.ann, &SetReadOnly { room: ops(), whom, to: Switch::On });
+        },
         |setup| {
             let (room, nick, reason) = ("ops".into(), "bob".into(), String::new());
             setup
