@@ -92,6 +92,12 @@ impl FeatureHandler for SetReadOnly {
             let reason = "the founder of a room can't be made read-only";
             return Err((Why::Forbidden, reason.into()));
         }
+        if self.to == Switch::Off
+            && account == context.account()
+            && is_quiet(context.rooms(), self.room, account)
+        {
+            return Err((Why::Forbidden, "only another moderator can let you post again".into()));
+        }
         let is_so = is_quiet(context.rooms(), self.room, account) == (self.to == Switch::On);
         if !is_so || !context.is_caught_up() {
             let full =

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::chat::access::Permission;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
@@ -32,7 +33,9 @@ impl FeatureHandler for LeaveRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.room(&self.room)?;
-        if !context.leave(room, &self.reason)? {
+        // The room sees the reason, so it counts as posting.
+        let can_post = context.authorize(room, Permission::Say).is_ok();
+        if !context.leave(room, if can_post { &self.reason } else { "" })? {
             return Err((Why::NotIn, format!("you are not in {}", id_and_name(&self.room).1)));
         }
         context.done();

@@ -1,6 +1,7 @@
 //! A gateway session's attach, synchronization and end.
 
 use super::{GATEWAYS_FROM, GatewayContext, Gateways};
+use crate::chat::access;
 use crate::chat::features::Refusal;
 use crate::chat::features::account::gateway::StartGateway;
 use crate::chat::features::members::profile::Profile;
@@ -170,7 +171,11 @@ impl RequestContext<'_> {
                 return Ok(());
             }
             self.require_gateway()?.has_quit = true;
-            self.gateway().quit_visitor(account, reason);
+            // All of the user's rooms see the reason.
+            let rooms = self.rooms();
+            let is_silenced =
+                rooms.memberships(account).any(|room| access::is_silenced(rooms, room, account));
+            self.gateway().quit_visitor(account, if is_silenced { "" } else { reason });
             self.chat.withdraw_presence(id, None);
             if self.gateway().await_peers(id) == Progress::Waiting {
                 self.rerun_when_durable();

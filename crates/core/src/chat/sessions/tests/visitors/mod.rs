@@ -7,3 +7,4 @@ mod lookup;
 mod names;
 mod replay;
 mod rooms;
+mod moderation;
