@@ -25,10 +25,14 @@ function fullyQualified({ hexcode, type }) {
 export function emojiData() {
   const all = require("emojibase-data/en/data.json").filter(({ version }) => version <= VERSION_MAX);
   const shortcodes = require("emojibase-data/en/shortcodes/github.json");
+  const slack = require("emojibase-data/en/shortcodes/iamcal.json");
+  // Where GitHub and Slack give one name to different emoji, GitHub's counts.
+  const taken = new Set(Object.values(shortcodes).flat());
+  const slackNames = ({ hexcode }) => [slack[hexcode] ?? []].flat().filter((name) => !taken.has(name));
   const row = (emoji) => [
     fullyQualified(emoji),
     emoji.label,
-    [shortcodes[emoji.hexcode] ?? []].flat(),
+    [shortcodes[emoji.hexcode] ?? [], slackNames(emoji)].flat(),
     (emoji.tags ?? []).filter((tag) => !emoji.label.includes(tag)).join(" "),
     // Sequences with two different skin tones are left out.
     (emoji.skins ?? []).filter(({ tone }) => typeof tone === "number").map(fullyQualified),

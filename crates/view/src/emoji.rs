@@ -20,6 +20,7 @@ pub fn lookup(typed: &str) -> Option<&'static str> {
     let name = typed.trim_matches(':').to_lowercase();
     data::qualified(typed)
         .or_else(|| data::all().find(|found| found.name == name).map(|found| found.emoji))
+        .or_else(|| data::by_unicode_name(&name.replace('_', " ")))
 }
 
 /// The emoji whose names contain this text, best match first, each once.
@@ -40,6 +41,11 @@ mod data {
         emojis::get(emoji).map(emojis::Emoji::as_str)
     }
 
+    /// Many of Slack's names are Unicode's, such as `thinking face`.
+    pub(super) fn by_unicode_name(name: &str) -> Option<&'static str> {
+        emojis::iter().find(|emoji| emoji.name() == name).map(emojis::Emoji::as_str)
+    }
+
     pub(super) fn all() -> impl Iterator<Item = NamedEmoji> {
         emojis::iter().flat_map(|emoji| {
             emoji.shortcodes().map(|name| NamedEmoji { emoji: emoji.as_str(), name })
@@ -50,6 +56,10 @@ mod data {
 #[cfg(target_arch = "wasm32")]
 mod data {
     pub(super) const fn qualified(_: &str) -> Option<&'static str> {
+        None
+    }
+
+    pub(super) const fn by_unicode_name(_: &str) -> Option<&'static str> {
         None
     }
 
@@ -67,6 +77,7 @@ mod tests {
         for typed in [":heart:", "Heart", "\u{2764}", "\u{2764}\u{fe0f}"] {
             assert_eq!(lookup(typed), Some("\u{2764}\u{fe0f}"), "{typed}");
         }
+        assert_eq!(lookup(":thinking_face:"), Some("🤔"));
         assert_eq!(lookup(":no_such_emoji:"), None);
     }
 

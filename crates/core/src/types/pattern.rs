@@ -29,6 +29,8 @@ pub struct Pattern {
 pub struct Phrase {
     tokens: Tokens,
     ends_in_prefix: bool,
+    /// The signs that must follow the last token, as in `C++` and `C#`.
+    signs: String,
 }
 
 impl Pattern {
@@ -40,7 +42,10 @@ impl Pattern {
             for text in part.split(|c: char| c.is_whitespace() && !is_quoted) {
                 let tokens = Tokens::of(text);
                 let Some(last) = tokens.spans.last() else { continue };
-                let phrase = Phrase { ends_in_prefix: !is_quoted && !last.is_unspaced, tokens };
+                let after = text[last.source.end..].chars();
+                let signs: String = after.take_while(|c| matches!(c, '+' | '#')).collect();
+                let ends_in_prefix = !is_quoted && !last.is_unspaced && signs.is_empty();
+                let phrase = Phrase { tokens, ends_in_prefix, signs };
                 if !phrases.contains(&phrase) {
                     phrases.push(phrase);
                 }
@@ -56,16 +61,16 @@ impl Pattern {
 
     /// Whether a text matches.
     pub fn is_match(&self, text: &str) -> bool {
-        let text = Tokens::of(text);
-        self.phrases.iter().all(|phrase| phrase.matches_in(&text).next().is_some())
+        let tokens = Tokens::of(text);
+        self.phrases.iter().all(|phrase| phrase.matches_in(text, &tokens).next().is_some())
     }
 
     /// If a text matches, the byte ranges of the matching words, in order and without overlaps.
     pub fn find(&self, text: &str) -> Option<Vec<Range<usize>>> {
-        let text = Tokens::of(text);
+        let tokens = Tokens::of(text);
         let mut found = Vec::new();
         for phrase in &self.phrases {
-            let mut matches = phrase.matches_in(&text).take(MATCHES_MAX).peekable();
+            let mut matches = phrase.matches_in(text, &tokens).take(MATCHES_MAX).peekable();
             matches.peek()?;
             found.extend(matches);
         }
@@ -93,7 +98,11 @@ impl Phrase {
         self.tokens.iter().last().filter(|_| self.ends_in_prefix)
     }
 
-    fn matches_in<'a>(&'a self, text: &'a Tokens) -> impl Iterator<Item = Range<usize>> + 'a {
+    fn matches_in<'a>(
+        &'a self,
+        source: &'a str,
+        text: &'a Tokens,
+    ) -> impl Iterator<Item = Range<usize>> + 'a {
         let length = self.tokens.spans.len();
         text.spans.windows(length).filter_map(move |window| {
             let mut pairs = self.tokens.spans.iter().zip(window).enumerate();
@@ -103,7 +112,9 @@ impl Phrase {
                 let is_prefix = self.ends_in_prefix && nth + 1 == length;
                 is_attached && if is_prefix { found.starts_with(wanted) } else { found == wanted }
             });
-            is_match.then(|| window[0].source.start..window[length - 1].source.end)
+            let end = window[length - 1].source.end;
+            (is_match && source[end..].starts_with(&self.signs))
+                .then(|| window[0].source.start..end + self.signs.len())
         })
     }
 }

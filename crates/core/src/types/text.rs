@@ -286,13 +286,19 @@ fn backticks(text: &str) -> usize {
     text.len() - text.trim_start_matches('`').len()
 }
 
+/// The language tags of code blocks. Any other word after the fence is part of the code.
+const LANGUAGES: &str = "bash bat c c# c++ clojure console cpp cs csharp css csv dart diff dockerfile elixir erlang go \
+    golang graphql haskell hcl html http ini java javascript js json jsonc jsx julia kotlin latex lua makefile markdown md \
+    nginx nix ocaml perl php plaintext powershell protobuf ps1 py python r rb rs ruby rust scala scss sh shell sql swift tex \
+    text toml ts tsx txt typescript xml yaml yml zig zsh";
+
 /// A code block without its language tag and the line breaks next to its fences.
 fn lines_of(code: &str) -> &str {
     let is_language = |word: &str| {
-        word.trim().chars().all(|c| c.is_alphanumeric() || matches!(c, '+' | '-' | '#' | '.' | '_'))
+        word.is_empty() || LANGUAGES.split(' ').any(|name| name.eq_ignore_ascii_case(word))
     };
     without_last_break(match code.split_once('\n') {
-        Some((word, lines)) if is_language(word) => lines,
+        Some((word, lines)) if is_language(word.trim()) => lines,
         _ => code,
     })
 }
@@ -424,6 +430,7 @@ mod tests {
         assert_eq!(seen(text), "see:B{let a;\n    b `c`}thanks");
         assert_eq!(plain_of(&spans(text, &callers())), "see:\nlet a;\n    b `c`\nthanks");
         assert_eq!(seen("```let a;\nb```"), "B{let a;\nb}");
+        assert_eq!(seen("```SELECT\nb```"), "B{SELECT\nb}");
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Tab completion.
 
+use chatty_core::types::pattern::Pattern;
 use chatty_core::types::strings::invisible::is_invisible;
 
 use crate::commands::grammar::{password_at, takes_room};
@@ -36,13 +37,19 @@ pub fn complete<'c, 'r, 'p>(
     }
 }
 
-/// The names that start with this word, ignoring case, with their prefix mark.
+/// The names that start with this word, ignoring case, with their prefix mark. After `@` or `#`, those
+/// follow in which a search would find it: in any part, and ignoring accents.
 fn with_prefix<'a>(names: impl Iterator<Item = &'a str>, mark: &str, word: &str) -> Vec<String> {
     let begins = |name: &str| {
         let mut letters = name.chars().flat_map(folded);
         word.chars().flat_map(folded).all(|letter| letters.next() == Some(letter))
     };
-    names.filter(|name| begins(name)).map(|name| format!("{mark}{name}")).collect()
+    let (mut found, others): (Vec<&str>, Vec<&str>) = names.partition(|name| begins(name));
+    let pattern = Pattern::parse(word);
+    if !mark.is_empty() && !pattern.phrases().is_empty() {
+        found.extend(others.into_iter().filter(|name| pattern.is_match(name)));
+    }
+    found.into_iter().map(|name| format!("{mark}{name}")).collect()
 }
 
 #[cfg(test)]
@@ -54,7 +61,7 @@ mod tests {
 
     fn found(before: &str) -> Vec<String> {
         let rooms = ["lobby", "tea", "Teapot"];
-        let people = ["Tom", "ann", "tea_lady", "Οδυσσέας"];
+        let people = ["Tom", "ann", "tea_lady", "Οδυσσέας", "zoë", "Ann-Lee", "Leela"];
         complete(before, commands(Rank::Founder), rooms.into_iter(), people.into_iter())
     }
 
@@ -92,6 +99,12 @@ mod tests {
         assert_eq!(found("/msg t"), ["Tom", "tea_lady"]);
         assert_eq!(found("/part tea t"), ["Tom", "tea_lady"]);
         assert_eq!(found("ΟΔΥΣ"), ["Οδυσσέας"]);
+    }
+
+    #[test]
+    fn mentions_complete_without_accents_and_by_a_later_part() {
+        assert_eq!(found("@zoe"), ["@zoë"]);
+        assert_eq!(found("@lee"), ["@Leela", "@Ann-Lee"]);
     }
 
     #[test]

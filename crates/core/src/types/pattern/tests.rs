@@ -112,3 +112,11 @@ proptest! {
         prop_assert!(Pattern::parse(&quoted).is_match(&text));
     }
 }
+
+#[test]
+fn signs_after_a_word_must_match() {
+    let text = "cats like C, c++17 and C#";
+    assert_eq!(found("C++", text), Some(vec!["c++"]));
+    assert_eq!(found("c#", text), Some(vec!["C#"]));
+    assert_eq!(found("C++", "cats like C"), None);
+}

@@ -180,6 +180,10 @@ impl FeatureHandler for React {
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         let reactions = details.annotations.unwrap_or_default().reactions;
         let same = reactions.iter().find(|reaction| reaction.emoji == self.emoji);
+        // Keyboards differ in whether they add the selector that asks for a colour picture.
+        let bare = |emoji: &str| emoji.replace('\u{fe0f}', "");
+        let same =
+            same.or_else(|| reactions.iter().find(|it| bare(&it.emoji) == bare(&self.emoji)));
         if self.add && same.is_none() && reactions.len() >= EMOJI_PER_MESSAGE_MAX {
             let reason = format!(
                 "this message has reached the limit of {EMOJI_PER_MESSAGE_MAX} different emoji; \
@@ -192,7 +196,7 @@ impl FeatureHandler for React {
             return Err((Why::Full, reason));
         }
         // It is written even if it changes nothing, because an earlier request may still arrive.
-        let (emoji, added) = (self.emoji.clone(), self.add);
+        let (emoji, added) = (same.map_or(&self.emoji, |same| &same.emoji).clone(), self.add);
         context.annotate(self.message, AnnotationKind::Reaction { emoji, added })
     }
 }

@@ -91,7 +91,7 @@ impl RequestContext<'_> {
     /// Looks up an account by nickname.
     pub(crate) fn account_named(&self, nick: &str) -> Result<AccountId, Refusal> {
         let nobody = || (Why::NoSuchPerson, format!("no user is named {nick:?}"));
-        self.rooms().account(nick).ok_or_else(nobody)
+        self.rooms().account(nick.strip_prefix('@').unwrap_or(nick)).ok_or_else(nobody)
     }
 
     /// Resolves a room name, whether or not the room exists.

@@ -47,7 +47,11 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     }
     let webhook = search.from.as_deref().filter(|nick| nick.ends_with(webhooks::NAME_SUFFIX));
     let user = search.from.as_deref().filter(|_| webhook.is_none());
-    let author = user.map(|nick| context.account_named(nick)).transpose()?;
+    let resolve = |nick: &str| match context.account_named(nick) {
+        Err(_) if nick.eq_ignore_ascii_case("me") => Ok(context.account()),
+        found => found,
+    };
+    let author = user.map(resolve).transpose()?;
     let identities = author.into_iter().flat_map(|author| context.rooms().identities_of(author));
     let mut authors: Vec<_> = identities.chain(author).collect();
     let (account, now_ms) = (context.account(), context.clock_ms());

@@ -271,3 +271,14 @@ fn erased_account_loses_its_messages_reactions_and_replies() {
     assert_eq!(["hunter", "🙈", "stays"].map(|text| lobby.is_on_disk(text)), [false, false, true]);
     assert_eq!(lobby.world.replica.chat.rooms.sum(root.room).messages, 1);
 }
+
+#[test]
+fn both_forms_of_an_emoji_are_one_reaction() {
+    let mut lobby = lobby();
+    let message = lobby.send(lobby.ann, 1, "tea", None);
+    lobby.submit(lobby.ann, &React::new(message, "❤\u{fe0f}".into(), true));
+    for (add, count) in [(true, 2), (false, 1)] {
+        lobby.submit(lobby.bob, &React::new(message, "❤".into(), add));
+        assert_eq!(lobby.history(), [format!("tea ❤\u{fe0f}{count}")]);
+    }
+}

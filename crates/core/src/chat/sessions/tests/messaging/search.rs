@@ -101,7 +101,9 @@ fn filters_restrict_the_conversation_author_and_time() {
     send(&mut world, ann, room("tea"), "x1");
     let second = send(&mut world, bob, room("tea"), "x2").mid.unix_ms();
     send(&mut world, ann, account(bob.account), "x3");
-    let cases: [(Search, &[&str]); 7] = [
+    let cases: [(Search, &[&str]); 9] = [
+        (Search { from: Some("me".into()), ..search_for("") }, &["x2"]),
+        (Search { from: Some("@ann".into()), ..search_for("") }, &["x3", "x1"]),
         (Search { within: Some(room("tea")), ..search_for("x") }, &["x2", "x1"]),
         (Search { within: Some(Target::Nick("ann".into())), ..search_for("x") }, &["x3"]),
         (Search { within: Some(account(ann.account)), ..search_for("x") }, &["x3"]),
