@@ -1,6 +1,7 @@
 //! Drafts, which belong to their conversations and survive a restart.
 
 pub(crate) mod modes;
+pub(crate) mod thread_drafts;
 pub(crate) mod type_ahead;
 
 use std::time::Duration;
@@ -13,7 +14,7 @@ use crate::composer::type_ahead::TypeAhead;
 use crate::conversations::Conversations;
 use crate::conversations::state::Conversation;
 use crate::model::ConversationId;
-use crate::saved_state::{SavedNames, SavedState};
+use crate::saved_state::{SavedNames, SavedReplies, SavedState};
 use crate::session::Session;
 
 /// The delay before a changed draft is saved.
@@ -96,7 +97,9 @@ impl Composer {
             drafts.map(|(conv, c)| (*conv, c.name.clone(), c.lasting_draft().to_owned())).collect();
         let rooms = conversations.iter().filter_map(|(conv, c)| match conv {
             ConversationId::Room(room)
-                if conversations.active_id() == Some(*conv) || is_saved(c.lasting_draft()) =>
+                if conversations.active_id() == Some(*conv)
+                    || is_saved(c.lasting_draft())
+                    || !c.thread_drafts.is_empty() =>
             {
                 c.has_its_id.then_some(*room)
             }
@@ -107,7 +110,18 @@ impl Composer {
         let names = SavedNames { me, people, rooms };
         let closed_directs = conversations.closed_directs().iter().copied().collect();
         let opened_groups = conversations.opened_groups().iter().copied().collect();
-        let saved = SavedState { active, drafts, names, closed_directs, opened_groups };
+        let replies = conversations.iter().filter_map(|(conv, c)| {
+            let (reply, threads) = (c.lasting_reply(), c.thread_drafts.filter(is_saved));
+            let is_needed = reply.is_some() || !threads.is_empty();
+            is_needed.then(|| SavedReplies {
+                conversation: (*conv).into(),
+                name: c.name.clone(),
+                reply,
+                threads,
+            })
+        });
+        let replies = replies.collect();
+        let saved = SavedState { active, drafts, names, closed_directs, opened_groups, replies };
         saved.write()
     }
 }

@@ -4,8 +4,10 @@
 //! Unacknowledged messages are stored by the client state machine, in its journal.
 
 use chatty_core::id::{AccountId, RoomId};
+use chatty_core::types::message::Reply;
 use serde::{Deserialize, Serialize};
 
+use crate::composer::thread_drafts::ThreadDrafts;
 use crate::model::ConversationId;
 
 /// The first byte of the saved state. Any other value means another version, which is ignored.
@@ -24,6 +26,17 @@ pub(crate) struct SavedState {
     pub(crate) closed_directs: Vec<AccountId>,
     /// Groups without messages that the user has opened. Earlier releases neither write nor read this.
     pub(crate) opened_groups: Vec<RoomId>,
+    /// The replies that are being written. Absent up to 0.2.0.
+    pub(crate) replies: Vec<SavedReplies>,
+}
+
+/// What a conversation's draft replies to, and the drafts of its threads.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SavedReplies {
+    pub(crate) conversation: SavedConversationId,
+    pub(crate) name: String,
+    pub(crate) reply: Option<Reply>,
+    pub(crate) threads: ThreadDrafts,
 }
 
 /// Names needed to display and send messages when starting offline. They follow the original
@@ -38,8 +51,8 @@ pub(crate) struct SavedNames {
     pub(crate) rooms: Vec<RoomId>,
 }
 
-#[derive(Serialize, Deserialize)]
-enum SavedConversationId {
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum SavedConversationId {
     Room(RoomId),
     Person(AccountId),
 }
@@ -77,6 +90,7 @@ impl SavedState {
         };
         let (names, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (closed_directs, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+        let (opened_groups, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         Self {
             active: active.map(|(conv, name)| (conv.into(), name)),
             drafts: drafts
@@ -85,7 +99,8 @@ impl SavedState {
                 .collect(),
             names,
             closed_directs,
-            opened_groups: postcard::from_bytes(rest).unwrap_or_default(),
+            opened_groups,
+            replies: postcard::from_bytes(rest).unwrap_or_default(),
         }
     }
 
@@ -99,6 +114,7 @@ impl SavedState {
             self.names,
             self.closed_directs,
             self.opened_groups,
+            self.replies,
         ))
     }
 }
@@ -117,6 +133,7 @@ mod tests {
             names: SavedNames { me: "bosun".into(), people: vec![], rooms: vec![RoomId::new(1)] },
             closed_directs: vec![AccountId::new(3)],
             opened_groups: vec![RoomId::new(4)],
+            replies: vec![],
         };
         assert_eq!(SavedState::read(&saved.clone().write()), saved);
     }

@@ -115,7 +115,8 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "report_upload": [UploadId, UploadReport] }
   | { "retry_upload": UploadId }
   | { "cancel_upload": UploadId } | "quit"
-  | { "request": Request };
+  | { "request": Request }
+  | { "in_thread": Action };
 
 export type ActiveConversation = {
 /** The conversation's id. */
@@ -657,6 +658,14 @@ replies: Array<TimelineEntry>,
 /** What precedes them; never [`HistoryState::Loaded`].
  * [`Action::LoadOlderReplies`](super::Action::LoadOlderReplies) fetches more. */
 history: HistoryState,
+/** The text of its own composer: see [`Action::InThread`](super::Action::InThread). */
+draft: string,
+/** Whether that text must be hidden, because it may contain a password. */
+draft_has_password: boolean,
+/** What that text replies to, if not the root. */
+composer_mode: ComposerMode | null,
+/** The answers and errors since that composer was last submitted. They are also in the conversation's timeline. */
+notes: Array<TimelineEntry>,
 };
 
 export type TimelineEntry = {

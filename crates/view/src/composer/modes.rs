@@ -35,6 +35,14 @@ impl Conversation {
         }
     }
 
+    /// What [`Self::lasting_draft`] replies to.
+    pub(crate) fn lasting_reply(&self) -> Option<Reply> {
+        match self.composer_mode.as_ref()? {
+            Mode::Edit(editing) => editing.reply,
+            Mode::Reply(reply) => Some(*reply),
+        }
+    }
+
     /// The draft of a new message. An edit is never saved: after a restart it would be sent as a new message.
     pub(crate) fn lasting_draft(&self) -> &str {
         match &self.composer_mode {

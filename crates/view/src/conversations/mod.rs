@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_core::id::{AccountId, RoomId};
 
+use crate::composer::modes;
 use crate::conversations::outbox::Outbox;
 use crate::conversations::state::{Conversation, join_drafts};
 use crate::conversations::timeline::ACTIVE_ENTRIES_MAX;
@@ -130,6 +131,11 @@ impl Conversations {
         self.opened_groups.extend(saved.opened_groups);
         for (conv, name, draft) in saved.drafts {
             self.get_or_insert(conv, &name).draft = draft;
+        }
+        for replies in saved.replies {
+            let conversation = self.get_or_insert(replies.conversation.into(), &replies.name);
+            conversation.composer_mode = replies.reply.map(modes::Mode::Reply);
+            conversation.thread_drafts = replies.threads;
         }
         if let Some((conv, name)) = saved.active {
             self.get_or_insert(conv, &name);

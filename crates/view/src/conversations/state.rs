@@ -12,6 +12,7 @@ use chatty_core::time::{Key, Time};
 use chatty_core::types::message::MessageRef;
 
 use crate::composer::modes;
+use crate::composer::thread_drafts::ThreadDrafts;
 use crate::conversations::divider::Divider;
 use crate::conversations::timeline::{INACTIVE_ENTRIES_MAX, Timeline};
 use crate::conversations::topic::RoomTopic;
@@ -49,6 +50,7 @@ pub(crate) struct Conversation {
     /// The message whose deletion they were asked to confirm.
     pub(crate) confirming_deletion: Option<MessageRef>,
     pub(crate) composer_mode: Option<modes::Mode>,
+    pub(crate) thread_drafts: ThreadDrafts,
     pub(crate) status: ConversationStatus,
     /// How to open it. A join requested while offline happens as soon as a server responds.
     pub(crate) mode: Mode,
@@ -141,6 +143,7 @@ impl Conversation {
             is_confirming: false,
             confirming_deletion: None,
             composer_mode: None,
+            thread_drafts: ThreadDrafts::default(),
             status: ConversationStatus::Listed,
             mode: Mode::Watch,
             is_newly_created: false,

@@ -92,7 +92,8 @@ impl Conversation {
         let root = self.thread.as_ref().map(|thread| thread.root);
         let pins = self.pins_note.iter().filter(|(note, _)| self.timeline.get(*note).is_some());
         let pins = pins.flat_map(|(_, pinned)| pinned.iter().copied());
-        let all = parents.chain(answered).chain(root).chain(pins);
+        let in_thread = root.and_then(|root| Some(self.thread_drafts.get(root)?.reply?.parent));
+        let all = parents.chain(answered).chain(in_thread).chain(root).chain(pins);
         BTreeSet::from_iter(all.filter(|message| {
             self.timelines().all(|timeline| timeline.message(*message).is_none())
         }))

@@ -22,6 +22,8 @@ pub(crate) struct OpenThread {
     pub(crate) replies: Timeline,
     /// Whether its newest page must be read again, because replies may have been missed.
     pub(crate) is_stale: bool,
+    /// The notes after this entry answer what was last submitted in the thread's composer.
+    pub(crate) notes_after: Option<EntryId>,
 }
 
 impl Conversation {
@@ -50,7 +52,8 @@ impl Messages {
         }
         let mut replies = Timeline::default();
         replies.set_above(OlderEntries::Loading);
-        conversation.thread = Some(OpenThread { root: reply.root, replies, is_stale: false });
+        conversation.thread =
+            Some(OpenThread { root: reply.root, replies, is_stale: false, notes_after: None });
         self.refresher.check(conv);
         load_replies(conv, None, conversations, session);
     }

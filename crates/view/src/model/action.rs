@@ -129,6 +129,9 @@ pub enum Action {
     Quit,
     /// Executes a request from a dialog or menu, and leaves the draft unchanged.
     Request(Request),
+    /// Performs an action with the open thread's own draft instead of the conversation's, for a front end with a
+    /// second composer: [`Self::SetDraft`], [`Self::Submit`], [`Self::StartReply`] or [`Self::CancelComposerMode`].
+    InThread(Box<Action>),
 }
 
 /// The part of the active conversation's timeline that a snapshot includes.

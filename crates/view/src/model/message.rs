@@ -78,6 +78,14 @@ pub struct Thread {
     /// What precedes them; never [`HistoryState::Loaded`].
     /// [`Action::LoadOlderReplies`](super::Action::LoadOlderReplies) fetches more.
     pub history: HistoryState,
+    /// The text of its own composer: see [`Action::InThread`](super::Action::InThread).
+    pub draft: String,
+    /// Whether that text must be hidden, because it may contain a password.
+    pub draft_has_password: bool,
+    /// What that text replies to, if not the root.
+    pub composer_mode: Option<ComposerMode>,
+    /// The answers and errors since that composer was last submitted. They are also in the conversation's timeline.
+    pub notes: Vec<TimelineEntry>,
 }
 
 /// The entry that a link, a quote or a search hit led to.

@@ -119,8 +119,14 @@ impl View {
                     );
                 }
             }
-            Action::StartReply(id) => self.conversations.start_reply(id),
-            Action::CancelComposerMode => self.conversations.cancel_composer_mode(),
+            Action::StartReply(id) => {
+                self.conversations.start_reply(id);
+                self.composer.save_later(&self.session);
+            }
+            Action::CancelComposerMode => {
+                self.conversations.cancel_composer_mode();
+                self.composer.save_later(&self.session);
+            }
             Action::Edit(id, text) => {
                 _ = self.messages.edit_entry(id, &text, &mut self.conversations, &mut self.session)
             }
@@ -143,6 +149,7 @@ impl View {
                 _ = self.send_reply(self.conversations.thread_reply(), &text)
             }
             Action::SubmitInThread => self.submit_in_thread(),
+            Action::InThread(action) => self.act_in_thread(*action),
             Action::Typing => {
                 self.typists.announce(&self.composer, &self.conversations, &mut self.session)
             }

@@ -7,7 +7,9 @@ use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::session::{Target, id_and_name};
 use chatty_core::types::file::Attachment;
 use chatty_core::types::message::{Extras, Reply};
+use chatty_core::types::message_style::Manner;
 
+use crate::commands::grammar::ParsedInput;
 use crate::conversations::entry_text;
 use crate::conversations::sending::{PARTS_MAX, split_message};
 use crate::conversations::timeline::RawEntry;
@@ -145,13 +147,18 @@ impl View {
         let Some(file) = message.file.to_attachment() else {
             return self.trouble("The file was not sent, because its hash is malformed.".into());
         };
+        let caption = match self.parse(&message.caption) {
+            ParsedInput::Text(text) | ParsedInput::Marked(Manner::Said, text) => text,
+            ParsedInput::Nothing | ParsedInput::Hashtag(_) | ParsedInput::Marked(..) => message.caption.clone(),
+            _ => return self.trouble("The file was not sent, because its caption is a command. Start it with two slashes to send it as text.".into()),
+        };
         let conv = message.conversation;
         let reply = if message.in_thread {
             self.conversations.thread_root(conv)
         } else {
             self.conversations.take_reply(conv)
         };
-        self.start_upload(Destination { conv, reply }, file, &message.caption);
+        self.start_upload(Destination { conv, reply }, file, &caption);
     }
 
     pub(super) fn start_upload(&mut self, to: Destination, file: Attachment, caption: &str) {

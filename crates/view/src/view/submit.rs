@@ -1,8 +1,9 @@
 //! Submits the draft: after a confirmation or a lookup, and as a message, an edit or a reply.
 
 use crate::commands::confirm::{is_confirmed, warning};
-use crate::commands::grammar::ParsedInput;
+use crate::commands::grammar::{ParsedInput, password_at};
 use crate::composer::modes::Mode;
+use crate::composer::thread_drafts::ThreadDraft;
 use crate::composer::type_ahead::TypeAhead;
 use crate::messages::actions::edit_message;
 use crate::model::{Action, ConversationId, EntryKind};
@@ -98,7 +99,11 @@ impl View {
         };
         let (message, text) =
             (editing.message, self.composer.draft(&self.conversations).to_owned());
-        if edit_message(conv, message, &text, &mut self.conversations, &mut self.session) {
+        if password_at(&text).is_some() {
+            let reason =
+                "Not saved, because that looks like a password. Cancel the edit to use a command.";
+            self.show_note(conv, EntryKind::Error, reason.into());
+        } else if edit_message(conv, message, &text, &mut self.conversations, &mut self.session) {
             self.conversations.cancel_composer_mode();
         }
         true
@@ -133,6 +138,36 @@ impl View {
             Some(Some(Mode::Edit(editing))) => editing.reply = None,
             Some(mode) => _ = mode.take_if(|mode| *mode == Mode::Reply(reply)),
             None => {}
+        }
+    }
+
+    /// Performs an action while the open thread's draft takes the place of the conversation's, so
+    /// that both composers treat commands, passwords and confirmations alike.
+    pub(super) fn act_in_thread(&mut self, action: Action) {
+        let Some((conv, to_root)) = self.conversations.thread_reply() else { return };
+        let notes_after = (action == Action::Submit).then(|| self.conversations.next_entry_id());
+        let Some(active) = self.conversations.get_mut(&conv) else { return };
+        if let Some(thread) = &mut active.thread {
+            thread.notes_after = notes_after.or(thread.notes_after);
+        }
+        let own = active.thread_drafts.get(to_root.root).cloned().unwrap_or_default();
+        let draft = std::mem::replace(&mut active.draft, own.text);
+        let mode = active.composer_mode.replace(Mode::Reply(own.reply.unwrap_or(to_root)));
+        let is_confirming = std::mem::replace(&mut active.is_confirming, own.is_confirming);
+
+        self.act(action);
+
+        let Some(active) = self.conversations.get_mut(&conv) else { return };
+        let own = ThreadDraft {
+            text: active.lasting_draft().to_owned(),
+            reply: active.lasting_reply().filter(|reply| *reply != to_root),
+            is_confirming: active.is_confirming,
+        };
+        active.thread_drafts.set(to_root.root, own);
+        (active.draft, active.is_confirming) = (draft, is_confirming);
+        // An edit always uses the conversation's draft, also after `/edit` in a thread.
+        if let Some(Mode::Edit(editing)) = std::mem::replace(&mut active.composer_mode, mode) {
+            self.act(Action::StartEdit(editing.entry));
         }
     }
 

@@ -5,7 +5,7 @@ import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, u
 import type { Action, ActiveConversation, Request, Snapshot } from "../types";
 import { router } from "./routing/router";
 import { useRouting } from "./routing/use-routing";
-import { Composer } from "./composer/composer";
+import { Composer, withThreadDraft } from "./composer/composer";
 import { showMentionCount } from "./notifications";
 import { useNotifications } from "./use-notifications";
 import { MemberPanel } from "./layout/member-list";
@@ -29,12 +29,10 @@ import { localSettings } from "./local-settings";
 import { MessageWindow } from "./timeline/message-window";
 import { PasswordReminder } from "./auth/password-reminder";
 import { TypingIndicator } from "./composer/composer-bars";
-import type { MessageField } from "./composer/message-field";
 import { editedEntry, isInThread } from "./messages/message-actions";
 import { focusLastVisible } from "./messages/message-focus";
 import { useMessageActions } from "./messages/use-message-actions";
 import { SearchPanel } from "./search/search-panel";
-import { ThreadComposer } from "./thread/thread-composer";
 import { ThreadPanel } from "./thread/thread-panel";
 import { clickedMessage } from "./util/links";
 import { FileLayer } from "./files/file-layer";
@@ -58,7 +56,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const composer = useRef<Composer>(null);
   /** The composer that replaces the thread's own while one of its messages is edited. */
   const threadEditor = useRef<Composer>(null);
-  const threadField = useRef<MessageField>(null);
+  const threadComposer = useRef<Composer>(null);
   const searchField = useRef<HTMLInputElement>(null);
   /** Whether the search is shown. While it is hidden, the session keeps its results. */
   const [isSearching, setSearching] = useState(false);
@@ -97,13 +95,14 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     (act: Action) => {
       composer.current?.flush();
       threadEditor.current?.flush();
+      threadComposer.current?.flush();
       session.act(act);
       draw();
     },
     [session],
   );
   const focusField = (isInThread: boolean) =>
-    (isInThread ? (threadEditor.current ?? threadField.current) : composer.current)?.focus();
+    (isInThread ? (threadEditor.current ?? threadComposer.current) : composer.current)?.focus();
   // Only with a hardware keyboard: an on-screen one would cover half of the messages.
   const focusComposer = () => {
     if (hasKeys) composer.current?.focus();
@@ -120,7 +119,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   };
   const openUserCard = ({ account, nick }: { account: string; nick: string }, beside: Element) =>
     setOpen({ kind: "person", beside: beside.getBoundingClientRect(), account, nick });
-  const { actions, toast, threadParent, clearThreadParent } = useMessageActions({
+  const { actions, toast } = useMessageActions({
     conversation,
     act,
     openUserCard,
@@ -128,10 +127,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     focusComposer: focusField,
     onThreadOpened: () => {
       setSearching(false);
-      if (hasKeys) afterRender(() => threadField.current?.focus());
+      if (hasKeys) afterRender(() => threadComposer.current?.focus());
     },
   });
-  const parent = thread?.replies.find(({ id }) => id === threadParent);
 
   const openSearch = () => {
     setSearching(true);
@@ -183,7 +181,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   }, [hasThread]);
   const wasEditingInThread = useRef(false);
   useLayoutEffect(() => {
-    if (wasEditingInThread.current && !isEditingInThread && hasKeys) threadField.current?.focus();
+    if (wasEditingInThread.current && !isEditingInThread && hasKeys) threadComposer.current?.focus();
     wasEditingInThread.current = isEditingInThread;
   }, [isEditingInThread]);
   useRouting({
@@ -232,7 +230,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     const isInPanel = isCovered || Boolean(focused?.closest(".panel"));
     if (hasKeys && focused?.closest(".message") && focused.matches(":focus-visible")) focusField(isInPanel);
     else if (isEditingInThread) threadEditor.current?.cancelMode();
-    else if (isInPanel && parent) clearThreadParent();
+    else if (isInPanel && thread?.composer_mode) threadComposer.current?.cancelMode();
     else if (!isInPanel && conversation?.composer_mode) composer.current?.cancelMode();
     else if (hasPanel) closePanel();
     else timeline.current?.toNewest();
@@ -246,10 +244,11 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   ) => (
     <Composer
       {...{ handle, id, conversation, session, onMount }}
+      isInThread={handle === threadComposer}
       redraw={draw}
-      onSent={() => timeline.current?.toEnd()}
+      onSent={() => (handle === threadComposer ? draw() : timeline.current?.toEnd())}
       onKeys={() => setOpen({ kind: "shortcuts" })}
-      onAttach={(source) => files.pick(source, false)}
+      onAttach={(source) => files.pick(source, handle === threadComposer)}
       onPassword={(intent) => setOpen({ kind: "account", intent })}
       onEmptyEdit={(entry) => setOpen({ kind: "delete_message", entry, beside: new DOMRect() })}
     />
@@ -344,18 +343,13 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           {isEditingInThread &&
             composerOf(conversation, "thread-editor", threadEditor, () => threadEditor.current?.focus())}
           <div hidden={isEditingInThread}>
-            <ThreadComposer
-              handle={threadField}
-              {...{ conversation, session, actions, parent }}
-              clearParent={clearThreadParent}
-              onAttach={(source) => files.pick(source, true)}
-            />
+            {composerOf(withThreadDraft(conversation), "thread", threadComposer, () => undefined)}
           </div>
         </ThreadPanel>
       )}
       {conversation && (
         <FileLayer
-          {...{ files, conversation, threadField, act }}
+          {...{ files, conversation, act }}
           viewed={open?.kind === "viewer" ? open.entry : null}
           setViewed={(entry) => setOpen(entry === null ? null : { kind: "viewer", entry })}
           onSent={() => timeline.current?.toEnd()}

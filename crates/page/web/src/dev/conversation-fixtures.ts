@@ -21,6 +21,7 @@ export interface FakeConversation {
   mode: ComposerMode | null;
   /** The first entry of the open thread. */
   threadRoot: number | null;
+  threadDraft: { draft: string; quote: Quote | null };
   typing: string[];
   people: Member[];
   draft: string;
@@ -169,6 +170,7 @@ export function fakeConversation(
     focus: null,
     mode: null,
     threadRoot: null,
+    threadDraft: { draft: "", quote: null },
     typing: [],
     people: "room" in conversationId ? CREW : [],
     draft: "",

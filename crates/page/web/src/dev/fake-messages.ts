@@ -60,10 +60,7 @@ export class FakeMessages {
       });
     } else if ("start_reply" in action)
       withEntry(action.start_reply, (entry) => (conversation.mode = { reply: quoteOf(entry) }));
-    else if ("reply" in action)
-      withEntry(action.reply[0], (entry) => this.#host.send(action.reply[1], quoteOf(entry)));
-    else if ("reply_in_thread" in action)
-      this.act({ reply: [conversation.threadRoot ?? 0, action.reply_in_thread] });
+    else if ("in_thread" in action) this.#actInThread(conversation, action.in_thread);
     else if ("delete_message" in action)
       withEntry(action.delete_message, (entry) => entries.splice(entries.indexOf(entry), 1));
     else if ("toggle_reaction" in action)
@@ -72,6 +69,18 @@ export class FakeMessages {
       withEntry(action.open_thread, (entry) => (conversation.threadRoot = rootOf(entries, entry).id));
     else if ("open_message" in action) this.#openMessage(action.open_message);
     else if ("search" in action) [this.#query, this.#pages] = [action.search, 1];
+  }
+
+  #actInThread({ entries, threadRoot, threadDraft }: FakeConversation, action: Action): void {
+    const quote = (id: number | null) => entries.filter((it) => it.id === id).map(quoteOf)[0] ?? null;
+    const parent = threadDraft.quote ?? quote(threadRoot);
+    if (action === "submit" && parent) {
+      this.#host.send(threadDraft.draft, parent);
+      Object.assign(threadDraft, { draft: "", quote: null });
+    } else if (typeof action === "string") threadDraft.quote = null;
+    else if ("set_draft" in action) threadDraft.draft = action.set_draft;
+    else if ("start_reply" in action) threadDraft.quote = quote(action.start_reply % THREAD_IDS);
+    else this.act(action);
   }
 
   /** Submits the draft if it is an edit or a reply. Returns whether it was. */
@@ -148,7 +157,11 @@ export function rootOf(entries: TimelineEntry[], entry: TimelineEntry): Timeline
 }
 
 /** The conversation's open thread. */
-export function threadOf({ entries, threadRoot }: FakeConversation): Thread | null {
+export function threadOf({
+  entries,
+  threadRoot,
+  threadDraft: { draft, quote },
+}: FakeConversation): Thread | null {
   if (threadRoot === null) return null;
   const members = entries.filter((entry) => rootOf(entries, entry).id === threadRoot);
   const [root = null, ...replies] = members.map((entry) => ({
@@ -156,7 +169,8 @@ export function threadOf({ entries, threadRoot }: FakeConversation): Thread | nu
     id: entry.id === threadRoot ? entry.id : entry.id + THREAD_IDS,
     quote: entry.quote?.link === members[0]?.link ? null : entry.quote,
   }));
-  return { root, root_status: root ? "loaded" : "deleted", replies, history: "complete" };
+  const composer = { draft, draft_has_password: false, composer_mode: quote && { reply: quote }, notes: [] };
+  return { ...composer, root, root_status: root ? "loaded" : "deleted", replies, history: "complete" };
 }
 
 function toggle(entry: TimelineEntry, emoji: string): void {

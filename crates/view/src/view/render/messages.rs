@@ -2,14 +2,15 @@
 
 use chatty_core::types::message::{MessageRef, Reaction};
 
+use crate::commands::grammar::password_at;
 use crate::composer::modes::Mode;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::RawEntry;
 use crate::markup;
 use crate::messages::link;
 use crate::model::{
-    ComposerMode, ConversationId, DeliveryState, MessageStatus, Quote, ReactionSummary, Thread,
-    TimelineEntry, author_label,
+    ComposerMode, ConversationId, DeliveryState, EntryKind, MessageStatus, Quote, ReactionSummary,
+    Thread, TimelineEntry, author_label,
 };
 use crate::text::MentionMatcher;
 use crate::view::View;
@@ -109,7 +110,22 @@ impl View {
         };
         let replies = window.lines.into_iter().chain(timeline.unsent().filter(is_in_thread));
         let root = self.referenced(conv, thread.root);
+        let mut draft = conversation.thread_drafts.get(thread.root).cloned().unwrap_or_default();
+        if self.composer.awaits().is_some() {
+            self.composer.draft(&self.conversations).clone_into(&mut draft.text);
+        }
+        let is_note = |entry: &RawEntry| matches!(entry.kind, EntryKind::Info | EntryKind::Error);
+        let notes = thread.notes_after.into_iter().flat_map(|after| {
+            let notes = timeline.newest_first().filter(|entry| entry.id > after && is_note(entry));
+            Vec::from_iter(notes).into_iter().rev()
+        });
         Some(Thread {
+            notes: notes.map(|entry| self.render_entry(conv, entry, names)).collect(),
+            composer_mode: draft
+                .reply
+                .map(|reply| ComposerMode::Reply(self.quote(conv, reply.parent))),
+            draft_has_password: password_at(&draft.text).is_some(),
+            draft: draft.text,
             root: root.ok().map(|root| self.render_entry(conv, root, names)),
             root_status: root.err().unwrap_or(MessageStatus::Loaded),
             replies: replies.map(render).collect(),

@@ -3,6 +3,7 @@
 mod changes;
 mod files;
 mod finding;
+mod thread_composer;
 
 use chatty_core::event::{Besides, Identity};
 use chatty_core::session::ANNOTATIONS_SINCE;
@@ -13,8 +14,13 @@ use crate::model::ActiveConversation;
 
 /// A front end in the room `deck`, whose recent messages are these.
 fn in_deck(recent: &[Sent]) -> TestFrontEnd {
+    restarted_in_deck(recent, Vec::new())
+}
+
+/// The same, with what an earlier run saved.
+fn restarted_in_deck(recent: &[Sent], saved: Vec<u8>) -> TestFrontEnd {
     let rooms = vec![listed("deck", 0, 0), listed("galley", 0, 0)];
-    let mut front_end = TestFrontEnd::before_any_server(ServerAge::Now, rooms, vec![]);
+    let mut front_end = TestFrontEnd::before_any_server(ServerAge::Now, rooms, saved);
     front_end.minor = ANNOTATIONS_SINCE;
     front_end.view.conversations.get_or_insert(room("deck"), "deck");
     front_end.view.conversations.set_active(Some(room("deck")));

@@ -1,4 +1,4 @@
-// The conversation's composer. The session stores each conversation's draft, and whether it is an edit or a reply.
+// The composer of a conversation or a thread. The session stores each draft, and whether it is an edit or a reply.
 
 import { Component, createRef } from "preact";
 import type { Action, ActiveConversation, EntryId } from "../../types";
@@ -22,7 +22,9 @@ interface Props {
   id: string;
   /** Called after mounting, before the first paint. */
   onMount: () => void;
+  /** For a thread, pass it through `withThreadDraft`. */
   conversation: ActiveConversation;
+  isInThread: boolean;
   session: ChatSession;
   redraw: () => void;
   /** Called after a message or command was submitted. */
@@ -36,6 +38,12 @@ interface Props {
   onAttach: (source: "files" | "camera") => void;
 }
 
+/** The conversation with its open thread's draft in place of its own. */
+export function withThreadDraft(conversation: ActiveConversation): ActiveConversation {
+  const { draft = "", draft_has_password = false, composer_mode = null } = conversation.thread ?? {};
+  return { ...conversation, draft, draft_has_password, composer_mode };
+}
+
 export class Composer extends Component<Props> {
   #field = createRef<MessageField>();
   #history = new InputHistory();
@@ -43,6 +51,12 @@ export class Composer extends Component<Props> {
   #syncedText = "";
   #syncedAt = 0;
   #flushTimer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(props: Props) {
+    super(props);
+    // Layout effects need it, and they run before `componentDidMount`.
+    props.handle.current = this;
+  }
 
   focus(): void {
     this.#field.current?.focus();
@@ -56,20 +70,19 @@ export class Composer extends Component<Props> {
     if (text === undefined || text === this.#syncedText) return;
     this.#syncedText = text;
     this.#syncedAt = performance.now();
-    this.props.session.act({ set_draft: text });
+    this.#act({ set_draft: text });
     // Only a command can have a password, so most keystrokes need no snapshot.
     this.#field.current?.mask(text.includes("/") && (this.#current()?.draft_has_password ?? false));
   };
 
   override componentDidMount() {
-    this.props.handle.current = this;
     this.props.onMount();
     this.#loadDraft(this.props.conversation);
   }
 
   override componentWillUnmount() {
     clearTimeout(this.#flushTimer);
-    this.props.handle.current = null;
+    if (this.props.handle.current === this) this.props.handle.current = null;
   }
 
   override componentDidUpdate(before: Props) {
@@ -84,7 +97,12 @@ export class Composer extends Component<Props> {
 
   /** The conversation as it is now, which may be newer than the last render. */
   #current(): ActiveConversation | null {
-    return this.props.session.show({ count: 0, last: null }).active;
+    const { active } = this.props.session.show({ count: 0, last: null });
+    return active && this.props.isInThread ? withThreadDraft(active) : active;
+  }
+
+  #act(action: Action): void {
+    this.props.session.act(this.props.isInThread ? { in_thread: action } : action);
   }
 
   /** Shows the session's draft in the text area. */
@@ -113,7 +131,7 @@ export class Composer extends Component<Props> {
   /** Performs an action that replaces the draft. The new one is shown at once, so that no keystroke can overwrite it. */
   #switchMode(action: Action) {
     this.flush();
-    this.props.session.act(action);
+    this.#act(action);
     this.#loadDraft(this.#current());
     this.props.redraw();
   }
@@ -124,8 +142,11 @@ export class Composer extends Component<Props> {
   #editLast = () => {
     // Not `start_edit_last`, which prefers the open thread. That has a composer of its own.
     const { active } = this.props.session.show({ count: EDIT_LAST_ENTRIES, last: null });
-    const last = active?.entries.findLast((entry) => entry.can_edit);
-    if (active && last && editedEntry(active) === null) this.#switchMode({ start_edit: last.id });
+    if (!active || editedEntry(active) !== null) return;
+    const last = (this.props.isInThread ? threadEntries(active) : active.entries).findLast(
+      (it) => it.can_edit,
+    );
+    if (last) this.#switchMode({ start_edit: last.id });
   };
 
   /** Whether a message has a file, so that it can do without text. */
@@ -144,7 +165,7 @@ export class Composer extends Component<Props> {
 
   /** Sends the draft, runs it as a command, or saves it as an edit. An invalid command stays in the composer. */
   #send = () => {
-    const { session, redraw, onSent, onKeys, onEmptyEdit } = this.props;
+    const { redraw, onSent, onKeys, onEmptyEdit } = this.props;
     this.flush();
     const submitted = this.#syncedText;
     const before = this.#current();
@@ -155,17 +176,17 @@ export class Composer extends Component<Props> {
     }
     const edited = before && editedEntry(before);
     if (edited !== null) {
-      if (submitted.trim() || this.#hasFile(edited)) session.act("submit");
+      if (submitted.trim() || this.#hasFile(edited)) this.#act("submit");
       else onEmptyEdit(edited);
       this.#loadDraft(this.#current());
       redraw();
       return;
     }
     if (SHORTCUTS_COMMANDS.includes(submitted.trim())) {
-      session.act({ set_draft: "" });
+      this.#act({ set_draft: "" });
       onKeys();
     } else {
-      session.act("submit");
+      this.#act("submit");
     }
     this.#loadDraft(this.#current());
     // An invalid command is still in the composer. It may contain a password, so keep it out of the history.
@@ -173,7 +194,7 @@ export class Composer extends Component<Props> {
     onSent();
   };
 
-  override render({ id, conversation, session, onAttach }: Props) {
+  override render({ id, conversation, session, isInThread, onAttach }: Props) {
     const { name, draft, composer_mode: mode, read_only_reason: readOnlyReason } = conversation;
     const isEditing = editedEntry(conversation) !== null;
     return (
@@ -181,8 +202,8 @@ export class Composer extends Component<Props> {
         handle={this.#field}
         id={id}
         session={session}
-        label={isEditing ? "Edit message" : `Message to ${name}`}
-        placeholder={readOnlyReason ?? `Message ${name}`}
+        label={isEditing ? "Edit message" : isInThread ? "Reply in thread" : `Message to ${name}`}
+        placeholder={readOnlyReason ?? (isInThread ? "Reply" : `Message ${name}`)}
         submitLabel={isEditing ? "Save" : "Send"}
         hasCommands={!isEditing}
         onInput={this.#onInput}

@@ -4,7 +4,7 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Action, ActiveConversation, EntryId } from "../../types";
 import { type ChatSession, conversationKey } from "../chat-session";
-import type { MessageField } from "../composer/message-field";
+import { withThreadDraft } from "../composer/composer";
 import { editedEntry, threadEntries } from "../messages/message-actions";
 import type { Files } from "./files";
 import { SendDialog } from "./send-dialog";
@@ -16,7 +16,6 @@ const DRAG_ENDS_MS = 600;
 interface Props {
   files: Files;
   conversation: ActiveConversation;
-  threadField: { current: MessageField | null };
   /** The entry that is in the viewer. */
   viewed: EntryId | null;
   setViewed: (entry: EntryId | null) => void;
@@ -38,7 +37,7 @@ interface Chosen {
   draft: string;
 }
 
-export function FileLayer({ files, conversation, threadField, viewed, setViewed, act, onSent }: Props) {
+export function FileLayer({ files, conversation, viewed, setViewed, act, onSent }: Props) {
   const [chosen, setChosen] = useState<Chosen | null>(null);
   const inputs = { files: useRef<HTMLInputElement>(null), camera: useRef<HTMLInputElement>(null) };
   const isPickingForThread = useRef(false);
@@ -52,7 +51,7 @@ export function FileLayer({ files, conversation, threadField, viewed, setViewed,
 
   const attach = (list: File[], isInThread: boolean) => {
     if (list.length === 0) return;
-    const draft = isInThread ? (threadField.current?.text ?? "") : captionOf(files.session);
+    const draft = captionOf(files.session, isInThread);
     setChosen((chosen) =>
       chosen ? { ...chosen, list: [...chosen.list, ...list] } : { list, isInThread, draft },
     );
@@ -68,8 +67,7 @@ export function FileLayer({ files, conversation, threadField, viewed, setViewed,
     attach(list, conversation.thread !== null && isInPanel !== null);
   });
   const afterSending = ({ isInThread, draft }: Chosen) => {
-    if (draft && isInThread) threadField.current?.write({ text: "", at: 0 });
-    else if (draft) act({ set_draft: "" });
+    if (draft) act(isInThread ? { in_thread: { set_draft: "" } } : { set_draft: "" });
     if (!isInThread) onSent();
   };
 
@@ -109,8 +107,9 @@ export function FileLayer({ files, conversation, threadField, viewed, setViewed,
 }
 
 /** The composer's text, unless it is an edit or a command. It may be newer than the last render. */
-function captionOf(session: ChatSession): string {
-  const { active } = session.show({ count: 0, last: null });
+function captionOf(session: ChatSession, isInThread: boolean): string {
+  const shown = session.show({ count: 0, last: null }).active;
+  const active = shown && isInThread ? withThreadDraft(shown) : shown;
   if (!active || editedEntry(active) !== null || active.draft_has_password) return "";
   return active.draft.startsWith("/") ? "" : active.draft;
 }

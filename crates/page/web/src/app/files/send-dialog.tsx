@@ -7,6 +7,7 @@ import type { ChatSession } from "../chat-session";
 import { Dialog } from "../components/dialog";
 import { IconButton } from "../components/icon";
 import { MessageField } from "../composer/message-field";
+import { passwordIntentOf } from "../dialogs/account";
 import { reasonOf } from "./failover";
 import { FileIcon, FileName, asSentence, formatSize } from "./file-parts";
 import type { Files } from "./files";
@@ -16,6 +17,9 @@ import { type Prepared, prepare } from "./prepare";
 
 /** The most files that are sent together. */
 const FILES_MAX = 30;
+/** A command that does something other than post its text. */
+const COMMAND = /^\s*\/(?!(me|notice|say|shrug)\b)\p{L}[^\s/]*(\s|$)/iu;
+const COMMAND_IN_CAPTION = "A caption can't be a command. Start it with two slashes to send it as text.";
 
 interface Props {
   files: Files;
@@ -45,11 +49,18 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
   /** What the user has confirmed. It is sent as soon as it is ready, unless they change it. */
   const [confirmed, setConfirmed] = useState<{ list: File[]; isOriginal: boolean } | null>(null);
   const isSending = confirmed?.list === list && confirmed.isOriginal === isOriginal;
+  const [isCommand, setCommand] = useState(COMMAND.test(draft));
   const shown = list.slice(0, FILES_MAX);
   const items = usePreparation(session, shown, isOriginal);
   const hasError = items.some(({ error }) => error !== undefined);
   const obstacle =
-    conversation.read_only_reason ?? (hasError ? "Remove the files that can't be sent." : null);
+    conversation.read_only_reason ??
+    (hasError ? "Remove the files that can't be sent." : isCommand ? COMMAND_IN_CAPTION : null);
+  const checkCaption = () => {
+    const caption = field.current?.text ?? "";
+    field.current?.mask(passwordIntentOf(caption) !== null);
+    setCommand(COMMAND.test(caption));
+  };
   useLayoutEffect(() => {
     field.current?.load(draft);
     // An on-screen keyboard would cover the files.
@@ -111,6 +122,7 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
         placeholder="Add a caption"
         submitLabel={isSending ? "Sending…" : "Send"}
         hasCommands={false}
+        onInput={checkCaption}
         onSubmit={() => setConfirmed({ list, isOriginal })}
       />
       {obstacle !== null && (

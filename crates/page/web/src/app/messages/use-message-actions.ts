@@ -22,8 +22,6 @@ export function useMessageActions(options: Options) {
   latest.current = options;
   const afterRender = useAfterRender();
   const [toast, setToast] = useState<{ text: string } | null>(null);
-  /** The entry that the thread's composer replies to, if not the root. */
-  const [threadParent, setThreadParent] = useState<EntryId | null>(null);
   useEffect(() => {
     if (!toast) return undefined;
     const timer = setTimeout(() => setToast(null), TOAST_MS);
@@ -51,8 +49,7 @@ export function useMessageActions(options: Options) {
       openUserCard,
       openDialog,
       reply({ id }) {
-        if (inThread(id)) setThreadParent(id);
-        else act({ start_reply: id });
+        act(inThread(id) ? { in_thread: { start_reply: id } } : { start_reply: id });
         focusComposer(inThread(id));
       },
       edit({ id }) {
@@ -60,7 +57,6 @@ export function useMessageActions(options: Options) {
         focusComposer(inThread(id));
       },
       openThread({ id }) {
-        setThreadParent(null);
         act({ open_thread: id });
         latest.current.onThreadOpened();
       },
@@ -75,5 +71,5 @@ export function useMessageActions(options: Options) {
     };
   }, [options.act]);
 
-  return { actions, toast: toast?.text ?? "", threadParent, clearThreadParent: () => setThreadParent(null) };
+  return { actions, toast: toast?.text ?? "" };
 }

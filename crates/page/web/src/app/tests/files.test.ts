@@ -449,3 +449,17 @@ test.each(["light", "dark"])(
     expect(await violations()).toEqual([]);
   },
 );
+
+test("a command is not sent as a caption", async () => {
+  const page = await open();
+  await picker(page).setInputFiles(file("a.txt", Buffer.of(1)));
+  const caption = dialog(page).getByLabel("Caption");
+  await dialog(page).getByText("Preparing…").waitFor({ state: "hidden" });
+  await caption.fill("/msg cook private");
+  await caption.press("Enter");
+  await dialog(page).getByText("A caption can't be a command").waitFor();
+  await caption.fill("/var/log is full");
+  await caption.press("Enter");
+  await button(page, "Download a.txt").waitFor();
+  expect((await sentFiles(page)).map(({ caption }) => caption)).toEqual(["/var/log is full"]);
+});

@@ -259,3 +259,11 @@ test("on a phone a thread fills the screen, and Back closes it", async () => {
   await composer(page).waitFor();
   expect(await page.locator(".panel, dialog").count()).toBe(0);
 });
+
+test("a password command in a thread opens the login form", async () => {
+  const page = await chatty.open(DISCUSSION);
+  await button(page, "2 replies").click();
+  await page.getByRole("textbox", { name: "Reply in thread" }).fill("/login ann secret");
+  await page.getByRole("dialog").waitFor();
+  expect(await page.evaluate(() => JSON.stringify(window.fake.sentActions))).not.toContain("secret");
+});

@@ -95,6 +95,7 @@ export function ThreadPanel({
           </button>
         )}
         {replies.map((entry, at) => row(entry, replies[at - 1]))}
+        {isCovering && thread.notes.map((entry) => row(entry))}
       </div>
       {children}
       <TypingIndicator names={isCovering ? conversation.typing : []} />
