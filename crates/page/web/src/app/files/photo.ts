@@ -1,6 +1,7 @@
 // Prepares photos and videos for sending. Drawing a photo on a canvas turns it upright and drops all of its metadata,
 // including the location.
 
+import { isPlainImage } from "./metadata";
 import { read } from "./upload";
 
 /** The largest canvas on iOS. Larger photos are scaled down. */
@@ -52,7 +53,9 @@ export async function prepareMedia(file: File, isOriginal: boolean): Promise<Med
     return file.type.startsWith("video/") ? { ...unchanged, ...(await videoPreview(file)) } : unchanged;
 
   const isAnimation = ANIMATION.test(head);
-  const mustStrip = hasLocation && !isOriginal && (!isAnimation || METADATA.test(latin1(await read(file))));
+  const hasMetadata = (bytes: Uint8Array) =>
+    isAnimation ? METADATA.test(latin1(bytes)) : !isPlainImage(bytes);
+  const mustStrip = hasLocation && !isOriginal && hasMetadata(await read(file));
   const image = await createImageBitmap(file).catch(() => null);
   try {
     // A canvas holds only one frame of an animation.
@@ -111,11 +114,24 @@ function scaled({ width, height }: Size, factor: number): Size {
   return { width: side(width), height: side(height) };
 }
 
-/** Returns null if the browser lacks the memory. */
+/** Whether a canvas returns what was drawn. Against fingerprinting, some browsers return a pattern instead. */
+function isCanvasReadable(): boolean {
+  const colour = [200, 100, 50, 255];
+  const context = document.createElement("canvas").getContext("2d");
+  if (!context) return false;
+  context.fillStyle = "rgb(200 100 50)";
+  context.fillRect(0, 0, 4, 4);
+  // Other browsers only add noise that nobody sees.
+  return context
+    .getImageData(0, 0, 4, 4)
+    .data.every((value, at) => Math.abs(value - (colour[at % 4] ?? 0)) < 8);
+}
+
+/** Returns null if the browser lacks the memory, or would return another picture. */
 async function encode(image: CanvasImageSource, size: Size, type: string, quality: number) {
   const canvas = Object.assign(document.createElement("canvas"), size);
   const context = canvas.getContext("2d");
-  if (!context) return null;
+  if (!context || !isCanvasReadable()) return null;
   // JPEG would turn transparent pixels black.
   if (type === "image/jpeg") {
     context.fillStyle = "white";

@@ -45,13 +45,13 @@ interface Item {
 export function SendDialog({ files, conversation, list, isInThread, draft, setList, onSent }: Props) {
   const { session } = files;
   const field = useRef<MessageField>(null);
-  const [isOriginal, setOriginal] = useState(false);
+  const [originals, setOriginals] = useState<File[]>([]);
   /** What the user has confirmed. It is sent as soon as it is ready, unless they change it. */
-  const [confirmed, setConfirmed] = useState<{ list: File[]; isOriginal: boolean } | null>(null);
-  const isSending = confirmed?.list === list && confirmed.isOriginal === isOriginal;
+  const [confirmed, setConfirmed] = useState<{ list: File[]; originals: File[] } | null>(null);
+  const isSending = confirmed?.list === list && confirmed.originals === originals;
   const [isCommand, setCommand] = useState(COMMAND.test(draft));
   const shown = list.slice(0, FILES_MAX);
-  const items = usePreparation(session, shown, isOriginal);
+  const items = usePreparation(session, shown, originals);
   const hasError = items.some(({ error }) => error !== undefined);
   const obstacle =
     conversation.read_only_reason ??
@@ -93,23 +93,16 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
             key={file}
             file={file}
             item={items[at]}
+            setOriginal={(isOn) =>
+              setOriginals(shown.filter((it) => (it === file ? isOn : originals.includes(it))))
+            }
             remove={() => setList(list.filter((other) => other !== file))}
           />
         ))}
       </ul>
       {list.length > FILES_MAX && <p class="warning">Only the first {FILES_MAX} files will be sent.</p>}
       {items.some((item) => item.isPhoto) && (
-        <label class="check">
-          <input type="checkbox" checked={isOriginal} onChange={() => setOriginal(!isOriginal)} />
-          <span>
-            Send the original
-            <small>
-              {isOriginal
-                ? "Photos are unchanged, and may reveal where they were taken."
-                : "Otherwise the location and camera details are removed from photos."}
-            </small>
-          </span>
-        </label>
+        <p>Photos lose their location and camera details. An original may reveal where it was taken.</p>
       )}
       {shown.some(({ type }) => type.startsWith("video/")) && (
         <p>Videos are sent unchanged, and may reveal where they were taken.</p>
@@ -123,7 +116,7 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
         submitLabel={isSending ? "Sending…" : "Send"}
         hasCommands={false}
         onInput={checkCaption}
-        onSubmit={() => setConfirmed({ list, isOriginal })}
+        onSubmit={() => setConfirmed({ list, originals })}
       />
       {obstacle !== null && (
         <p class="warning" role="alert">
@@ -134,7 +127,14 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
   );
 }
 
-function Row({ file, item, remove }: { file: File; item: Item | undefined; remove: () => void }) {
+interface RowProps {
+  file: File;
+  item: Item | undefined;
+  remove: () => void;
+  setOriginal: (isOriginal: boolean) => void;
+}
+
+function Row({ file, item, remove, setOriginal }: RowProps) {
   const { prepared, error } = item ?? {};
   const thumbnail = prepared?.source.thumbnail;
   return (
@@ -149,6 +149,12 @@ function Row({ file, item, remove }: { file: File; item: Item | undefined; remov
         ) : (
           <small class="warning">{asSentence(error)}</small>
         )}
+        {item?.isPhoto && (
+          <label class="check">
+            <input type="checkbox" checked={item.isOriginal} onChange={() => setOriginal(!item.isOriginal)} />
+            Send the original
+          </label>
+        )}
       </div>
       <IconButton icon="close" label={`Remove ${file.name}`} onClick={remove} />
     </li>
@@ -156,7 +162,7 @@ function Row({ file, item, remove }: { file: File; item: Item | undefined; remov
 }
 
 /** Prepares the files one after another, because a decoded photo takes a lot of memory. Returns their states. */
-function usePreparation(session: ChatSession, list: File[], isOriginal: boolean): Item[] {
+function usePreparation(session: ChatSession, list: File[], originals: File[]): Item[] {
   const items = useMemo(() => new Map<File, Item>(), []);
   const queue = useRef(Promise.resolve());
   const [, redraw] = useState({});
@@ -167,8 +173,9 @@ function usePreparation(session: ChatSession, list: File[], isOriginal: boolean)
     items.delete(file);
   }
   return list.map((file) => {
+    const isOriginal = originals.includes(file);
     const old = items.get(file);
-    if (old && (old.isOriginal === isOriginal || old.isPhoto === false)) return old;
+    if (old?.isOriginal === isOriginal) return old;
     old?.stop.abort();
     const item: Item = { stop: new AbortController(), isOriginal, ...(old?.isPhoto && { isPhoto: true }) };
     items.set(file, item);

@@ -10,6 +10,7 @@ import { FakeFileServers } from "../../dev/fake-file-servers";
 import { fileSummary } from "../../dev/fake-files";
 import type { FileSummary } from "../../types";
 import { formatSize } from "../files/file-parts";
+import { isPlainImage } from "../files/metadata";
 import { PIECE_BYTES } from "../files/upload";
 import {
   PHONE,
@@ -462,4 +463,41 @@ test("a command is not sent as a caption", async () => {
   await caption.press("Enter");
   await button(page, "Download a.txt").waitFor();
   expect((await sentFiles(page)).map(({ caption }) => caption)).toEqual(["/var/log is full"]);
+});
+
+test("choosing the original of one photo leaves the others stripped", async () => {
+  const page = await open();
+  const heic = Buffer.from(`\0\0\0\x18ftypheic${LOCATION}`);
+  await picker(page).setInputFiles([file("a.heic", heic), file("b.jpg", await jpeg(page))]);
+  await dialog(page).locator("li", { hasText: "a.heic" }).getByLabel("Send the original").check();
+  await button(dialog(page), "Send").click();
+  await button(page, "View b.jpg").and(page.locator(":enabled")).waitFor();
+  await expect.poll(() => servers.content("a.heic")).toEqual(heic);
+  expect(servers.content("b.jpg").toString("latin1")).not.toContain(LOCATION);
+});
+
+test.each(["png", "jpeg"])(
+  "a tall %s is sent unchanged, unless it holds more than the picture",
+  async (type) => {
+    const page = await open();
+    const url = await page.evaluate((type) => {
+      const canvas = Object.assign(document.createElement("canvas"), { width: 1440, height: 16_000 });
+      return canvas.toDataURL(`image/${type}`);
+    }, type);
+    const plain = Buffer.from(url.split(",")[1] ?? "", "base64");
+    expect(isPlainImage(Buffer.concat([plain, Buffer.from(LOCATION)]))).toBe(false);
+    await send(page, file("tall", plain));
+    await expect.poll(() => servers.content("tall").equals(plain)).toBe(true);
+  },
+);
+
+test("a photo is not redrawn on a canvas that returns a pattern", async () => {
+  const page = await open();
+  const photo = await jpeg(page);
+  await page.evaluate(() => {
+    CanvasRenderingContext2D.prototype.getImageData = () => new ImageData(4, 4);
+  });
+  await send(page, file("deck.jpg", photo));
+  await dialog(page).getByText("This browser can't remove the photo's location").waitFor();
+  expect(await sentFiles(page)).toEqual([]);
 });
