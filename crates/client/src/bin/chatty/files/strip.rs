@@ -86,6 +86,20 @@ fn strip_jpeg(image: &[u8], mut exif: Option<Bytes>) -> Option<Vec<u8>> {
     }
 }
 
+/// The number of scans in a JPEG's main image.
+pub fn count_scans(image: &[u8]) -> usize {
+    let (mut rest, mut scans) = (image.get(2..).unwrap_or_default(), 0);
+    while let Some(at) = find_marker(rest)
+        && let [_, marker, high, low, ..] = rest[at..]
+        && marker != EOI
+    {
+        scans += usize::from(marker == SOS);
+        rest =
+            rest.get(at + 2 + usize::from(u16::from_be_bytes([high, low]))..).unwrap_or_default();
+    }
+    scans
+}
+
 /// The position of the next marker, skipping padding and what may occur inside a scan.
 fn find_marker(bytes: &[u8]) -> Option<usize> {
     bytes.windows(2).position(|pair| pair[0] == 0xff && !matches!(pair[1], 0 | 0xff | RST0..=RST7))

@@ -167,3 +167,15 @@ async fn downloads_replace_nothing_unasked_and_leave_nothing_behind() {
     assert_eq!(std::fs::read_dir(&folder).unwrap().count(), 4);
     std::fs::remove_dir_all(folder).unwrap();
 }
+
+#[test]
+fn photo_with_very_many_scans_gets_no_thumbnail() {
+    for (scans, has_thumbnail) in [(10, true), (40, false)] {
+        let mut photo = Vec::new();
+        let mut encoder = Encoder::new(&mut photo, 80);
+        encoder.set_progressive_scans(scans);
+        encoder.encode(&[0; 800 * 8], 800, 8, ColorType::Luma).unwrap();
+        assert_eq!(super::strip::count_scans(&photo), usize::from(scans));
+        assert_eq!(thumbnail::of_jpeg(&photo, Orientation::UPRIGHT).is_some(), has_thumbnail);
+    }
+}

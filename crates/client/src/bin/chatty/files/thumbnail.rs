@@ -4,6 +4,7 @@ use jpeg_decoder::{CodingProcess, Decoder, PixelFormat};
 use jpeg_encoder::{ColorType, Encoder};
 
 use super::orientation::Orientation;
+use super::strip::count_scans;
 
 /// The length of a thumbnail's longer side in pixels.
 const SIDE_MAX: usize = 720;
@@ -12,6 +13,8 @@ const QUALITY: u8 = 80;
 const SEQUENTIAL_PIXELS_MAX: usize = 250_000_000;
 /// The most pixels of a progressive image, for which the decoder needs up to six bytes each.
 const PROGRESSIVE_PIXELS_MAX: usize = 25_000_000;
+/// Each scan takes a pass over all pixels, however few bytes it has. Encoders write about ten.
+const SCANS_MAX: usize = 32;
 /// A larger colour profile is left out.
 const PROFILE_BYTES_MAX: usize = 16 << 10;
 
@@ -32,7 +35,10 @@ pub fn of_jpeg(image: &[u8], orientation: Orientation) -> Option<Vec<u8>> {
         CodingProcess::Lossless => return None,
     };
     let (width, height) = (usize::from(info.width), usize::from(info.height));
-    if width.max(height) <= SIDE_MAX || width * height > pixels_max {
+    if width.max(height) <= SIDE_MAX
+        || width * height > pixels_max
+        || count_scans(image) > SCANS_MAX
+    {
         return None;
     }
     let shrink = |side: usize| (side * SIDE_MAX).div_ceil(width.max(height));
