@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 
-use super::mrkdwn::{Converter, link, quote, unescape};
+use super::mrkdwn::{Converter, link, plain, quote, unescape};
 use super::{emoji, first_text, list, text};
 
 /// Joins the parts that are not blank.
@@ -21,20 +21,39 @@ fn marked(text: &str, mark: &str) -> String {
     text.replacen(inner, &format!("{mark}{inner}{mark}"), 1)
 }
 
+/// The sign for an attachment's colour, which is often all that says whether something failed.
+fn status_sign(colour: &str) -> Option<&'static str> {
+    let rgb = u32::from_str_radix(colour.trim_start_matches('#'), 16).unwrap_or(0);
+    match (colour, rgb.to_be_bytes()) {
+        ("danger", _) | (_, [0, 0xa0..=0xff, ..0x60, ..0x60]) => Some("❌"),
+        ("warning", _) => Some("⚠️"),
+        ("good", _) | (_, [0, ..0x60, 0xa0..=0xff, ..0x90]) => Some("✅"),
+        _ => None,
+    }
+}
+
 impl Converter<'_> {
     pub(super) fn message(&mut self, message: &Value) -> String {
         let blocks = list(message, "blocks");
         // What people type is in both places. Otherwise `text` is only the fallback for the blocks.
         let is_typed = blocks.iter().all(|block| text(block, "type") == "rich_text");
-        let mut body = if is_typed { self.field(message, "text") } else { String::new() };
+        let mut body = if is_typed { self.main_text(message) } else { String::new() };
         if body.trim().is_empty() {
             body = self.elements(message, "blocks", "\n");
         }
         if body.trim().is_empty() {
-            body = self.field(message, "text");
+            body = self.main_text(message);
         }
         let attachments = list(message, "attachments").iter().map(|it| self.attachment(it));
         join([body].into_iter().chain(attachments), "\n")
+    }
+
+    fn main_text(&mut self, message: &Value) -> String {
+        if message["mrkdwn"] == false {
+            plain(text(message, "text"))
+        } else {
+            self.field(message, "text")
+        }
     }
 
     fn attachment(&mut self, attachment: &Value) -> String {
@@ -50,7 +69,9 @@ impl Converter<'_> {
             match text(attachment, "title_link") {
                 _ if title.is_empty() => title,
                 // A link can't contain another.
-                url if url.is_empty() || title.contains("://") => marked(&title, "**"),
+                url if url.is_empty() || title.contains("://") => {
+                    join([marked(&title, "**"), link("", url)], " ")
+                }
                 url => marked(&link(&title, url), "**"),
             },
             self.field(attachment, "text"),
@@ -67,7 +88,12 @@ impl Converter<'_> {
         lines.push(link("", text(attachment, "image_url")));
         lines.push(self.elements(attachment, "actions", " · "));
         lines.push(self.field(attachment, "footer"));
-        let lines = join(lines, "\n");
+        let mut lines = join(lines, "\n");
+        if let Some(sign) = status_sign(text(attachment, "color")).filter(|_| !lines.is_empty()) {
+            // Quotes, lists and code blocks must start their line.
+            let is_block = ["> ", "- ", "1. ", "```"].iter().any(|mark| lines.starts_with(mark));
+            lines = format!("{sign}{}{lines}", if is_block { '\n' } else { ' ' });
+        }
         if is_shared { quote(&lines) } else { lines }
     }
 
@@ -90,6 +116,18 @@ impl Converter<'_> {
         match text(element, "type") {
             "header" => marked(&self.field(element, "text"), "**"),
             "markdown" => text(element, "text").to_owned(),
+            "plain_text" | "raw_text" if element["text"].is_string() => {
+                plain(text(element, "text"))
+            }
+            "table" => {
+                let rows = list(element, "rows").iter().filter_map(Value::as_array);
+                join(
+                    rows.map(|row| {
+                        Vec::from_iter(row.iter().map(|cell| self.element(cell))).join(" | ")
+                    }),
+                    "\n",
+                )
+            }
             "section" => {
                 let text = self.field(element, "text");
                 let fields = self.elements(element, "fields", "\n");

@@ -43,7 +43,8 @@ impl<'a> Converter<'a> {
                 '`' => self.code(rest, out.is_empty() || out.ends_with('\n')),
                 '<' => self.reference(rest, false),
                 '&' => entity(rest),
-                ':' if starts_word => emoji_at(rest),
+                // The second colon in `2001:db8::a:1` starts no name.
+                ':' if starts_word && !out.ends_with(':') => emoji_at(rest),
                 'h' if starts_word => bare_url(rest),
                 _ => None,
             };
@@ -157,6 +158,23 @@ impl Emphasis {
         }
         out + &text[from..]
     }
+}
+
+/// A text without markup. Markdown has no escapes here, so words that look marked become code.
+pub(super) fn plain(text: &str) -> String {
+    let piece = |piece: &str| {
+        let word = piece.trim_end();
+        let is_mark = |c: char| matches!(c, '*' | '_' | '~');
+        let inner = word.trim_matches(|c: char| !c.is_alphanumeric() && !is_mark(c));
+        let is_marked =
+            (inner.starts_with(is_mark) || inner.ends_with(is_mark)) && !word.chars().all(is_mark);
+        match word.starts_with(':').then(|| emoji_at(word)).flatten() {
+            Some((emoji, length)) => emoji + &piece[length..],
+            None if is_marked && !word.contains('`') => format!("`{word}`{}", &piece[word.len()..]),
+            None => piece.to_owned(),
+        }
+    };
+    unescape(text).split_inclusive(char::is_whitespace).map(piece).collect()
 }
 
 /// `>>>` at the start quotes the whole text.

@@ -35,6 +35,7 @@ fn other_text_stays_as_typed() {
         "a < b > c, <b>html</b>, Vec<T>, <>, <!-- -->",
         "12:100:30 a:b:c :no_such_emoji: AT&T",
         "*one\ntwo* `open",
+        "no route to 2001:db8::a:1",
     ] {
         assert_eq!(converted(text), text);
     }
@@ -87,6 +88,25 @@ fn rich_text_is_used_only_without_text() {
     let blocks = json!([{"type": "rich_text", "elements": [{"type": "rich_text_list", "style": "ordered", "elements": [item]}]}]);
     assert_eq!(payload_text(&json!({"blocks": blocks})), "1. **a** 🎉");
     assert_eq!(payload_text(&json!({"text": "typed", "blocks": blocks})), "typed");
+}
+
+#[test]
+fn tables_colours_links_and_plain_text_are_kept() {
+    let cell = |text| json!({"type": "raw_text", "text": text});
+    let rows = [["suite", "failed"].map(cell), ["login", "3"].map(cell)];
+    let (typed, shown) = ("rm *old* a_b in _tmp_ :tada:", "rm `*old*` a_b in `_tmp_` 🎉");
+    let alert = json!({"title": "Down (https://a.test)", "title_link": "https://b.test/7"});
+    for (payload, expected) in [
+        (json!({"blocks": [{"type": "table", "rows": rows}]}), "suite | failed\nlogin | 3"),
+        (json!({"attachments": [{"color": "danger", "text": "Build 7"}]}), "❌ Build 7"),
+        (json!({"attachments": [{"color": "#36a64f", "text": "Build 8"}]}), "✅ Build 8"),
+        (json!({"attachments": [{"color": "#345", "text": "Pushed"}]}), "Pushed"),
+        (json!({"attachments": [alert]}), "**Down (https://a.test)** https://b.test/7"),
+        (json!({"text": typed, "mrkdwn": false}), shown),
+        (json!({"blocks": [{"text": {"type": "plain_text", "text": typed}}]}), shown),
+    ] {
+        assert_eq!(payload_text(&payload), expected);
+    }
 }
 
 proptest! {

@@ -120,3 +120,9 @@ test("a text that starts in Hebrew or Arabic is right-to-left", () => {
     undefined,
   ]);
 });
+
+test("a webhook's consecutive alerts each get a heading", () => {
+  const author = { account: "1", nick: "alerts", is_me: false, tag: "bot" };
+  const alerts = [2, 1].map((minutesAgo) => ({ ...entry("message", "cook", "down", minutesAgo), author }));
+  expect(groupMessages(alerts, NOW).at(-1)).toMatchObject({ isContinuation: false });
+});

@@ -40,7 +40,9 @@ export function isContinuationOf(before: TimelineEntry, entry: TimelineEntry): b
   const isOneSpeaker =
     before.kind === "message" && entry.kind === "message" && before.author?.account === entry.author?.account;
   const isSoon = !entry.time_ms || !before.time_ms || entry.time_ms - before.time_ms < GROUP_MS;
-  // One bot can post under several names.
+  // Each alert gets a heading of its own, which shows where it starts.
+  if (entry.author?.tag === "bot") return false;
+  // One imported bot can post under several names.
   const isOneName = !entry.author?.tag || before.author?.nick === entry.author.nick;
   return isOneSpeaker && isOneName && isSoon && entry.quote === null;
 }
