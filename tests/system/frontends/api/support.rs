@@ -94,7 +94,10 @@ impl<'a> Api<'a> {
         let api = last_id.map_or(self.clone(), |id| self.with(&format!("Last-Event-ID: {id}")));
         let mut connection = api.start(&format!("GET /events{query}"), b"");
         let head = connection.read_head().unwrap();
-        assert_eq!((head.status, head.header("content-type")), (200, Some("text/event-stream")));
+        assert_eq!(
+            (head.status, head.header("content-type")),
+            (200, Some("text/event-stream; charset=utf-8"))
+        );
         let mut events = Events { connection, last_id: String::new(), first: None };
         events.first = events.block().filter(|(name, _)| !name.is_empty());
         events

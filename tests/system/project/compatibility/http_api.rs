@@ -15,6 +15,9 @@ fn parse(json: &str) -> Value {
     serde_json::from_str(json).unwrap_or_else(|error| panic!("{error}: {json}"))
 }
 
+/// The release named no charset, so some libraries decoded the stream as Latin-1.
+const EVENT_STREAM: &str = "text/event-stream; charset=utf-8";
+
 /// The content of a body. For an event stream, that is the names and data, without the opaque IDs.
 fn content(media_type: &str, body: &str) -> Value {
     let field = |line: &str| match line.split_once(": ")? {
@@ -24,7 +27,7 @@ fn content(media_type: &str, body: &str) -> Value {
     };
     match media_type {
         "application/json" => parse(body),
-        "text/event-stream" => body.lines().filter_map(field).collect(),
+        EVENT_STREAM => body.lines().filter_map(field).collect(),
         _ => body.into(),
     }
 }
@@ -64,7 +67,9 @@ fn recorded_requests_get_the_recorded_responses() {
         let recorded = &exchange["response"];
         assert_eq!(recorded["status"], response.status, "{method} {path}: {}", response.text());
         for (name, value) in recorded["headers"].as_object().expect("headers") {
-            assert_eq!(response.header(name), value.as_str(), "{method} {path}: {name}");
+            let value =
+                value.as_str().map(|it| if it == "text/event-stream" { EVENT_STREAM } else { it });
+            assert_eq!(response.header(name), value, "{method} {path}: {name}");
         }
         let media_type = response.header("content-type").unwrap_or_default();
         let now = content(media_type, &response.text());

@@ -13,7 +13,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{Acceptor, NoClientAuth};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::version::TLS13;
+use rustls::version::{TLS12, TLS13};
 use rustls::{Error, InconsistentKeys, ServerConfig};
 use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
@@ -279,7 +279,8 @@ fn config_with(
     clients: Arc<dyn ClientCertVerifier>,
 ) -> Result<Arc<ServerConfig>, String> {
     let builder = ServerConfig::builder_with_provider(provider())
-        .with_protocol_versions(&[&TLS13])
+        // Windows 10's own library has no TLS 1.3.
+        .with_protocol_versions(&[&TLS13, &TLS12])
         .map_err(|error| format!("TLS: {error}"))?;
     let resolver = Arc::new(SingleCertAndKey::from(key));
     let mut config = builder.with_client_cert_verifier(clients).with_cert_resolver(resolver);

@@ -307,11 +307,13 @@ async fn tls(
     name: &str,
     alpn: &[u8],
 ) -> Result<TlsStream<TcpStream>, String> {
+    let oldest_version =
+        if alpn == b"http/1.1" { &rustls::version::TLS12 } else { &rustls::version::TLS13 };
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_slice(authority.as_bytes()).unwrap()).unwrap();
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let mut config = ClientConfig::builder_with_provider(provider)
-        .with_protocol_versions(&[&rustls::version::TLS13])
+        .with_protocol_versions(&[oldest_version])
         .unwrap()
         .with_root_certificates(roots)
         .with_no_client_auth();

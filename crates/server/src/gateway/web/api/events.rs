@@ -242,7 +242,7 @@ impl Output for EventStream {
             Some((io::Result::Ok(Frame::data(Bytes::from(text))), stream))
         });
         let mut response = Response::new(StreamBody::new(frames).boxed_unsync());
-        set_header(&mut response, CONTENT_TYPE, "text/event-stream");
+        set_header(&mut response, CONTENT_TYPE, "text/event-stream; charset=utf-8");
         set_header(&mut response, CACHE_CONTROL, "no-store");
         // The next request may have to reach another server with the same name.
         set_header(&mut response, CONNECTION, "close");
