@@ -1,5 +1,6 @@
 //! Builds the parts of a snapshot that surround messages: quotes, reactions, the thread and the composer's mode.
 
+use chatty_core::id::AccountId;
 use chatty_core::types::message::{MessageRef, Reaction};
 
 use crate::commands::grammar::password_at;
@@ -28,20 +29,25 @@ impl View {
     ) {
         shown.quote = entry.reply.map(|reply| self.quote(conv, reply.parent));
         let Some(message) = entry.message() else { return };
+        let is_blocked = |user: &&(AccountId, String)| self.preferences.is_ignored(user.0);
         let summary = |reaction: &Reaction| ReactionSummary {
             emoji: reaction.emoji.clone(),
-            count: u32::try_from(reaction.count()).unwrap_or(u32::MAX),
+            count: u32::try_from(
+                reaction.count().saturating_sub(reaction.users.iter().filter(is_blocked).count()),
+            )
+            .unwrap_or(u32::MAX),
             is_mine: reaction.includes(self.session.me()),
             names: reaction
                 .users
                 .iter()
+                .filter(|user| !is_blocked(user))
                 .map(|(account, nick)| author_label(*account, nick))
                 .collect(),
         };
         shown.mid = Some(message.mid);
         shown.link = Some(link::format(self.session.identity(conv, message)));
         shown.is_edited = entry.edit.is_some();
-        shown.reactions = entry.reactions.iter().map(summary).collect();
+        shown.reactions = entry.reactions.iter().map(summary).filter(|it| it.count > 0).collect();
         shown.reply_count = entry.replies;
         shown.can_edit = self.messages.can_edit(conv, message, &self.conversations, &self.session);
         shown.can_delete =

@@ -327,3 +327,15 @@ fn scroll_position_survives_the_deletion_of_its_entry() {
     front_end.updates(&entries[1], Annotations::deleted());
     assert_eq!(words(&front_end.view.snapshot(&viewport).active.unwrap().entries[0]), "1");
 }
+
+#[test]
+fn reactions_of_a_blocked_user_are_hidden() {
+    let soup = message(1, ME, "soup", None);
+    let mut front_end = in_deck(std::slice::from_ref(&soup));
+    front_end.item(Item::Fact(Settings { settings: vec![Setting::Ignored(COOK)] }.to_fact()));
+    front_end.updates(&soup, reacted("👎", &[(COOK, "cook")]));
+    assert_eq!(front_end.entry("soup").reactions, []);
+    front_end.updates(&soup, reacted("👎", &[(COOK, "cook"), (ME, "bosun")]));
+    let shown = front_end.entry("soup").reactions.remove(0);
+    assert_eq!((shown.count, shown.names), (1, vec!["bosun".to_owned()]));
+}
