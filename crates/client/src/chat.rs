@@ -38,7 +38,7 @@ use chatty_core::client::{
     Answer, Ask, DRAFTS_MAX, Failure, Journal, LostWhy, Refusals, Ticket, WINDOW_MAX, Waiting,
 };
 use chatty_core::id::{AccountId, Slot};
-use chatty_core::session::{Code, ServerAddr, Target, Why};
+use chatty_core::session::{Code, Level, ServerAddr, Target, Why};
 use chatty_core::types::secret::Secret;
 use chatty_view::connection::reason;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
@@ -338,6 +338,19 @@ impl Chat {
         let (reply, clock) = oneshot::channel();
         self.calls.send(Call::Clock(reply)).await.map_err(|_| over())?;
         clock.await.map_err(|_| over())
+    }
+
+    /// Waits until this session's changes, such as bans and deletions, are replicated. If that takes
+    /// more than about two seconds, it returns [`Level::Stored`]: a change can still be lost with its
+    /// server. Servers before 0.3.0 don't report that.
+    ///
+    /// # Errors
+    /// [`Failure::Ended`] if the session has ended.
+    pub async fn change_level(&self) -> Result<Level, Failure> {
+        let (reply, level) = oneshot::channel();
+        self.calls.send(Call::ChangeLevel(reply)).await.map_err(|_| Failure::Ended)?;
+        let level = tokio::time::timeout(self.patience, level).await;
+        level.unwrap_or(Ok(Level::Stored)).map_err(|_| Failure::Ended)
     }
 
     /// Why a message was refused, in more detail than its [`Code`]. Available once

@@ -274,6 +274,10 @@ mod chosen {
         EditByStamp = "edit-by-stamp",
         /// A copy of a deleted message that arrives after its tombstone is shown.
         ResendUndeletes = "resend-undeletes",
+    /// A client does not resend a deletion that only its previous server had.
+    ChangeNotResent = "change-not-resent",
+    /// A client is not told that its change is on one server only.
+    ChangeUnreported = "change-unreported",
         /// An annotation that arrives after its message has expired is never erased.
         LateAnnotationStays = "late-annotation-stays",
         /// Annotations name no access changes.

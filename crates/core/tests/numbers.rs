@@ -121,6 +121,7 @@ const REQUESTS: Numbers = &[
     ("account::positions::ReadTime", 97),
     ("timeline::latest::ReadLatest", 98),
     ("account::certificate::AddCertificate", 99),
+    ("durability::WatchChange", 110),
 ];
 
 /// The updates.
@@ -171,6 +172,7 @@ const UPDATES: Numbers = &[
     ("account::positions::Cursor", 59),
     ("account::positions::ReadTimes", 60),
     ("account::positions::ReadTimeChanged", 61),
+    ("durability::ChangeStatus", 62),
 ];
 
 /// The values stored on disk.

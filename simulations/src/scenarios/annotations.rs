@@ -47,6 +47,7 @@ pub const SCRIPTS: &[Script] = &[
         // Otherwise the wiped server gets the whole message from the memory of the others.
         .with(|swarm| swarm.limits.tail_events = 1),
     script("account-erased", servers::an_account_is_erased_across_a_partition),
+    script("deletion-on-lost-disk", clients::the_only_disk_with_a_deletion_is_lost),
     script("annotation-first", servers::annotations_arrive_before_their_message),
     script("reaction-storm", clients::clients_fail_over_during_a_reaction_storm),
     script("gap-over-edit", clients::slow_clients_miss_an_edit)

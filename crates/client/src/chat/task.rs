@@ -60,6 +60,8 @@ pub(super) enum Call {
     Renewed,
     /// Asks for the servers' current time.
     Clock(oneshot::Sender<u64>),
+    /// Waits until the durability of the session's changes is known.
+    ChangeLevel(oneshot::Sender<Level>),
     FileServers(oneshot::Sender<FileServers>),
     Detach(oneshot::Sender<()>),
 }
@@ -82,6 +84,7 @@ pub(super) struct Task {
     /// Messages that hold a permit of the send window.
     unanswered: BTreeSet<Ticket>,
     detach_waiters: Vec<oneshot::Sender<()>>,
+    level_waiters: Vec<oneshot::Sender<Level>>,
 }
 
 /// Whether the task continues.
@@ -114,6 +117,7 @@ impl Task {
             sends: BTreeMap::new(),
             unanswered,
             detach_waiters: Vec::new(),
+            level_waiters: Vec::new(),
         }
     }
 
@@ -129,8 +133,10 @@ impl Task {
         let mut listening = true;
         let mut calling = true;
         loop {
-            let awaits =
-                !(self.requests.is_empty() && self.queries.is_empty() && self.sends.is_empty());
+            let awaits = !(self.requests.is_empty()
+                && self.queries.is_empty()
+                && self.sends.is_empty()
+                && self.level_waiters.is_empty());
             let reads = self.waiting.len() < EVENTS_MAX || awaits;
             let waits = listening && !self.waiting.is_empty();
             tokio::select! {
@@ -161,8 +167,14 @@ impl Task {
                     Received::Update(update) if listening => {
                         self.waiting.push_back(self.decoder.update(update, self.driver.client()));
                     }
-                    Received::Update(_) => {}
+                    Received::Update(_) | Received::ChangeLevel => {}
                 },
+            }
+            if !self.level_waiters.is_empty()
+                && let Some(level) = self.driver.client().change_level()
+            {
+                // A caller may have given up.
+                self.level_waiters.drain(..).for_each(|reply| _ = reply.send(level));
             }
             if self.account.is_save_due() {
                 self.save();
@@ -222,6 +234,10 @@ impl Task {
                 // The caller may have given up.
                 let _ = reply.send(client.clock_ms(now));
             }),
+            Call::ChangeLevel(reply) => {
+                self.level_waiters.retain(|earlier| !earlier.is_closed());
+                self.level_waiters.push(reply);
+            }
             Call::FileServers(reply) => {
                 // The caller may have given up.
                 let _ = reply.send(self.driver.file_servers(self.driver.client()));

@@ -29,6 +29,8 @@ impl LiveUpdate {
 pub(crate) enum Received {
     Event(ClientEvent),
     Update(LiveUpdate),
+    /// The durability of the client's changes is not what it was.
+    ChangeLevel,
 }
 
 impl Driver {
@@ -42,7 +44,13 @@ impl Driver {
                     None => self.perform(Output::Tell(payload)),
                 },
                 Some(output) => self.perform(output),
-                None => self.advance().await,
+                None => {
+                    let level = self.machine.change_level();
+                    self.advance().await;
+                    if self.machine.change_level() != level {
+                        return Received::ChangeLevel;
+                    }
+                }
             }
         }
     }

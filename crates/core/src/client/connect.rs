@@ -231,6 +231,7 @@ impl Client {
             let request = self.request_id();
             self.requests.submit_internal(request, legacy_request, room);
         }
+        self.resume_changes(now, welcome.minor);
         // Measure the round trip before a hint needs it.
         self.ping(now);
         self.pump(now);

@@ -13,6 +13,7 @@
 
 mod request;
 mod upgrade;
+mod changes;
 mod command;
 mod config;
 mod connect;
@@ -54,6 +55,7 @@ pub use reasons::Refusals;
 pub use request::{Answer, Ask};
 pub use room_ref::named;
 
+use changes::UnreplicatedChanges;
 use dial::Dialer;
 use message_updates::SeenUpdates;
 use outbox::Outbox;
@@ -114,6 +116,7 @@ pub struct Client {
     rooms: Rooms,
     outbox: Outbox,
     requests: PendingRequests,
+    changes: UnreplicatedChanges,
     rereads: Refetches,
     updates: SeenUpdates,
     /// The detailed reason for the next rejection.
@@ -158,6 +161,7 @@ impl Client {
             rooms: Rooms::new(config.remembered),
             outbox,
             requests: PendingRequests::default(),
+            changes: UnreplicatedChanges::default(),
             rereads: Refetches::default(),
             updates: SeenUpdates::default(),
             refused_for: None,

@@ -14,7 +14,7 @@ use super::io::{Failure, Ticket};
 use super::request::{Answer, Ask, OutgoingRequest};
 use super::room_ref::RoomRef;
 use crate::chat::features::Feature;
-use crate::types::id::{RequestId, RoomId};
+use crate::types::id::{Mid, RequestId, RoomId};
 use crate::types::time::Time;
 use crate::wire::session::{CloseMode, Code, FEATURES_SINCE, Request};
 
@@ -98,7 +98,7 @@ impl PendingRequests {
         self.insert(request, None, OutgoingRequest::Ask(legacy_request), Some(room), None);
     }
 
-    fn insert(
+    pub(super) fn insert(
         &mut self,
         request: RequestId,
         ticket: Option<Ticket>,
@@ -228,6 +228,12 @@ impl PendingRequests {
             _ => None,
         };
         self.open.iter().filter_map(decode).collect()
+    }
+
+    /// The application's pending change with this ID.
+    pub(super) fn change(&self, id: Mid) -> Option<&OutgoingRequest> {
+        let mut all = self.open.values().filter(|it| it.ticket.is_some()).map(|it| &it.outgoing);
+        all.find(|it| matches!(it, OutgoingRequest::Change(_, mid) | OutgoingRequest::Feature { mid, .. } if *mid == id))
     }
 
     /// Whether no request is pending.

@@ -3,6 +3,7 @@
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::admin::identities::OwnIdentities;
 use chatty_core::chat::features::admin::server_list::ServersUpdate;
+use chatty_core::chat::features::durability::{ChangeStatus, STORED_WARNING};
 use chatty_core::chat::features::members::member_list::MembersUpdate;
 use chatty_core::chat::features::room::policy::RoomDetails;
 use chatty_core::chat::features::timeline::annotations::MessagesStale;
@@ -13,7 +14,7 @@ use chatty_core::chat::features::timeline::search::SearchResults;
 use chatty_core::chat::features::timeline::typing::Typing;
 use chatty_core::client::ClientEvent;
 use chatty_core::event::Body;
-use chatty_core::session::Fact;
+use chatty_core::session::{Fact, Level};
 use chatty_core::types::message::MessageUpdate;
 
 use crate::commands::format;
@@ -110,6 +111,12 @@ impl View {
             }
         } else if let Some(ServersUpdate { servers }) = ServersUpdate::read(update) {
             self.session.set_servers(servers);
+        } else if let Some(status) = ChangeStatus::read(update) {
+            let text = match status.level {
+                Some(Level::Replicated) => "Your changes are now on a majority of the servers.",
+                _ => STORED_WARNING,
+            };
+            self.show_in_active(EntryKind::Info, text.into());
         } else if let Some(is) = RoomDetails::read(update) {
             on_room_details(is, &mut self.conversations, &self.session);
         } else if let Some(pinned) = PinCount::read(update)

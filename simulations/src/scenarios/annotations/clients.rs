@@ -128,3 +128,27 @@ pub(super) fn a_message_is_deleted_while_it_is_read(
     context.eventually("the message is deleted", |it| it.world.model().is_deleted(&message))?;
     context.expect_text(message, None)
 }
+
+/// A user deletes a message at an isolated server, whose disk is then wiped.
+pub(super) fn the_only_disk_with_a_deletion_is_lost(
+    context: &mut ScenarioContext<'_>,
+) -> ScenarioResult {
+    context.move_users(A)?;
+    context.act(1, &UserAction::Send { room: 0, level: Level::Replicated, length: 5 })?;
+    context.eventually("the message is stored", |it| !it.world.model().live.is_empty())?;
+    let message = *context.world.model().live.keys().next().ok_or(ScenarioStop::Inconclusive)?;
+    context.wait_for_delivery(message)?;
+    context.wait_for_sync(&[A, B, C])?;
+    context.isolate(A);
+    context.act(1, &UserAction::Annotate { nth: 0, action: MessageAction::Delete })?;
+    let level = |it: &ScenarioContext<'_>| it.world.users[1].client().change_level();
+    context.eventually("the user is told that one server has it", |it| {
+        level(it) == Some(Level::Stored)
+    })?;
+    context.advance(Duration::from_secs(1))?;
+    context.kill(A);
+    context.world.replace_disk(A, 100_000);
+    context.move_users(B)?;
+    context.eventually("the deletion is replicated", |it| level(it) == Some(Level::Replicated))?;
+    context.expect_text(message, None)
+}

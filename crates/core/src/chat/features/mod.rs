@@ -24,6 +24,7 @@ pub mod moderation;
 pub mod account;
 pub mod room;
 pub mod timeline;
+pub mod durability;
 pub mod invite;
 pub mod refusal_detail;
 pub mod user_ref;
@@ -232,6 +233,7 @@ features! {
     97 => account::positions::ReadTime,
     98 => timeline::latest::ReadLatest,
     99 => account::certificate::AddCertificate,
+    110 => durability::WatchChange,
 }
 
 macro_rules! updates {
@@ -291,6 +293,7 @@ updates! {
     59 => account::positions::Cursor,
     60 => account::positions::ReadTimes,
     61 => account::positions::ReadTimeChanged,
+    62 => durability::ChangeStatus,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.

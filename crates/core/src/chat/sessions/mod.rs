@@ -88,6 +88,8 @@ struct ClientInfo {
     direct: bool,
     /// Whether it receives edits, deletions, reactions and typing indicators.
     message_updates: bool,
+    /// Whether it is told how durable its changes are.
+    change_status: bool,
     /// Whether it has no human reader, so that what it receives still counts as unread.
     unattended: bool,
 }
@@ -129,6 +131,7 @@ pub(crate) struct Sessions {
     followers: Followers,
     pub(crate) subscriptions: Subscriptions,
     acks: PendingAcks,
+    change_acks: PendingAcks,
     pub(super) uncommitted: Uncommitted,
     rates: RateLimits,
     schedule: SessionSchedule,
@@ -152,6 +155,7 @@ impl Sessions {
             followers: Followers::default(),
             subscriptions: Subscriptions::default(),
             acks: PendingAcks::default(),
+            change_acks: PendingAcks::default(),
             uncommitted: Uncommitted::default(),
             rates: RateLimits::new(&config.limits),
             schedule: SessionSchedule::default(),
@@ -219,6 +223,7 @@ impl Sessions {
             });
         let parts = [
             self.acks.next_deadline(),
+            self.change_acks.next_deadline(),
             self.followers.next_deadline(),
             self.schedule.next_deadline(),
         ];
@@ -282,6 +287,7 @@ impl Sessions {
         assert!(entry_bytes <= limits.lines_bytes as u64, "lines of all clients over their bound");
         self.index.assert_invariants();
         self.acks.assert_invariants();
+        self.change_acks.assert_invariants();
         self.followers.assert_invariants();
         let follows = self.all.iter().filter(|(_, session)| session.follows);
         assert!(follows.map(|(id, _)| *id).eq(self.following()), "every follower is tracked");
@@ -301,6 +307,7 @@ impl Session {
                 addressing: RoomAddressing::Ids,
                 direct: false,
                 message_updates: false,
+                change_status: false,
                 unattended: false,
             },
             follows: false,

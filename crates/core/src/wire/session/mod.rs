@@ -27,7 +27,7 @@ pub use status::*;
 pub use validation::*;
 
 /// Minor version of the protocol between servers and clients; unknown kinds are skipped.
-pub const CLIENT_MINOR: u16 = 4;
+pub const CLIENT_MINOR: u16 = 5;
 /// From this minor version on a server knows [`Request::Feature`].
 pub const FEATURES_SINCE: u16 = 1;
 /// The first minor version in which a server accepts a room's id in place of its name. See
@@ -40,3 +40,5 @@ pub const JOINS_SINCE: u16 = 3;
 pub const REMOVALS_SINCE: u16 = 4;
 /// The first minor version with replies, and with updates about edits, deletions, reactions and typing.
 pub const ANNOTATIONS_SINCE: u16 = 4;
+/// The first minor version that reports the durability of changes.
+pub const CHANGE_STATUS_SINCE: u16 = 5;

@@ -9,10 +9,11 @@ use std::io::IsTerminal as _;
 use chatty_client::{
     Chat, Cluster, ConnectError, DetailedMessage, Event, Events, Target, sanitize,
 };
+use chatty_core::chat::features::durability::STORED_WARNING;
 use chatty_core::chat::features::room::policy::Door;
 use chatty_core::event::{Rank, Retention};
 use chatty_core::id::Mid;
-use chatty_core::session::RoomOpened;
+use chatty_core::session::{Level, RoomOpened};
 use chatty_core::types::secret::Secret;
 use chatty_view::commands::confirm::last_member_warning;
 use chatty_view::commands::nearest::nearest;
@@ -92,9 +93,12 @@ impl CommandContext {
         }
     }
 
-    /// Detaches, if the command has attached.
+    /// Waits for the command's changes to be replicated, and detaches, if it has attached.
     pub async fn end(&self) {
         if let Some(chat) = self.chat.get() {
+            if chat.change_level().await == Ok(Level::Stored) {
+                note(STORED_WARNING);
+            }
             chat.leave_cluster().await;
         }
     }

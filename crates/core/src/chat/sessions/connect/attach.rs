@@ -109,6 +109,8 @@ impl Chat {
             session.client.addressing = RoomAddressing::of(attach.minor);
             session.client.message_updates =
                 attach.minor >= crate::wire::session::ANNOTATIONS_SINCE;
+            session.client.change_status =
+                attach.minor >= crate::wire::session::CHANGE_STATUS_SINCE;
             session.gateway.take_if(|_| has_api_token(&attach));
         }
         if let Err(rejection) = self.check_admission(node, now, id, &attach) {

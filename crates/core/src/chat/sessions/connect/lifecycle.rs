@@ -103,6 +103,7 @@ impl Chat {
         self.sessions.schedule.blocked.remove(&id);
         self.sessions.forget_read(id);
         self.sessions.acks.forget(id);
+        self.sessions.change_acks.forget(id);
         self.sessions.forget_all(id);
     }
 

@@ -18,6 +18,7 @@ use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::features::timeline::files;
 use crate::chat::rooms::Naming;
 use crate::chat::sessions::delivery::message_updates::update_item;
+use crate::chat::sessions::request::change_acks;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::inbox::RequestState;
 use crate::chat::sessions::request::rate_limit::NEW_CONVERSATION;
@@ -409,8 +410,9 @@ impl Chat {
         self.sessions.acks.wait(key.event(), waiter);
     }
 
-    /// Acknowledges the messages that have become safe.
+    /// Acknowledges the messages and changes that have become safe.
     pub(crate) fn check_acks(&mut self, node: &mut Node, now: Now) {
+        change_acks::poll(self, node, now);
         for log in self.sessions.acks.logs() {
             self.answer_replicated(node, log);
             let durable = node.broadcast.durable().upto(log);

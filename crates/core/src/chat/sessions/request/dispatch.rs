@@ -262,10 +262,19 @@ impl Chat {
             raw_request: whole,
             lookup: sought,
         };
+        if let Some(key) = made {
+            context.report_change(key);
+        }
+        let first_seq = context.node.broadcast.next_seq();
         let result = match made {
             Some(_) if !bug!(MadeTwice) => handler.execute_retry(&mut context),
             _ => handler.execute(&mut context),
         };
+        let next_seq = context.node.broadcast.next_seq();
+        if next_seq > first_seq && result.is_ok() {
+            let (hlc, origin) = (context.node.clock.last(), context.node.config.me.origin);
+            context.report_change(Key { hlc, origin, seq: next_seq - 1 });
+        }
         if let Err((code, reason)) = result {
             self.refuse(node, id, refusal(requested, code, reason));
         }

@@ -25,6 +25,7 @@ use crate::chat::features::admin::health::GetHealth;
 use crate::chat::features::admin::identities::{AssignIdentity, ListIdentities};
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::admin::suspend::{Suspend, Term};
+use crate::chat::features::durability::WatchChange;
 use crate::chat::features::invite::{Invite, ListInvitations, RevokeInvitations, UseInvitation};
 use crate::chat::features::members::activity::WatchNicks;
 use crate::chat::features::members::away::SetAway;
@@ -199,6 +200,10 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &SetNotifyAll::new(room, Switch::On)),
         numbered_request(n, &CreateApiToken::new("bot".into())),
         numbered_request(n, &ListApiTokens {}),
+        numbered_request(
+            n,
+            &WatchChange { mid: Default::default(), key: crate::types::time::Key::MIN },
+        ),
         numbered_request(n, &AddCertificate(Fingerprint([1; 32]))),
         numbered_request(n, &RevokeApiToken::new("1".parse().unwrap())),
         numbered_request(n, &CreateWebhook::new(room, name())),

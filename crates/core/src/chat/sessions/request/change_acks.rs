@@ -1,0 +1,100 @@
+//! Tells clients how durable their changes are: see [`ChangeStatus`].
+
+use super::context::RequestContext;
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::account::positions::{ReadTime, SaveCursor};
+use crate::chat::features::account::push::SubscribePush;
+use crate::chat::features::durability::ChangeStatus;
+use crate::chat::features::{Feature as _, Tell as _};
+use crate::chat::sessions::messages::acks::AckWaiter;
+use crate::node::Node;
+use crate::types::id::{EventId, Mid, RoomId, SessionId};
+use crate::types::time::{Key, Now};
+use crate::wire::session::{Item, Level, Request};
+
+/// The maximum number of changes that one session waits for. Further ones are reported as stored.
+const SESSION_WAITS_MAX: usize = 1024;
+
+/// The changes that clients make and repeat by themselves, so that no user waits for them.
+const AUTOMATIC: [u16; 3] = [SubscribePush::NUMBER, SaveCursor::NUMBER, ReadTime::NUMBER];
+
+impl RequestContext<'_> {
+    /// Starts reporting on the request's change, which wrote this event.
+    pub(super) fn report_change(&mut self, key: Key) {
+        let session = self.chat.sessions.all.get(&self.id);
+        let mid = match (self.mid, self.raw_request) {
+            (Some(mid), Request::Feature(request)) if !AUTOMATIC.contains(&request.number) => mid,
+            // A gateway never resends these, so it gives them no ID.
+            (_, Request::Topic(_) | Request::Kick(_) | Request::Role(_) | Request::Nick(_))
+                if session.is_some_and(|it| it.is_gateway()) =>
+            {
+                Mid::new(0)
+            }
+            _ => return,
+        };
+        let is_safe =
+            self.node.members().others().next().is_none() || self.is_replicated(key.event());
+        if session.is_some_and(|it| it.client.change_status) && !is_safe && !bug!(ChangeUnreported)
+        {
+            send(self.chat, self.node, self.id, ChangeStatus::new(mid, key, None));
+            self.watch_change(mid, key);
+        }
+    }
+
+    /// Reports when a change is replicated, and before that if it is overdue.
+    pub(crate) fn watch_change(&mut self, mid: Mid, key: Key) {
+        let Self { chat, node, now, id, request, .. } = self;
+        let (acks, event) = (&mut chat.sessions.change_acks, key.event());
+        // Every awaited log costs time in each tick, so a client can't invent them.
+        let is_known = event.log == node.own_log() || node.broadcast.durable().upto(event.log) > 0;
+        if !is_known || acks.is_full() || acks.count_of(*id) >= SESSION_WAITS_MAX {
+            return send(chat, node, *id, ChangeStatus::new(mid, key, Some(Level::Stored)));
+        }
+        let deadline =
+            if node.has_quorum() { now.time + node.config.timing.ack_timeout } else { now.time };
+        let waiter = AckWaiter {
+            session: *id,
+            request: *request,
+            mid,
+            room: RoomId::cluster(),
+            key,
+            answer_at: Some(Level::Replicated),
+            late: false,
+            deadline,
+        };
+        acks.wait(event, waiter);
+    }
+}
+
+fn send(chat: &mut Chat, node: &mut Node, session: SessionId, status: ChangeStatus) {
+    chat.deliver_answer(node, vec![session], Item::Fact(status.to_fact()));
+}
+
+/// Reports the changes that have been replicated or are overdue.
+pub(crate) fn poll(chat: &mut Chat, node: &mut Node, now: Now) {
+    let (acks, durable) = (&mut chat.sessions.change_acks, node.broadcast.durable());
+    let (mut due, mut stored) = (Vec::new(), acks.expire(now.time));
+    stored.retain(|event| event.log != node.own_log() || durable.covers(*event));
+    for log in acks.logs() {
+        let replicated = acks.replicated(log, node.broadcast.replicated_upto(log));
+        due.extend(
+            replicated
+                .into_iter()
+                .flat_map(|(_, waiters)| waiters)
+                .map(|it| (it, Level::Replicated)),
+        );
+        stored.extend(
+            acks.stored(log, durable.upto(log)).into_iter().map(|seq| EventId { log, seq }),
+        );
+    }
+    due.extend(
+        stored
+            .into_iter()
+            .flat_map(|event| acks.take_stored_acks(event))
+            .map(|it| (it, Level::Stored)),
+    );
+    for (waiter, level) in due {
+        send(chat, node, waiter.session, ChangeStatus::new(waiter.mid, waiter.key, Some(level)));
+    }
+}
