@@ -274,6 +274,8 @@ mod chosen {
         EditByStamp = "edit-by-stamp",
         /// A copy of a deleted message that arrives after its tombstone is shown.
         ResendUndeletes = "resend-undeletes",
+    /// An invitation survives the login that created it.
+    InvitationOutlivesLogin = "invitation-outlives-login",
     /// A client does not resend a deletion that only its previous server had.
     ChangeNotResent = "change-not-resent",
     /// A client is not told that its change is on one server only.

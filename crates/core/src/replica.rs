@@ -14,6 +14,7 @@ mod erasure;
 mod export;
 mod files;
 mod import_log;
+mod keys;
 mod monitoring;
 mod push;
 mod room_import;

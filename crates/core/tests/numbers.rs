@@ -122,6 +122,8 @@ const REQUESTS: Numbers = &[
     ("timeline::latest::ReadLatest", 98),
     ("account::certificate::AddCertificate", 99),
     ("durability::WatchChange", 110),
+    ("account::reset::ListResetLinks", 111),
+    ("account::reset::RevokeResetLink", 112),
 ];
 
 /// The updates.
@@ -173,6 +175,7 @@ const UPDATES: Numbers = &[
     ("account::positions::ReadTimes", 60),
     ("account::positions::ReadTimeChanged", 61),
     ("durability::ChangeStatus", 62),
+    ("account::reset::ResetLinkInfo", 63),
 ];
 
 /// The values stored on disk.

@@ -3,7 +3,9 @@
 use chatty_core::chat::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
 use chatty_core::chat::features::account::password::ChangePassword;
 use chatty_core::chat::features::account::register::RegisterAccount;
-use chatty_core::chat::features::account::reset::{MakeResetLink, PasswordResets};
+use chatty_core::chat::features::account::reset::{
+    ListResetLinks, MakeResetLink, PasswordResets, ResetLinkInfo, RevokeResetLink,
+};
 use chatty_core::client::Failure;
 use chatty_core::id::DeviceId;
 
@@ -89,6 +91,22 @@ impl Chat {
         let account = self.account_of(nick).await?;
         let updates = self.query_updates(MakeResetLink { account }).await?;
         updates.into_iter().next_back().ok_or_else(unexpected_answer)
+    }
+
+    /// The reset links that still work. Only the cluster's owner can list them.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn reset_links(&self) -> Result<Vec<ResetLinkInfo>, Failure> {
+        self.query_updates(ListResetLinks::default()).await
+    }
+
+    /// Revokes a user's reset link. Only the cluster's owner can do this.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn revoke_reset_link(&self, nick: &str) -> Result<(), Failure> {
+        self.request_feature(RevokeResetLink(self.account_of(nick).await?)).await.map(drop)
     }
 
     /// The latest resets of this account's password, newest first.

@@ -144,8 +144,10 @@ impl Rooms {
             let (since, device) = self.device(account, id)?;
             Some((id, since, device))
         });
-        all.filter(|(_, _, device)| {
-            device.access == DeviceAccess::Open && device.password == password.event
+        all.filter(|(id, _, device)| {
+            !self.predates_keys(DEVICE, RoomId::own(account), id.bits())
+                && device.access == DeviceAccess::Open
+                && device.password == password.event
         })
         .collect()
     }

@@ -15,6 +15,7 @@
 pub(crate) mod bans;
 mod deleted_accounts;
 pub(crate) mod imported;
+pub(crate) mod keys;
 pub(crate) mod masks;
 pub(crate) mod modes;
 mod naming;

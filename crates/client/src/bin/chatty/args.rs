@@ -336,11 +336,7 @@ pub enum Command {
     ///
     /// The link works once, for a day, and replaces any earlier one. Using it logs out all the user's devices, and tells
     /// them who made it.
-    ResetPassword {
-        /// The user's nickname.
-        #[arg(value_name = "NICK")]
-        whom: String,
-    },
+    ResetPassword(crate::commands::password_reset::Arguments),
     /// List all accounts.
     People {
         /// List all rooms instead, with their numbers of members and moderators.

@@ -194,8 +194,8 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         Some(Command::Suspend { whom: nick, reason, days, end: false }) => {
             commands::admin::suspend(context, nick, *days, reason.as_deref()).await
         }
-        Some(Command::ResetPassword { whom: nick }) => {
-            commands::password_reset::make_link(context, nick).await
+        Some(Command::ResetPassword(arguments)) => {
+            commands::password_reset::run(context, arguments).await
         }
         Some(Command::Free { whom: nick }) => commands::admin::free(context, nick).await,
         Some(Command::Appoint { first, whom: nick, office: role }) => {

@@ -299,7 +299,13 @@ impl FeatureHandler for Invite {
         let Self { room, until_ms, people: users } = *self;
         let terms = Invitation { room, until_ms, people: users, lets_in: audience };
         let id = id(&context.new_secret(), context.token_key())?;
-        context.change(INVITATION, RoomId::cluster(), id, Merge::Last, &terms)?;
+        context.change(
+            INVITATION,
+            RoomId::cluster(),
+            id,
+            Merge::Last,
+            &(terms, context.login()),
+        )?;
         // The register is not on disk yet. It will be newer than everything that is.
         let stored = StoredInvitation { id, terms, creator: context.account(), created: Key::MAX };
         answer_with_links(context, Some(stored));

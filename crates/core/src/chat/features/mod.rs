@@ -234,6 +234,8 @@ features! {
     98 => timeline::latest::ReadLatest,
     99 => account::certificate::AddCertificate,
     110 => durability::WatchChange,
+    111 => account::reset::ListResetLinks,
+    112 => account::reset::RevokeResetLink,
 }
 
 macro_rules! updates {
@@ -294,6 +296,7 @@ updates! {
     60 => account::positions::ReadTimes,
     61 => account::positions::ReadTimeChanged,
     62 => durability::ChangeStatus,
+    63 => account::reset::ResetLinkInfo,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.

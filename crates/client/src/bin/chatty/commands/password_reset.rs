@@ -25,8 +25,51 @@ struct ResetLinkObject<'a> {
     links: Vec<&'a str>,
 }
 
+/// The command's arguments.
+#[derive(Debug, clap::Args)]
+pub struct Arguments {
+    /// The user's nickname.
+    #[arg(value_name = "NICK", required_unless_present = "list")]
+    user: Option<String>,
+    /// List the links that still work.
+    #[arg(long, conflicts_with_all = ["user", "revoke"])]
+    list: bool,
+    /// Revoke the user's link.
+    #[arg(long)]
+    revoke: bool,
+}
+
+pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
+    let Some(nick) = &arguments.user else { return list(context).await };
+    if !arguments.revoke {
+        return make_link(context, nick).await;
+    }
+    context.connect(Answers::Anywhere).await?.revoke_reset_link(nick).await?;
+    let object = DoneObject { kind: "reset-link-revoked", nick: Some(nick), ..Default::default() };
+    context
+        .out
+        .print(&object, |_| format!("revoked the reset link of {}", sanitize::one_line(nick)))
+}
+
+async fn list(context: &CommandContext) -> Result<(), Trouble> {
+    let links = context.connect(Answers::Anywhere).await?.reset_links().await?;
+    if links.is_empty() {
+        printer::note("no reset link works at present");
+    }
+    for link in links {
+        let expires = sanitize::rfc3339(link.expires_ms);
+        let object =
+            ResetLinkObject { kind: "reset-link", nick: &link.nick, expires, links: Vec::new() };
+        let by = link.by.as_deref().unwrap_or("a server operator");
+        context.out.print(&object, |_| {
+            sanitize::one_line(&format!("{}: made by {by}, expires {}", link.nick, object.expires))
+        })?;
+    }
+    Ok(())
+}
+
 /// Prints the links with which a user sets a new password.
-pub async fn make_link(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
+async fn make_link(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let mut created = chat.reset_link(nick).await?;
     if created.links.is_empty() {

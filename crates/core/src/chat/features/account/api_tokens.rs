@@ -79,7 +79,8 @@ impl Stored {
 /// A token's register, or `None` if this server has none.
 fn register(rooms: &Rooms, account: AccountId, id: ApiTokenId) -> Option<Option<Stored>> {
     let (value, _) = rooms.feature(API_TOKEN, RoomId::own(account), id.subkey())?;
-    Some(postcard::from_bytes(value).ok().flatten())
+    let has_ended = rooms.predates_keys(API_TOKEN, RoomId::own(account), id.subkey());
+    Some(postcard::from_bytes(value).ok().filter(|_| !has_ended).flatten())
 }
 
 /// An account's working tokens.

@@ -45,7 +45,10 @@ impl Stored {
 /// An account's subscription registers, with their subkeys.
 fn registers(rooms: &Rooms, account: AccountId) -> impl Iterator<Item = (u128, Option<Stored>)> {
     let all = rooms.features(PUSH_SUBSCRIPTION, RoomId::own(account));
-    all.map(|(subkey, value, _)| (subkey, postcard::from_bytes(value).ok().flatten()))
+    all.map(move |(subkey, value, _)| {
+        let has_ended = rooms.predates_keys(PUSH_SUBSCRIPTION, RoomId::own(account), subkey);
+        (subkey, postcard::from_bytes(value).ok().filter(|_| !has_ended).flatten())
+    })
 }
 
 /// An account's active subscriptions, and since when it has had each.

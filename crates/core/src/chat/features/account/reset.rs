@@ -12,6 +12,8 @@
 //! A link lets its maker take the account over. So every reset is recorded permanently, and reported both in the
 //! account's device list and to each device that it logs out.
 
+mod list;
+
 use serde::{Deserialize, Serialize};
 
 use super::devices::FEATURE_ID as DEVICE;
@@ -38,11 +40,15 @@ use crate::types::time::Hlc;
 use crate::types::token::{LoginClaims, TokenKey};
 use crate::wire::session::{Item, Why};
 
+pub use list::{ListResetLinks, ResetLinkInfo, RevokeResetLink};
+
 /// The number under which links are stored: in the cluster's room, by account.
 pub(crate) const LINKS: u16 = RESET_LINK;
 
 /// How long a link works.
 const VALID_MS: u64 = 86_400_000;
+/// The expiry time of a revoked link.
+const REVOKED: u64 = 0;
 /// The most links that one account can use. Claims and records are stored permanently.
 const RESETS_MAX: usize = 1000;
 /// The most resets that an account's device list reports.
@@ -247,6 +253,11 @@ impl StoredLink {
         let current = rooms.password(account).map(|password| password.event);
         if current != self.replaces && !bug!(ResetLinkReused) {
             return Err(ended("was already used, or the password has changed since it was made"));
+        }
+        if self.expires_ms == REVOKED
+            || rooms.predates_keys(LINKS, RoomId::cluster(), account.bits())
+        {
+            return Err(ended("was revoked"));
         }
         if self.expires_ms <= now_ms {
             return Err(ended("has expired"));

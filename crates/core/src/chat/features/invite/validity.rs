@@ -18,6 +18,7 @@ use crate::store::register::RegisterKey;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
+use crate::types::token::LoginClaims;
 use crate::wire::session::Why;
 
 /// An invitation and what its register says about it.
@@ -42,13 +43,23 @@ impl StoredInvitation {
         stored.filter_map(|(id, ..)| Self::find(rooms, id))
     }
 
-    /// Whether it was revoked by itself, or with all invitations of the chat, of its creator or to its room.
+    /// Checks the creator's login, which is stored after the terms. Invitations of guests and of 0.2.0 have none.
+    fn is_login_ended(&self, rooms: &Rooms) -> Option<bool> {
+        let (value, _) = rooms.feature(INVITATION, RoomId::cluster(), self.id)?;
+        let (_, login): (Invitation, Option<LoginClaims>) = postcard::from_bytes(value).ok()?;
+        Some(rooms.accepts_token(self.creator, Some(&login?)).is_err())
+    }
+
+    /// Whether it was revoked by itself, with all invitations of the chat, of its creator or to its room, or with
+    /// the login or keys that it came from.
     pub(super) fn is_revoked(&self, rooms: &Rooms) -> bool {
         let cutoff = |scope| rooms.winner(&cutoff_register(scope));
         let scopes = [RoomId::cluster().bits(), self.creator.bits()];
         let mut scopes = scopes.into_iter().chain(self.terms.room.map(RoomId::bits));
         let is_revoked = rooms.feature(REVOKED, RoomId::cluster(), self.id).is_some()
-            || scopes.any(|scope| cutoff(scope) > Some(self.created));
+            || scopes.any(|scope| cutoff(scope) > Some(self.created))
+            || rooms.predates_keys(INVITATION, RoomId::cluster(), self.id)
+            || (self.is_login_ended(rooms) == Some(true) && !bug!(InvitationOutlivesLogin));
         is_revoked && !bug!(RevocationIgnored)
     }
 }

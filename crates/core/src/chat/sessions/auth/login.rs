@@ -208,7 +208,9 @@ impl Chat {
         let stored =
             StoredDevice { name: name.clone(), password: event, access: DeviceAccess::Open };
         let before = self.rooms.device(account, device).map(|(_, device)| device);
-        if before.as_ref() != Some(&stored) {
+        if before.as_ref() != Some(&stored)
+            || self.rooms.predates_keys(DEVICE, RoomId::own(account), device.bits())
+        {
             let devices = self.rooms.features(DEVICE, RoomId::own(account)).count();
             if before.is_none() && devices >= DEVICES_MAX {
                 let reason = format!(

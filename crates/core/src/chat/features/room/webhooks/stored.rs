@@ -126,6 +126,8 @@ impl StoredWebhook {
 
     pub(super) fn is_revoked(&self, rooms: &Rooms) -> bool {
         rooms.feature(WEBHOOK_REVOKED, RoomId::cluster(), self.account.bits()).is_some()
+            || rooms.predates_keys(WEBHOOK, RoomId::cluster(), self.account.bits())
+            || rooms.is_account_deleted(self.account)
     }
 
     pub(super) fn is_paused(&self, rooms: &Rooms, now_ms: u64) -> bool {

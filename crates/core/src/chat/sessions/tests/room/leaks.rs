@@ -15,6 +15,8 @@ use crate::chat::features::account::push::{
     GetPushKey, SetNotifyAll, SubscribePush, UnsubscribePush,
 };
 use crate::chat::features::account::register::RegisterAccount;
+use crate::chat::features::account::reset::ListResetLinks;
+use crate::chat::features::account::reset::RevokeResetLink;
 use crate::chat::features::account::reset::{MakeResetLink, ResetPassword};
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::features::admin::appoint::Appoint;
@@ -200,6 +202,8 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &SetNotifyAll::new(room, Switch::On)),
         numbered_request(n, &CreateApiToken::new("bot".into())),
         numbered_request(n, &ListApiTokens {}),
+        numbered_request(n, &RevokeResetLink(Default::default())),
+        numbered_request(n, &ListResetLinks {}),
         numbered_request(
             n,
             &WatchChange { mid: Default::default(), key: crate::types::time::Key::MIN },

@@ -1,0 +1,93 @@
+//! Listing and revoking the reset links that still work. Only the owner may.
+
+use serde::{Deserialize, Serialize};
+
+use super::{LINKS, REVOKED, StoredLink};
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::{Item, Why};
+
+/// The maximum number of links in a list. The newest are listed.
+const LISTED_MAX: usize = 1000;
+
+/// Requests the links. Answered by a [`ResetLinkInfo`] for each, then `Done`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ListResetLinks {}
+
+/// A reset link, without its secret.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ResetLinkInfo {
+    /// Whose password it resets.
+    pub nick: String,
+    /// The owner who made it, or `None` if it was made on a server.
+    pub by: Option<String>,
+    /// When it expires, in Unix milliseconds.
+    pub expires_ms: u64,
+}
+
+/// Revokes an account's link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeResetLink(pub AccountId);
+
+impl Tell for ResetLinkInfo {}
+
+impl Feature for ListResetLinks {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl Feature for RevokeResetLink {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for ListResetLinks {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
+        let accounts = context
+            .rooms()
+            .features(LINKS, RoomId::cluster())
+            .map(|(about, ..)| AccountId::new(about));
+        let mut links = Vec::from_iter(accounts.filter_map(|account| {
+            let link = StoredLink::of(context.rooms(), account)?;
+            link.check(context.rooms(), context.clock_ms(), account).ok()?;
+            let by = link.by.map(|owner| context.nick_of(owner));
+            Some(ResetLinkInfo { nick: context.nick_of(account), by, expires_ms: link.expires_ms })
+        }));
+        links.sort_by_key(|link| std::cmp::Reverse(link.expires_ms));
+        links.iter().take(LISTED_MAX).for_each(|link| context.answer(Item::Fact(link.to_fact())));
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for RevokeResetLink {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
+        let link = StoredLink::of(context.rooms(), self.0);
+        let link =
+            link.ok_or((Why::Unknown, "That user has no reset link. Check the list.".to_owned()))?;
+        context.change(
+            LINKS,
+            RoomId::cluster(),
+            self.0.bits(),
+            Merge::Last,
+            &StoredLink { expires_ms: REVOKED, ..link },
+        )?;
+        context.done();
+        Ok(())
+    }
+}
