@@ -124,6 +124,7 @@ const REQUESTS: Numbers = &[
     ("durability::WatchChange", 110),
     ("account::reset::ListResetLinks", 111),
     ("account::reset::RevokeResetLink", 112),
+    ("timeline::annotations::ClearReaction", 113),
 ];
 
 /// The updates.

@@ -1,6 +1,8 @@
 //! Editing, deleting and reacting to messages, and announcing that the user is typing.
 
-use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use chatty_core::chat::features::timeline::annotations::{
+    ClearReaction, DeleteMessage, EditMessage, React,
+};
 use chatty_core::chat::features::timeline::typing::StartTyping;
 use chatty_core::client::Failure;
 use chatty_core::event::Identity;
@@ -61,6 +63,16 @@ impl Chat {
     pub async fn remove_reaction(&self, message: Identity, emoji: &str) -> Result<(), Failure> {
         let emoji = parse_emoji(emoji).map_err(invalid)?;
         self.request_feature(React::new(message, emoji, false)).await.map(drop)
+    }
+
+    /// Removes everyone's reactions with an emoji.
+    ///
+    /// # Errors
+    /// See [`Failure`]. Only moderators can do this.
+    pub async fn clear_reaction(&self, message: Identity, emoji: &str) -> Result<(), Failure> {
+        self.request_feature(ClearReaction::new(message, parse_emoji(emoji).map_err(invalid)?))
+            .await
+            .map(drop)
     }
 
     /// Shows for five seconds that this account is typing in a room or an existing direct

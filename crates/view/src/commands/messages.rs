@@ -37,6 +37,13 @@ pub enum MessageCommand {
         /// Whether to add it.
         add: bool,
     },
+    /// Remove everyone's reactions with an emoji.
+    ClearReaction {
+        /// The emoji or its name.
+        emoji: String,
+        /// Which message.
+        words: String,
+    },
     /// Open a message's thread. Without words, close the open thread, or else open the last one.
     Thread {
         /// Which message.
@@ -79,6 +86,10 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
             None if !rest.is_empty() => MessageCommand::Reply { nick: None, text: all },
             _ => return None,
         },
+        "unreact" if first == "all" && !more.is_empty() => {
+            let (emoji, words) = split(more);
+            MessageCommand::ClearReaction { emoji: emoji.to_owned(), words: words.to_owned() }
+        }
         "react" | "unreact" if !first.is_empty() => {
             let (emoji, words) = (first.to_owned(), more.to_owned());
             MessageCommand::React { emoji, words, add: command == "react" }

@@ -236,6 +236,7 @@ features! {
     110 => durability::WatchChange,
     111 => account::reset::ListResetLinks,
     112 => account::reset::RevokeResetLink,
+    113 => timeline::annotations::ClearReaction,
 }
 
 macro_rules! updates {

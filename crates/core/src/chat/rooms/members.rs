@@ -31,6 +31,21 @@ pub(crate) fn is_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bo
 /// Whether a user is read-only in a room.
 pub(crate) fn is_quiet(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     let stored = rooms.feature(QUIET, room, account.bits());
+    if stored.is_none() {
+        return !read_only_predecessors(rooms, room, account).is_empty();
+    }
     // A value that this version cannot decode counts as read-only.
     stored.is_some_and(|(value, _)| !matches!(postcard::from_bytes(value), Ok(Switch::Off)))
+}
+
+/// The earlier connections of a visitor that were made read-only in a room.
+pub(crate) fn read_only_predecessors(
+    rooms: &Rooms,
+    room: RoomId,
+    account: AccountId,
+) -> Vec<AccountId> {
+    let name = rooms.visitor(account).and_then(|visitor| visitor.name.as_ref());
+    name.map_or_else(Vec::new, |name| {
+        rooms.restricted_predecessors::<Switch>(QUIET, room, account, &name.nick)
+    })
 }

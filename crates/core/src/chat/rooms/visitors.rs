@@ -3,11 +3,14 @@
 //! Unlike the rest of the room state, this is broadcast and not stored. It feeds the same indexes as
 //! the registers do, so the rest of the core sees a visitor as a member with a name.
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::bans::ADDRESS_BAN_MS;
 use super::{Refusal, Rooms, members, rules};
 use crate::store::register::{Membership, RegisterKey};
 use crate::types::id::{AccountId, Origin, RoomId};
+use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key};
 use crate::wire::session::{ROOMS_OPEN_MAX, Why};
 
@@ -39,6 +42,15 @@ pub(crate) struct Visit {
     pub(crate) is_join: bool,
 }
 
+/// What identifies a restricted visitor when they reconnect under a new ID. It is stored after the
+/// restriction.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct VisitorTrace {
+    pub(crate) nick: String,
+    /// Whether their address is not known to be shared, so that it counts under any name for a day.
+    pub(crate) has_own_address: bool,
+}
+
 impl Visitor {
     pub(crate) fn claims(&self) -> impl Iterator<Item = &NameClaim> {
         self.name.iter().chain(&self.reserved)
@@ -53,6 +65,27 @@ impl Rooms {
     /// Whether a user is a visitor who has not left or registered.
     pub fn is_visitor(&self, account: AccountId) -> bool {
         self.visitors.contains_key(&account)
+    }
+
+    /// The earlier visitors whose restriction of this kind, with a value of type `T`, also applies to a visitor.
+    pub(crate) fn restricted_predecessors<T: DeserializeOwned>(
+        &self,
+        feature: u16,
+        room: RoomId,
+        visitor: AccountId,
+        nick: &str,
+    ) -> Vec<AccountId> {
+        let same_host = self
+            .features(feature, room)
+            .filter(|(about, ..)| AccountId::new(*about).host_bits() == visitor.host_bits());
+        let predecessors = same_host.filter_map(|(about, value, _)| {
+            let trace = postcard::from_bytes::<(T, Option<VisitorTrace>)>(value).ok()?.1?;
+            let age_ms = visitor.made_ms().checked_sub(self.written_ms(feature, room, about));
+            let is_recent = age_ms.is_some_and(|ms| ms < ADDRESS_BAN_MS);
+            (fold(&trace.nick) == fold(nick) || (trace.has_own_address && is_recent))
+                .then_some(AccountId::new(about))
+        });
+        predecessors.collect()
     }
 
     /// Refuses to give a visitor something that must outlast their connection.

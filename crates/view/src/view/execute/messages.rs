@@ -1,10 +1,12 @@
 //! Executes the commands about messages.
 
+use chatty_core::chat::features::timeline::annotations::ClearReaction;
 use chatty_core::types::strings::name::fold;
 
 use crate::commands::messages::{MessageCommand, NO_MATCH, choose, message_to_delete};
 use crate::messages::actions::{delete_entry, react, show_link};
 use crate::model::{ConversationId, EntryKind};
+use crate::requests::RequestPurpose;
 use crate::view::View;
 
 const NONE_OF_YOURS: &str =
@@ -97,6 +99,21 @@ impl View {
                     &self.session,
                 )?;
                 react(id, qualified, Some(add), &mut self.conversations, &mut self.session);
+            }
+            MessageCommand::ClearReaction { emoji, words } => {
+                let qualified =
+                    |emoji: &str| crate::emoji::lookup(emoji).unwrap_or(emoji).to_owned();
+                let emoji = qualified(&emoji);
+                let id = choose(
+                    &words,
+                    |_, entry| entry.reactions.iter().any(|it| qualified(&it.emoji) == emoji),
+                    &self.preferences,
+                    &self.conversations,
+                    &self.session,
+                )?;
+                let (conv, message, _) = self.conversations.target(id).ok_or(NO_MATCH)?;
+                let request = ClearReaction::new(self.session.identity(conv, message), emoji);
+                self.session.request_feature(conv, RequestPurpose::Nothing, &request);
             }
             MessageCommand::Thread { words } => {
                 let was_open = self.conversations.thread_reply().is_some();

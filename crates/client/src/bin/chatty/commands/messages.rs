@@ -35,6 +35,9 @@ pub enum MessageCommand {
         /// Remove your reaction.
         #[arg(long)]
         remove: bool,
+        /// Remove everyone's reactions with this emoji, as a moderator.
+        #[arg(long, conflicts_with = "remove")]
+        clear: bool,
     },
 }
 
@@ -136,12 +139,22 @@ pub async fn run(context: &CommandContext, command: &MessageCommand) -> Result<(
             chat.delete_message(message.id()).await?;
             (message, "message-deleted", None, "deleted".to_owned())
         }
-        MessageCommand::React { message, emoji, remove: false } => {
+        MessageCommand::React { message, emoji, clear: true, .. } => {
+            let (chat, message) = message.find(context).await?;
+            chat.clear_reaction(message.id(), emoji).await?;
+            (
+                message,
+                "reaction-removed",
+                Some(emoji.as_str()),
+                format!("removed every {emoji} from"),
+            )
+        }
+        MessageCommand::React { message, emoji, remove: false, .. } => {
             let (chat, message) = message.find(context).await?;
             chat.react(message.id(), emoji).await?;
             (message, "reacted", Some(emoji.as_str()), format!("reacted with {emoji} to"))
         }
-        MessageCommand::React { message, emoji, remove: true } => {
+        MessageCommand::React { message, emoji, remove: true, .. } => {
             let (chat, message) = message.find(context).await?;
             chat.remove_reaction(message.id(), emoji).await?;
             let done = format!("removed your {emoji} from");

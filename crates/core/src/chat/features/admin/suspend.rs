@@ -10,6 +10,7 @@ use crate::chat::features::{
 };
 use crate::chat::register_kinds::SUSPENDED;
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::visitors::VisitorTrace;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{TOPIC_BYTES_MAX, Why};
@@ -65,6 +66,30 @@ pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Opti
     Some(format!("your account is suspended{until}{reason}"))
 }
 
+/// The message for a new visitor who was suspended in an earlier connection.
+pub(crate) fn inherited(
+    rooms: &Rooms,
+    now_ms: u64,
+    visitor: AccountId,
+    nick: &str,
+) -> Option<String> {
+    let earlier = rooms.restricted_predecessors::<(Term, String)>(
+        FEATURE_ID,
+        RoomId::cluster(),
+        visitor,
+        nick,
+    );
+    earlier.into_iter().find_map(|account| suspension(rooms, now_ms, account))
+}
+
+/// The visitors who are suspended, with their last names.
+pub(crate) fn visitors(rooms: &Rooms) -> impl Iterator<Item = (AccountId, String)> {
+    rooms.features(FEATURE_ID, RoomId::cluster()).filter_map(|(about, value, _)| {
+        let (.., trace): (Term, String, Option<VisitorTrace>) = postcard::from_bytes(value).ok()?;
+        Some((AccountId::new(about), trace?.nick))
+    })
+}
+
 /// Formats a remaining time, or returns `None` if it is zero.
 fn format_duration(ms: u64) -> Option<String> {
     let hours = ms.div_ceil(HOUR_MS);
@@ -91,7 +116,7 @@ impl FeatureHandler for Suspend {
             let reason = "the owner can't be suspended; transfer ownership first";
             return Err((Why::Forbidden, reason.into()));
         }
-        if context.rooms().nick(self.account).is_none() {
+        if context.rooms().nick(self.account).is_none() && !self.account.is_of_visitor() {
             return Err((Why::NoSuchPerson, "there is no such account".into()));
         }
         let is_suspended = suspension(context.rooms(), context.clock_ms(), self.account).is_some();
@@ -104,7 +129,13 @@ impl FeatureHandler for Suspend {
         let full =
             format!("the limit of {SUSPENDED_STORED_MAX} suspended accounts has been reached");
         context.require_capacity(FEATURE_ID, room, about, SUSPENDED_STORED_MAX, full)?;
-        context.change(FEATURE_ID, room, about, Merge::Last, &(self.term, &self.reason))?;
+        context.change(
+            FEATURE_ID,
+            room,
+            about,
+            Merge::Last,
+            &(self.term, &self.reason, context.visitor_trace(self.account)),
+        )?;
         context.done();
         Ok(())
     }

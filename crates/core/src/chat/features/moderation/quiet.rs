@@ -10,6 +10,7 @@ use crate::chat::features::{
 };
 use crate::chat::register_kinds::QUIET;
 pub(crate) use crate::chat::rooms::members::is_quiet;
+use crate::chat::rooms::members::read_only_predecessors;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{Item, Why};
@@ -109,7 +110,19 @@ impl FeatureHandler for SetReadOnly {
                 QUIET_STORED_MAX,
                 full,
             )?;
-            context.change(FEATURE_ID, self.room, account.bits(), Merge::Last, &self.to)?;
+            let trace = context.visitor_trace(account).filter(|_| self.to == Switch::On);
+            context.change(
+                FEATURE_ID,
+                self.room,
+                account.bits(),
+                Merge::Last,
+                &(self.to, trace),
+            )?;
+            if self.to == Switch::Off {
+                for earlier in read_only_predecessors(context.rooms(), self.room, account) {
+                    context.change(FEATURE_ID, self.room, earlier.bits(), Merge::Last, &self.to)?;
+                }
+            }
         }
         context.done();
         Ok(())

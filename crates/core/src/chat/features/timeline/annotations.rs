@@ -13,12 +13,14 @@ use crate::chat::features::{
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::types::annotation::{AnnotationKind, EMOJI_BYTES_MAX, check_emoji};
 use crate::types::event::{Identity, TEXT_BYTES_MAX};
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, MessageUpdate, Reaction};
 use crate::wire::session::{Why, check_text};
 
 /// The maximum number of reactions to one message.
 pub const REACTIONS_MAX: usize = 10_000;
+/// A user who has this many reactions on a message can only add to those of others.
+pub const EMOJI_PER_USER_MAX: usize = EMOJI_PER_MESSAGE_MAX / 2;
 
 /// Replaces the text of one's own message. It mentions and notifies nobody.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,6 +70,23 @@ impl React {
     /// Creates the request.
     pub const fn new(message: Identity, emoji: String, add: bool) -> Self {
         Self { message, emoji, add }
+    }
+}
+
+/// Removes everyone's reactions with one emoji from a message, as a moderator.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ClearReaction {
+    /// The message.
+    pub message: Identity,
+    /// The emoji.
+    pub emoji: String,
+}
+
+impl ClearReaction {
+    /// Creates the request.
+    pub const fn new(message: Identity, emoji: String) -> Self {
+        Self { message, emoji }
     }
 }
 
@@ -180,8 +199,7 @@ impl FeatureHandler for React {
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         let reactions = details.annotations.unwrap_or_default().reactions;
         let same = reactions.iter().find(|reaction| reaction.emoji == self.emoji);
-        // Keyboards differ in whether they add the selector that asks for a colour picture.
-        let bare = |emoji: &str| emoji.replace('\u{fe0f}', "");
+
         let same =
             same.or_else(|| reactions.iter().find(|it| bare(&it.emoji) == bare(&self.emoji)));
         if self.add && same.is_none() && reactions.len() >= EMOJI_PER_MESSAGE_MAX {
@@ -191,6 +209,13 @@ impl FeatureHandler for React {
             );
             return Err((Why::Full, reason));
         }
+        let own = reactions.iter().filter(|reaction| reaction.includes(context.account())).count();
+        if self.add && same.is_none() && own >= EMOJI_PER_USER_MAX {
+            return Err((
+                Why::Full,
+                format!("you have {own} reactions on this message; remove one first"),
+            ));
+        }
         if self.add && reactions.iter().map(Reaction::count).sum::<usize>() >= REACTIONS_MAX {
             let reason = format!("this message has reached the limit of {REACTIONS_MAX} reactions");
             return Err((Why::Full, reason));
@@ -199,6 +224,54 @@ impl FeatureHandler for React {
         let (emoji, added) = (same.map_or(&self.emoji, |same| &same.emoji).clone(), self.add);
         context.annotate(self.message, AnnotationKind::Reaction { emoji, added })
     }
+}
+
+impl Feature for ClearReaction {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for ClearReaction {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "emoji", text: &self.emoji, max: EMOJI_BYTES_MAX }]
+    }
+
+    /// A message names only its first reactors, so this runs again until none are left.
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.message.room, Permission::DeleteMessages)?;
+        let Some(details) = find(context, self.message)? else { return Ok(()) };
+        let mut reactions = details.annotations.unwrap_or_default().reactions.into_iter();
+        let Some(Reaction { emoji, users, .. }) =
+            reactions.find(|it| bare(&it.emoji) == bare(&self.emoji))
+        else {
+            context.done();
+            return Ok(());
+        };
+        context.check_annotation(self.message.room)?;
+        for (user, _) in users {
+            // It must beat any ID that the user could have chosen.
+            let mid = Mid::at(
+                context.node.latest_id_ms(context.now).saturating_add(1),
+                context.node.rng.bits128(),
+            );
+            context.annotate_as(
+                user,
+                mid,
+                self.message,
+                AnnotationKind::Reaction { emoji: emoji.clone(), added: false },
+            )?;
+        }
+        context.rerun_when_durable();
+        Ok(())
+    }
+}
+
+/// Keyboards differ in whether they add the selector that asks for a colour picture.
+fn bare(emoji: &str) -> String {
+    emoji.replace('\u{fe0f}', "")
 }
 
 /// Looks up the message that a request refers to. `None` means that the request runs again after a

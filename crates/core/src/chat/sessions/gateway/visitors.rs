@@ -16,12 +16,13 @@ use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::push::{SetNotifyAll, SubscribePush};
 use crate::chat::features::account::settings::ChangeSetting;
 use crate::chat::features::admin::owner::ClaimOwnership;
+use crate::chat::features::admin::suspend;
 use crate::chat::features::invite::Invite;
 use crate::chat::features::members::activity::UserChange;
 use crate::chat::features::room::webhooks::CreateWebhook;
 use crate::chat::features::{Feature as _, Refusal};
 use crate::chat::rooms::members;
-use crate::chat::rooms::visitors::{NameClaim, Visit, Visitor};
+use crate::chat::rooms::visitors::{NameClaim, Visit, Visitor, VisitorTrace};
 use crate::chat::sessions::auth::nick_claims::nick_taken;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, busy, refusal};
@@ -139,6 +140,11 @@ impl GatewayContext<'_> {
         }
         let too_fast = |ms| busy(SESSION, "too many new guests are joining at once", ms);
         self.chat.sessions.rates.guests.take(self.now.time, 1).map_err(too_fast)?;
+        let host = self.node.config.token_key.sign(HOST_CONTEXT, &to_bytes(&admission.from));
+        let account = AccountId::of_visitor(self.now.wall_ms, host, self.node.rng.bits128());
+        if let Some(reason) = suspend::inherited(&self.chat.rooms, self.clock_ms(), account, nick) {
+            return Err(refusal(SESSION, Why::Forbidden, reason));
+        }
         if let Some(lost) = lost {
             let rooms = &self.chat.rooms;
             let is_restored = |room: &RoomId| {
@@ -152,8 +158,7 @@ impl GatewayContext<'_> {
             }
             self.end_lost_visitor(lost);
         }
-        let host = self.node.config.token_key.sign(HOST_CONTEXT, &to_bytes(&admission.from));
-        Ok(AccountId::of_visitor(self.now.wall_ms, host, self.node.rng.bits128()))
+        Ok(account)
     }
 
     /// Joins the rooms that [`Self::admit_visitor`] chose, as far as any newcomer could.
@@ -403,6 +408,12 @@ impl GatewayContext<'_> {
 }
 
 impl RequestContext<'_> {
+    /// What to store with a user's restriction, if they are a visitor.
+    pub(crate) fn visitor_trace(&self, account: AccountId) -> Option<VisitorTrace> {
+        let nick = self.rooms().visitor(account)?.name.as_ref()?.nick.clone();
+        Some(VisitorTrace { nick, has_own_address: self.chat.addresses.of(account).is_some() })
+    }
+
     /// Stores the requester's rooms if they are a visitor, before their name makes them an account.
     pub(crate) fn persist_visitor(&mut self) -> Result<(), Refusal> {
         let account = self.account();

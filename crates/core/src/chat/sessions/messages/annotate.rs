@@ -11,7 +11,7 @@ use crate::node::Node;
 use crate::store::register::FeatureKey;
 use crate::types::annotation::{Annotation, AnnotationKind};
 use crate::types::event::{Identity, Merge};
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::Now;
 use crate::wire::session::Why;
 
@@ -71,9 +71,21 @@ impl RequestContext<'_> {
         message: Identity,
         kind: AnnotationKind,
     ) -> Result<(), Refusal> {
-        let (room, account) = (message.room, self.account());
-        self.check_annotation(room)?;
-        let Self { chat, node, now, id, mid: Some(mid), .. } = self else { return Ok(()) };
+        self.check_annotation(message.room)?;
+        self.annotate_as(self.account(), self.mid.unwrap_or_default(), message, kind)?;
+        self.rerun_when_settled();
+        Ok(())
+    }
+
+    /// Writes an annotation on any user's behalf, after [`Self::check_annotation`].
+    pub(crate) fn annotate_as(
+        &mut self,
+        account: AccountId,
+        mid: Mid,
+        message: Identity,
+        kind: AnnotationKind,
+    ) -> Result<(), Refusal> {
+        let (Self { chat, node, now, id, .. }, room) = (self, message.room);
         chat.begin_using_annotations(node, *now, account)?;
         // It is delivered like a message, so it counts as one.
         let rate = node.config.limits.room_rate;
@@ -89,11 +101,11 @@ impl RequestContext<'_> {
         let annotation = Annotation { author: message.account, peer, access, kind };
         let change = annotation.to_change(chat.nick_of(account), message.mid);
         let key = node
-            .append_change(*now, chat.sessions.seen(*id), (room, account, *mid), &change)
+            .append_change(*now, chat.sessions.seen(*id), (room, account, mid), &change)
             .map_err(|error| (Why::Invalid, error))?;
-        chat.sessions.recent.mids.record(Identity::of_change(account, *mid), key, || 0);
+        chat.sessions.recent.mids.record(Identity::of_change(account, mid), key, || 0);
         chat.sessions.await_own(*id, key);
-        self.rerun_when_settled();
+
         Ok(())
     }
 }

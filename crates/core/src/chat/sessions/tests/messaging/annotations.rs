@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use crate::chat::features::timeline::annotations::{
+    ClearReaction, DeleteMessage, EditMessage, React,
+};
 use crate::chat::features::timeline::pins::{Pin, PinCount, Place};
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::replies::SendReply;
@@ -194,11 +196,32 @@ fn reactions_are_counted_once_per_user_and_limited() {
         lobby.refusal(lobby.ann, &React::new(message, "x".into(), true)),
         Some(Code::Invalid)
     );
-    let refusals: Vec<Option<Code>> = ('😀'..)
-        .take(EMOJI_PER_MESSAGE_MAX)
-        .map(|emoji| lobby.refusal(lobby.ann, &React::new(message, emoji.into(), true)))
-        .collect();
-    assert_eq!(refusals.iter().position(Option::is_some), Some(EMOJI_PER_MESSAGE_MAX - 1));
+    let session = lobby.world.guest("cid").0;
+    let (cid, mut emoji) = (User { session, ..lobby.ann }, '😀'..);
+    let added = [lobby.ann, lobby.bob, cid].map(|by| {
+        lobby.world.pass_ms(1000);
+        emoji
+            .by_ref()
+            .take_while(|it| lobby.refusal(by, &React::new(message, (*it).into(), true)).is_none())
+            .count()
+    });
+    assert_eq!(added, [EMOJI_PER_MESSAGE_MAX / 2, EMOJI_PER_MESSAGE_MAX / 2 - 1, 0]);
+}
+
+#[test]
+fn moderator_clears_an_emoji_of_all_users() {
+    let mut lobby = lobby();
+    let message = lobby.send(lobby.bob, 1, "tea", None);
+    lobby.submit(lobby.bob, &React::new(message, "👍".into(), true));
+    for n in 0..30 {
+        let session = lobby.world.guest(&format!("user{n}")).0;
+        lobby.submit(User { session, ..lobby.bob }, &React::new(message, "❤".into(), true));
+    }
+    let clear = ClearReaction::new(message, "❤️".into());
+    assert_eq!(lobby.refusal(lobby.bob, &clear), Some(Code::Forbidden));
+    assert_eq!(lobby.history(), ["tea 👍1 ❤30"]);
+    assert_eq!(lobby.refusal(lobby.ann, &clear), None);
+    assert_eq!(lobby.history(), ["tea 👍1"]);
 }
 
 #[test]

@@ -48,6 +48,7 @@ use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::room::webhooks::{
     CreateWebhook, ListWebhooks, PostWebhook, RevokeWebhook,
 };
+use crate::chat::features::timeline::annotations::ClearReaction;
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFile};
@@ -202,6 +203,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &SetNotifyAll::new(room, Switch::On)),
         numbered_request(n, &CreateApiToken::new("bot".into())),
         numbered_request(n, &ListApiTokens {}),
+        numbered_request(n, &ClearReaction::new(message, "👍".into())),
         numbered_request(n, &RevokeResetLink(Default::default())),
         numbered_request(n, &ListResetLinks {}),
         numbered_request(
