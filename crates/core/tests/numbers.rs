@@ -125,6 +125,7 @@ const REQUESTS: Numbers = &[
     ("account::reset::ListResetLinks", 111),
     ("account::reset::RevokeResetLink", 112),
     ("timeline::annotations::ClearReaction", 113),
+    ("members::authors::FindAuthors", 114),
 ];
 
 /// The updates.

@@ -27,7 +27,7 @@ impl Chat {
         })?;
         let own = self.state().account.ok_or(Failure::Ended)?;
         let account = match nick {
-            Some(nick) => self.account_of(nick).await?,
+            Some(nick) => self.author_named(nick).await?,
             None => own,
         };
         self.request_feature(DeleteAccount::new(account, messages)).await?;

@@ -8,6 +8,7 @@ use chatty_core::chat::features::admin::free_name::FreeName;
 use chatty_core::chat::features::admin::owner::ClaimOwnership;
 use chatty_core::chat::features::admin::suspend::{Suspend, Term};
 use chatty_core::chat::features::invite::{InvitationIs, UseInvitation};
+use chatty_core::chat::features::members::authors::FindAuthors;
 use chatty_core::client::{Answer, Ask, Failure};
 use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId};
@@ -100,7 +101,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn suspend(&self, nick: &str, term: Term, reason: &str) -> Result<(), Failure> {
-        let (account, reason) = (self.account_of(nick).await?, reason.to_owned());
+        let (account, reason) = (self.author_named(nick).await?, reason.to_owned());
         self.request_feature(Suspend { account, term, reason }).await.map(drop)
     }
 
@@ -146,6 +147,14 @@ impl Chat {
     async fn find_in_all_rooms(&self, name: &str) -> Result<Option<Place>, Failure> {
         let rooms = self.rooms_of_cluster().await?;
         Ok(rooms.into_iter().find(|room| fold(&room.name) == fold(name)))
+    }
+
+    /// Like [`Self::account_of`], but also for webhooks, and for imported and departed users.
+    pub(super) async fn author_named(&self, name: &str) -> Result<AccountId, Failure> {
+        let Answer::Who(found) = self.request_feature(FindAuthors::one(name)).await? else {
+            return Err(unexpected_answer());
+        };
+        found.people.first().map(|author| author.account).ok_or_else(unexpected_answer)
     }
 
     /// Resolves a name to an account. The name may include a disambiguating suffix.

@@ -239,7 +239,7 @@ impl Rooms {
                 let nick = self.former_visitor_nick(account).unwrap_or(VISITOR_NAME);
                 format!("{nick}~{}", suffix(account))
             }
-            None => "guest".into(),
+            None => self.author_name(account).unwrap_or_else(|| "guest".into()),
         }
     }
 

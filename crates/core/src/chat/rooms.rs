@@ -12,6 +12,7 @@
 //! - `visitors.rs`: the names and rooms of visitors, which are the exception: they are not stored
 //! - `simulation_accessors.rs`: accessors for simulations only
 
+pub(crate) mod authors;
 pub(crate) mod bans;
 mod deleted_accounts;
 pub(crate) mod imported;

@@ -3,6 +3,7 @@
 
 use std::fmt;
 
+use crate::chat::features::members::authors::FindAuthors;
 use crate::chat::features::{
     Close, Effect, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, Nick, Open, Role,
     Topic, Who,
@@ -11,8 +12,8 @@ use crate::types::event::{Rank, Retention};
 use crate::types::id::{Mid, RequestId, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::{
-    Asked, CloseMode, FEATURES_SINCE, JOINS_SINCE, Mode, Named, Page, Participants, Plain, Request,
-    RoomList, RoomOpened, Status, Target, TopicIs,
+    AUTHORS_SINCE, Asked, CloseMode, FEATURES_SINCE, JOINS_SINCE, Mode, Named, Page, Participants,
+    Plain, Request, RoomList, RoomOpened, Status, Target, TopicIs,
 };
 
 use super::room_ref::RoomRef;
@@ -150,6 +151,12 @@ impl OutgoingRequest {
                 legacy_request.with_room_id(room, minor).request(request, mid)
             }
             Self::Feature { number, mid, payload, .. } => {
+                if *number == FindAuthors::NUMBER
+                    && minor < AUTHORS_SINCE
+                    && let Ok(FindAuthors { name, .. }) = postcard::from_bytes(payload)
+                {
+                    return Who { request, room: format!("@{name}") }.into();
+                }
                 let (number, mid, payload) = (*number, *mid, payload.clone());
                 Request::Feature(Asked { request, mid, number, what: payload })
             }

@@ -11,8 +11,10 @@ use super::annotations::AnnotationReader;
 use super::execute_query::{cutoff_ms, entry_at};
 use super::{Entry, View, is_retained};
 use crate::types::annotation::AnnotationKind;
+use crate::types::event::{Body, Direct, Msg};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::pattern::Pattern;
+use crate::types::strings::name::fold;
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
@@ -33,6 +35,8 @@ pub struct SearchQuery {
     pub rooms: BTreeSet<RoomId>,
     /// Only messages of these accounts, unless there are none.
     pub authors: Vec<AccountId>,
+    /// Only messages that were sent under this folded name.
+    pub author_name: Option<String>,
     /// Only messages at these positions.
     pub keys: Range<Key>,
     /// The maximum number of hits.
@@ -51,6 +55,12 @@ impl SearchQuery {
         self.rooms.contains(&event.room)
             && self.keys.contains(&entry.key())
             && (self.authors.is_empty() || self.authors.contains(&event.actor))
+            && self.author_name.as_ref().is_none_or(|name| match event.body() {
+                Some(Body::Msg(Msg { nick, .. }) | Body::Direct(Direct { nick, .. })) => {
+                    fold(&nick) == *name
+                }
+                _ => false,
+            })
             && event.text().is_some_and(|text| self.pattern.is_match(text))
     }
 

@@ -283,6 +283,7 @@ mod tests {
             pattern: Default::default(),
             rooms: Default::default(),
             authors: Vec::new(),
+            author_name: None,
             keys: Key::MIN..Key::MAX,
             limit: 1,
             within: Arc::default(),

@@ -125,6 +125,7 @@ impl Fixture {
             pattern: Pattern::parse(text),
             rooms: [LOBBY].into(),
             authors: Vec::new(),
+            author_name: None,
             keys: Key::MIN..Key::MAX,
             limit: 50,
             within: self.model.within(),

@@ -8,6 +8,7 @@ use chatty_core::chat::features::account::register::RegisterAccount;
 use chatty_core::chat::features::account::reset::MakeResetLink;
 use chatty_core::chat::features::admin::free_name::FreeName;
 use chatty_core::chat::features::admin::suspend::{Suspend, Term};
+use chatty_core::chat::features::members::authors::FindAuthors;
 use chatty_core::client::{Answer, Ask};
 use chatty_core::event::Rank;
 use chatty_core::id::DeviceId;
@@ -128,6 +129,16 @@ impl Account {
         }
         if let AccountCommand::Delete(own @ Deletion { nick: None, .. }) = &command {
             return deletion::delete(active, own, None, conversations, session);
+        }
+        if let AccountCommand::Unsuspend(name)
+        | AccountCommand::Delete(Deletion { nick: Some(name), .. }) = &command
+        {
+            let request = FindAuthors::one(name);
+            return session.request_feature(
+                active,
+                RequestPurpose::AccountLookup(command),
+                &request,
+            );
         }
         match command.target_nick().map(|nick| format!("@{nick}")) {
             Some(room) => {

@@ -3,7 +3,7 @@
 
 use chatty_core::chat::features::account::push::SetNotifyAll;
 use chatty_core::chat::features::account::settings::{ChangeSetting, Setting, Switch};
-use chatty_core::client::Ask;
+use chatty_core::chat::features::members::authors::FindAuthors;
 use chatty_core::id::AccountId;
 use chatty_core::session::Participant;
 
@@ -152,8 +152,8 @@ fn resolve_next_ignored(
     session: &mut Session,
 ) {
     if let Some(account) = ignored.left.last() {
-        let request = Ask::Who { room: format!("@{account}") };
-        return session.request(conv, RequestPurpose::Ignored(ignored), request);
+        let request = FindAuthors::one(&account.to_string());
+        return session.request_feature(conv, RequestPurpose::Ignored(ignored), &request);
     }
     let IgnoreListLookup { mut names, more, .. } = ignored;
     names.sort_by_cached_key(|name| name.to_lowercase());

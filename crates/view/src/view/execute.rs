@@ -4,6 +4,7 @@ mod irc_compat;
 mod messages;
 
 use chatty_core::chat::features::account::settings::Switch;
+use chatty_core::chat::features::members::authors::FindAuthors;
 use chatty_core::chat::features::timeline::pins::{ListPins, Pin, Place};
 use chatty_core::client::{Ask, Command, Input};
 use chatty_core::id::RoomId;
@@ -341,8 +342,11 @@ impl View {
                 self.preferences.show_ignored(active, &mut self.conversations, &mut self.session)
             }
             ParsedInput::Ignore(Some(nick), switch) => {
-                let query = Ask::Who { room: format!("@{nick}") };
-                self.session.request(active, RequestPurpose::Ignore(switch), query);
+                self.session.request_feature(
+                    active,
+                    RequestPurpose::Ignore(switch),
+                    &FindAuthors::all(&nick),
+                );
             }
             ParsedInput::Highlight(None, _) => {
                 self.preferences.show_highlights(active, &mut self.conversations, &self.session)

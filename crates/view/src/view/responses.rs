@@ -189,7 +189,7 @@ impl View {
                 }
             }
             (RequestPurpose::Ignore(switch), Answer::Who(found)) => {
-                if let Some(person) = found.people.into_iter().next() {
+                for person in found.people {
                     ignore(conv, &person, switch, &mut self.session);
                 }
             }

@@ -237,6 +237,7 @@ features! {
     111 => account::reset::ListResetLinks,
     112 => account::reset::RevokeResetLink,
     113 => timeline::annotations::ClearReaction,
+    114 => members::authors::FindAuthors,
 }
 
 macro_rules! updates {

@@ -42,3 +42,5 @@ pub const REMOVALS_SINCE: u16 = 4;
 pub const ANNOTATIONS_SINCE: u16 = 4;
 /// The first minor version that reports the durability of changes.
 pub const CHANGE_STATUS_SINCE: u16 = 5;
+/// The first minor version in which a server looks up authors who hold no nickname.
+pub const AUTHORS_SINCE: u16 = 5;

@@ -108,8 +108,7 @@ impl DeleteAccount {
     /// other servers have answered.
     fn check_deletable(self, context: &mut RequestContext<'_>) -> Result<bool, Refusal> {
         let rooms = context.rooms();
-        // A visitor who is gone has no name, but their messages can still be deleted.
-        if rooms.nick(self.account).is_none() && !self.account.is_of_visitor() {
+        if !rooms.may_be_author(self.account) {
             return Err((Why::NoSuchPerson, "there is no such account".into()));
         }
         if owner(rooms) == Some(self.account) {

@@ -1,6 +1,7 @@
 //! Features that report who is in a room and who is away.
 
 pub mod activity;
+pub mod authors;
 pub mod away;
 pub mod lookup;
 pub mod member_list;

@@ -31,6 +31,7 @@ use crate::types::secret::Secret;
 use crate::types::strings::name::fold;
 use crate::wire::session::{Item, Why, check_nick};
 
+pub use crate::chat::rooms::authors::NAME_SUFFIX;
 pub use post::{PostWebhook, RetryIds};
 pub(crate) use stored::StoredWebhook;
 
@@ -38,17 +39,13 @@ pub(crate) use stored::StoredWebhook;
 pub const PATH_PREFIX: &str = "/hooks/";
 /// The name of a webhook that was given none.
 pub const DEFAULT_NAME: &str = "webhook";
-/// What follows a webhook's name in its messages. No nickname ends this way, so not even a client
-/// or script that knows nothing of webhooks can mistake one for a user.
-pub const NAME_SUFFIX: &str = "~hook";
+
 /// The maximum number of webhooks in a room, not counting revoked ones.
 pub const WEBHOOKS_PER_ROOM_MAX: usize = 50;
 /// The maximum number of webhooks that an account can ever create. Revoked ones stay stored.
 const STORED_PER_ACCOUNT_MAX: usize = 1000;
 /// Once this many are stored, only the cluster's owner can create more.
 const STORED_MAX: usize = 100_000;
-/// The maximum number of webhooks with one name whose messages a search finds.
-const SEARCHED_MAX: usize = 1000;
 
 /// Creates a webhook. Answered by [`CreatedWebhook`], then `Done`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -274,19 +271,16 @@ impl FeatureHandler for RevokeWebhook {
     }
 }
 
-/// The authors that a search in these rooms means by a name such as `alerts~hook`, including revoked
-/// webhooks. If there are none, it is an account without messages, so that the answer does not
-/// reveal whether another room has such a webhook.
+/// The webhooks of these rooms with a folded name such as `alerts` or `alerts~hook`, including revoked ones.
 pub(crate) fn authors_named(
     rooms: &Rooms,
-    nick: &str,
+    name: &str,
     within: &BTreeSet<RoomId>,
 ) -> Vec<AccountId> {
-    let nick = fold(nick);
-    let named = StoredWebhook::all(rooms)
-        .filter(|webhook| within.contains(&webhook.room) && fold(&webhook.nick()) == nick);
-    let accounts = named.map(|webhook| webhook.account).take(SEARCHED_MAX);
-    accounts.chain([AccountId::of_webhook(0)]).collect()
+    let name = name.strip_suffix(NAME_SUFFIX).unwrap_or(name);
+    let named =
+        StoredWebhook::all(rooms).filter(|it| within.contains(&it.room) && fold(&it.name) == name);
+    named.map(|webhook| webhook.account).collect()
 }
 
 fn describe(context: &RequestContext<'_>, webhook: &StoredWebhook) -> WebhookInfo {

@@ -9,7 +9,6 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::room::webhooks::{RetryIds, StoredWebhook};
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
-use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
 use crate::store::{Query, is_before_cutoff};
@@ -61,8 +60,7 @@ impl RequestContext<'_> {
         match self.lookup {
             MessageLookup::Found(_) | MessageLookup::Deleted => self.done(),
             MessageLookup::Unknown if !uncached.is_empty() => {
-                let purpose = ReadPurpose::Line(Box::new(self.raw_request.clone()));
-                self.chat.sessions.read(self.node, self.id, purpose, Query::Lines(uncached));
+                self.look_up(Query::Lines(uncached));
             }
             MessageLookup::Unknown | MessageLookup::Missing => return false,
         }

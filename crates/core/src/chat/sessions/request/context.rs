@@ -397,10 +397,15 @@ impl RequestContext<'_> {
     /// started and the request will be executed again, so return for now.
     pub(crate) fn find_message(&mut self, message: Identity) -> MessageLookup {
         if self.lookup == MessageLookup::Unknown {
-            let purpose = ReadPurpose::Line(Box::new(self.raw_request.clone()));
-            self.chat.sessions.read(self.node, self.id, purpose, Query::Lines(vec![message]));
+            self.look_up(Query::Lines(vec![message]));
         }
         self.lookup.clone()
+    }
+
+    /// Executes the request again with the first message that a query finds as its `lookup`.
+    pub(crate) fn look_up(&mut self, query: Query) {
+        let purpose = ReadPurpose::Line(Box::new(self.raw_request.clone()));
+        self.chat.sessions.read(self.node, self.id, purpose, query);
     }
 
     fn read(&mut self, room: RoomId, query: Query) {

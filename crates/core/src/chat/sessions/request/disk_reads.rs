@@ -15,6 +15,7 @@ use crate::chat::sessions::auth::login::PendingLogin;
 use crate::chat::sessions::delivery::pages::entries_in;
 use crate::io::{Output, PasswordWork};
 use crate::node::Node;
+use crate::store::search::Found;
 use crate::store::{Query, Rows};
 use crate::types::id::{Mid, ReadToken, RequestId, RoomId, SessionId};
 use crate::types::message::Extras;
@@ -233,7 +234,11 @@ impl Chat {
                 let found = found.map(|entry| entry.key());
                 self.change_looked_up(node, now, id, *request, found);
             }
-            (ReadPurpose::Line(request), Rows::Page(timeline_entries, _)) => {
+            (
+                ReadPurpose::Line(request),
+                Rows::Page(timeline_entries, _)
+                | Rows::Searched(Found { lines: timeline_entries, .. }),
+            ) => {
                 if let Some(handler) = feature(&request) {
                     let sought = match timeline_entries.into_iter().next() {
                         Some(entry) if entry.event.is_update() => MessageLookup::Deleted,

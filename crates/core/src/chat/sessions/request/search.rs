@@ -10,6 +10,7 @@ use super::context::RequestContext;
 use super::disk_reads::ReadPurpose;
 use crate::chat::Chat;
 use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility};
+use crate::chat::features::members::authors::{self, Authors};
 use crate::chat::features::room::webhooks;
 use crate::chat::features::timeline::search::{HITS_MAX, Search, SearchHit, SearchResults};
 use crate::chat::features::{Refusal, Tell as _};
@@ -20,6 +21,7 @@ use crate::store::search::{Found, SearchQuery};
 use crate::store::{Query, is_retained};
 use crate::types::id::{AccountId, Origin, RequestId, RoomId, SessionId};
 use crate::types::pattern::Pattern;
+use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::{Item, Line, Plain, Request, Target, Why};
 
@@ -45,15 +47,23 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     if pattern.phrases().is_empty() && !(has_filter && search.query.trim().is_empty()) {
         return Err((Why::Invalid, "enter a word to search for; punctuation is ignored".into()));
     }
-    let webhook = search.from.as_deref().filter(|nick| nick.ends_with(webhooks::NAME_SUFFIX));
-    let user = search.from.as_deref().filter(|_| webhook.is_none());
-    let resolve = |nick: &str| match context.account_named(nick) {
-        Err(_) if nick.eq_ignore_ascii_case("me") => Ok(context.account()),
-        found => found,
-    };
-    let author = user.map(resolve).transpose()?;
-    let identities = author.into_iter().flat_map(|author| context.rooms().identities_of(author));
-    let mut authors: Vec<_> = identities.chain(author).collect();
+    let (mut authors, mut author_name) = (Vec::new(), None);
+    match search.from.as_deref().map(|name| name.trim_start_matches('@')) {
+        None => {}
+        Some(name) if name.eq_ignore_ascii_case("me") && context.account_named(name).is_err() => {
+            authors.push(context.account())
+        }
+        // These are looked up below, in the rooms that are searched.
+        Some(name) if name.ends_with(webhooks::NAME_SUFFIX) => {}
+        Some(name) => match authors::find(context, name)? {
+            None => return Ok(()),
+            Some(Authors::Known(accounts)) => authors = accounts,
+            Some(Authors::Former(_)) => author_name = Some(fold(name)),
+        },
+    }
+    authors.extend(Vec::from_iter(
+        authors.iter().flat_map(|author| context.rooms().identities_of(*author)),
+    ));
     let (account, now_ms) = (context.account(), context.clock_ms());
     let mut rooms = match &search.within {
         Some(Target::Room(name)) => [context.authorize_named(name, Permission::Read)?].into(),
@@ -67,17 +77,22 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         }
     };
     rooms.retain(|room| may_read(context.chat, now_ms, account, *room));
-    if let Some(nick) = webhook {
+    if let Some(nick) = search.from.as_deref().filter(|nick| nick.ends_with(webhooks::NAME_SUFFIX))
+    {
         if !webhooks::pay_scan(context) {
             return Ok(());
         }
-        authors = webhooks::authors_named(context.rooms(), nick, &rooms);
+        authors =
+            webhooks::authors_named(context.rooms(), &fold(nick.trim_start_matches('@')), &rooms);
+        // An account without messages, because no authors would mean all.
+        authors.push(AccountId::of_webhook(0));
     }
     let until = search.until_ms.map_or(Key::MAX, first_key_at);
     let query = Arc::new(SearchQuery {
         pattern,
         rooms,
         authors,
+        author_name,
         keys: first_key_at(search.since_ms.unwrap_or(0))..until.min(search.before.unwrap_or(until)),
         limit: search.limit.clamp(1, HITS_MAX) as usize,
         within: Arc::clone(context.node.broadcast.durable()),
@@ -108,6 +123,13 @@ fn visible_conversations(chat: &Chat, account: AccountId) -> BTreeSet<RoomId> {
         directory_visibility(&chat.rooms, account, *room) == DirectoryVisibility::All
     };
     rooms.filter(is_visible).chain(chat.rooms.directs(account)).collect()
+}
+
+/// Those of the requester's visible conversations that they can read.
+pub(crate) fn readable_conversations(context: &RequestContext<'_>) -> BTreeSet<RoomId> {
+    let mut rooms = visible_conversations(context.chat, context.account());
+    rooms.retain(|room| may_read(context.chat, context.clock_ms(), context.account(), *room));
+    rooms
 }
 
 fn may_read(chat: &Chat, now_ms: u64, account: AccountId, room: RoomId) -> bool {

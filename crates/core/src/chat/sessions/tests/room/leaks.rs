@@ -30,6 +30,7 @@ use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::durability::WatchChange;
 use crate::chat::features::invite::{Invite, ListInvitations, RevokeInvitations, UseInvitation};
 use crate::chat::features::members::activity::WatchNicks;
+use crate::chat::features::members::authors::FindAuthors;
 use crate::chat::features::members::away::SetAway;
 use crate::chat::features::members::lookup::{CountUsers, FindUsers};
 use crate::chat::features::members::member_list::WatchMembers;
@@ -203,6 +204,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &SetNotifyAll::new(room, Switch::On)),
         numbered_request(n, &CreateApiToken::new("bot".into())),
         numbered_request(n, &ListApiTokens {}),
+        numbered_request(n, &FindAuthors::all("nobody")),
         numbered_request(n, &ClearReaction::new(message, "👍".into())),
         numbered_request(n, &RevokeResetLink(Default::default())),
         numbered_request(n, &ListResetLinks {}),

@@ -1,0 +1,171 @@
+//! Finds the authors that a name in the history stands for: a user, webhooks, imported users, or
+//! someone who has left or changed their name.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::features::admin::{owner::owner, suspend};
+use crate::chat::features::room::webhooks;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::chat::sessions::request::context::MessageLookup;
+use crate::chat::sessions::request::search::readable_conversations;
+use crate::store::Query;
+use crate::store::search::SearchQuery;
+use crate::types::event::Rank;
+use crate::types::id::AccountId;
+use crate::types::pattern::Pattern;
+use crate::types::strings::name::fold;
+use crate::types::time::Key;
+use crate::wire::session::{Item, NICK_CHARS_MAX, Participant, Participants, Why};
+
+/// The maximum number of authors that one name stands for.
+const AUTHORS_MAX: usize = 1000;
+/// The maximum number of account IDs in the error for an ambiguous name.
+const SUGGESTED_MAX: usize = 10;
+
+/// Looks up authors. Answered by [`Participants`], with at least one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FindAuthors {
+    /// A name or an account ID.
+    pub name: String,
+    /// Whether a name that several authors have is refused.
+    pub must_be_unique: bool,
+}
+
+impl FindAuthors {
+    /// Everyone with this name.
+    pub fn all(name: &str) -> Self {
+        Self { name: name.to_owned(), must_be_unique: false }
+    }
+
+    /// The only one with this name.
+    pub fn one(name: &str) -> Self {
+        Self { must_be_unique: true, ..Self::all(name) }
+    }
+}
+
+/// Whom a name stands for.
+pub(crate) enum Authors {
+    Known(Vec<AccountId>),
+    /// Only messages have the name, and this account wrote the latest of them.
+    Former(AccountId),
+}
+
+/// Resolves a name. Its current holder comes first. `None` means that the request was refused as
+/// busy, or runs again after a disk read.
+pub(crate) fn find(
+    context: &mut RequestContext<'_>,
+    typed: &str,
+) -> Result<Option<Authors>, Refusal> {
+    let typed = typed.strip_prefix('@').unwrap_or(typed);
+    // No nickname is as long as a hyphenated account ID.
+    let by_id = typed
+        .parse()
+        .ok()
+        .filter(|id| typed.len() > NICK_CHARS_MAX && context.rooms().may_be_author(*id));
+    let unknown = match by_id.map_or_else(|| context.account_named(typed), Ok) {
+        Ok(account) => return Ok(Some(Authors::Known(vec![account]))),
+        Err(refusal) => refusal,
+    };
+    match &context.lookup {
+        MessageLookup::Unknown => {}
+        MessageLookup::Found(message) => return Ok(Some(Authors::Former(message.actor))),
+        MessageLookup::Deleted | MessageLookup::Missing => return Err(unknown),
+    }
+    let entries = context.rooms().count() + context.rooms().nameless_authors().count();
+    if !context.pay_list(entries) || !webhooks::pay_scan(context) {
+        return Ok(None);
+    }
+    let (rooms, name, readable) = (context.rooms(), fold(typed), readable_conversations(context));
+    let mut found = Vec::from_iter(
+        rooms.nameless_authors().filter(|it| fold(&rooms.display_name(*it)) == name),
+    );
+    found.extend(webhooks::authors_named(rooms, &name, &readable));
+    if owner(rooms) == Some(context.account()) {
+        found.extend(
+            suspend::visitors(rooms)
+                .filter(|(_, nick)| fold(nick) == name)
+                .map(|(account, _)| account),
+        );
+    }
+    found.retain(|account| !rooms.is_account_erased(*account));
+    found.truncate(AUTHORS_MAX);
+    if !found.is_empty() {
+        return Ok(Some(Authors::Known(found)));
+    }
+    context.look_up(Query::Search(Arc::new(SearchQuery {
+        pattern: Pattern::default(),
+        rooms: readable,
+        authors: Vec::new(),
+        author_name: Some(name),
+        keys: Key::MIN..Key::MAX,
+        limit: 1,
+        within: Arc::clone(context.node.broadcast.durable()),
+        lost: context.chat.withheld.lost().clone(),
+    })));
+    Ok(None)
+}
+
+impl Feature for FindAuthors {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for FindAuthors {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.name)]
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let accounts = match find(context, &self.name)? {
+            None => return Ok(()),
+            Some(Authors::Known(accounts)) => accounts,
+            Some(Authors::Former(account)) => match context.rooms().nick(account) {
+                // What can't be undone must not reach a user through a name that is no longer theirs.
+                Some(nick) if self.must_be_unique => {
+                    return Err((
+                        Why::NoSuchPerson,
+                        format!("no user is named {:?}; its last author is now {nick}", self.name),
+                    ));
+                }
+                _ => vec![account],
+            },
+        };
+        if self.must_be_unique && accounts.len() > 1 {
+            let ids = Vec::from_iter(accounts.iter().take(SUGGESTED_MAX).map(AccountId::to_string))
+                .join(", ");
+            return Err((
+                Why::Conflict,
+                format!("several authors have that name; use an account ID instead: {ids}"),
+            ));
+        }
+        let describe = |account| Participant {
+            account,
+            nick: context.nick_of(account),
+            rank: Rank::Member,
+            member: false,
+            servers: Vec::new(),
+        };
+        let (authors, request) = (accounts.into_iter().map(describe).collect(), context.request);
+        context.answer_list(authors, |people, more| {
+            Item::Participants(Participants {
+                request,
+                room: format!("@{}", self.name),
+                people,
+                more,
+            })
+        });
+        Ok(())
+    }
+}

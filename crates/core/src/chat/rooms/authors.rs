@@ -1,0 +1,37 @@
+//! The authors of messages who hold no nickname.
+
+use super::Rooms;
+use crate::chat::register_kinds::{DELETED_ACCOUNT, WEBHOOK};
+use crate::types::id::{AccountId, RoomId};
+
+/// What follows a webhook's name in its messages. No nickname ends this way, so not even a client
+/// or script that knows nothing of webhooks can mistake one for a user.
+pub const NAME_SUFFIX: &str = "~hook";
+
+impl Rooms {
+    /// The name in the messages of a webhook or an imported user.
+    pub(crate) fn author_name(&self, account: AccountId) -> Option<String> {
+        let Some((webhook, _)) = self.feature(WEBHOOK, RoomId::cluster(), account.bits()) else {
+            return Some(self.identity(account)?.name);
+        };
+        let (_, name): (RoomId, &str) = postcard::from_bytes(webhook).ok()?;
+        Some(format!("{name}{NAME_SUFFIX}"))
+    }
+
+    /// Whether an account can have written messages. Nothing is stored about a visitor who is gone.
+    pub(crate) fn may_be_author(&self, account: AccountId) -> bool {
+        self.wanted_nick(account).is_some()
+            || account.is_of_visitor()
+            || self.is_account_deleted(account)
+            || self.author_name(account).is_some()
+    }
+
+    /// The imported users, deleted accounts and recent visitors.
+    pub(crate) fn nameless_authors(&self) -> impl Iterator<Item = AccountId> {
+        let deleted = self
+            .features(DELETED_ACCOUNT, RoomId::cluster())
+            .map(|(about, ..)| AccountId::new(about));
+        let visitors = self.former_visitors.iter().map(|(account, ..)| account);
+        self.identities_after(AccountId::new(0)).chain(deleted).chain(visitors)
+    }
+}
