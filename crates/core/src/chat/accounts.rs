@@ -28,7 +28,7 @@ pub(super) const PASSWORD: u128 = 2;
 /// The subkey of a guest's last visit, if their name can expire: a [`GuestUsage`].
 pub(super) const LAST_USED: u128 = 3;
 
-/// The maximum number of devices per account, including revoked ones, which stay stored.
+/// The maximum number of devices per account.
 pub(super) const DEVICES_MAX: usize = 1000;
 /// The error when all device IDs for a name have been revoked.
 pub(super) const DEVICE_NAME_EXHAUSTED: &str =
@@ -137,19 +137,26 @@ impl Rooms {
 
     /// The devices that can connect without the password.
     pub(crate) fn devices(&self, account: AccountId) -> Vec<(DeviceId, Hlc, StoredDevice)> {
-        let Some(password) = self.password(account) else { return Vec::new() };
-        let stored = self.features(DEVICE, RoomId::own(account));
-        let ids: Vec<DeviceId> = stored.map(|(about, ..)| DeviceId::new(about)).collect();
-        let all = ids.into_iter().filter_map(|id| {
-            let (since, device) = self.device(account, id)?;
-            Some((id, since, device))
-        });
-        all.filter(|(id, _, device)| {
-            !self.predates_keys(DEVICE, RoomId::own(account), id.bits())
-                && device.access == DeviceAccess::Open
-                && device.password == password.event
+        let ids =
+            self.features(DEVICE, RoomId::own(account)).map(|(about, ..)| DeviceId::new(about));
+        ids.filter_map(|id| {
+            self.active_device(account, id).map(|(since, device)| (id, since, device))
         })
         .collect()
+    }
+
+    /// Like [`Self::device`], if it can connect without the password.
+    pub(crate) fn active_device(
+        &self,
+        account: AccountId,
+        id: DeviceId,
+    ) -> Option<(Hlc, StoredDevice)> {
+        let password = self.password(account)?;
+        self.device(account, id).filter(|(_, device)| {
+            device.access == DeviceAccess::Open
+                && device.password == password.event
+                && !self.predates_keys(DEVICE, RoomId::own(account), id.bits())
+        })
     }
 
     /// The ID for a device of this name at a password login. It stays the same until revoked. For

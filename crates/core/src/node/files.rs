@@ -19,7 +19,7 @@ use crate::io::Peer;
 use crate::store::files::FileRow;
 use crate::types::event::Identity;
 use crate::types::file::FileKey;
-use crate::types::id::{AccountId, EventId, LinkId, Slot};
+use crate::types::id::{AccountId, EventId, LinkId, RoomId, Slot};
 use crate::types::time::Time;
 use crate::wire::frame::FileClaims;
 
@@ -85,8 +85,8 @@ pub struct FileLedger {
     live: BTreeMap<FileKey, (Identity, FileRow)>,
     /// The live files that are not whole here.
     missing: BTreeSet<FileKey>,
-    /// The bytes of each account's live files, and of all.
-    usage: BTreeMap<AccountId, u64>,
+    /// The bytes of each account's live files in each room, and of all.
+    usage: BTreeMap<(AccountId, RoomId), u64>,
     total_bytes: u64,
     /// The files in this server's log that are not on disk yet, by sequence number.
     reserved: BTreeMap<u64, (AccountId, u64)>,
@@ -132,11 +132,13 @@ impl FileLedger {
             }
         };
         let (old, new) = (old.map_or(0, |(_, row)| row.bytes), row.map_or(0, |row| row.bytes));
-        for sum in [self.usage.entry(message.account).or_default(), &mut self.total_bytes] {
+        for sum in
+            [self.usage.entry((message.account, message.room)).or_default(), &mut self.total_bytes]
+        {
             *sum = sum.saturating_add(new).saturating_sub(old);
         }
-        if self.usage.get(&message.account) == Some(&0) {
-            self.usage.remove(&message.account);
+        if self.usage.get(&(message.account, message.room)) == Some(&0) {
+            self.usage.remove(&(message.account, message.room));
         }
         self.changed(key);
     }
@@ -163,9 +165,17 @@ impl FileLedger {
 
     /// The declared bytes of an account's files, or of all files.
     pub(crate) fn used_bytes(&self, account: Option<AccountId>) -> u64 {
-        let stored = account.map_or(Some(&self.total_bytes), |account| self.usage.get(&account));
+        let stored = account.map_or(self.total_bytes, |account| {
+            self.usage_by_room(account).map(|(_, bytes)| bytes).fold(0, u64::saturating_add)
+        });
         let reserved = self.reserved.values().filter(|(of, _)| account.is_none_or(|it| it == *of));
-        reserved.map(|(_, bytes)| *bytes).chain(stored.copied()).fold(0, u64::saturating_add)
+        reserved.map(|(_, bytes)| *bytes).fold(stored, u64::saturating_add)
+    }
+
+    /// The bytes of an account's stored files in each room.
+    pub(crate) fn usage_by_room(&self, account: AccountId) -> impl Iterator<Item = (RoomId, u64)> {
+        let all = (account, RoomId::new(0))..=(account, RoomId::new(u128::MAX));
+        self.usage.range(all).map(|((_, room), bytes)| (*room, *bytes))
     }
 
     /// The number of files.

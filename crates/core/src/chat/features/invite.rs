@@ -54,7 +54,7 @@ pub const PEOPLE_MAX: u32 = 10_000;
 pub const VALIDITY_MS_MAX: u64 = 367 * 86_400_000;
 /// The maximum number of active invitations per account.
 const ACTIVE_PER_ACCOUNT_MAX: usize = 1000;
-/// The maximum number of invitations per account, including expired ones, which stay stored.
+/// The maximum number of invitations per account, including recent ones that have ended.
 const STORED_PER_ACCOUNT_MAX: usize = 10_000;
 /// Once this many invitations exist, moderators cannot create more for their rooms. The cluster's
 /// owner still can.
@@ -258,11 +258,18 @@ fn check_capacity(
 ) -> Result<(), Refusal> {
     let (mut all, mut own, mut good) = (0, 0, 0);
     for stored in StoredInvitation::all(context.rooms()) {
+        let is_active =
+            stored.terms.until_ms > context.clock_ms() && !stored.is_revoked(context.rooms());
+        if !is_active
+            && context.clock_ms().saturating_sub(stored.created.hlc.ms())
+                >= super::capacity::RECENT_MS
+        {
+            continue;
+        }
         all += 1;
         if stored.creator == context.account() {
             own += 1;
-            let is_expired = stored.terms.until_ms <= context.clock_ms();
-            good += usize::from(!is_expired && !stored.is_revoked(context.rooms()));
+            good += usize::from(is_active);
         }
     }
     let reason = if good >= ACTIVE_PER_ACCOUNT_MAX {

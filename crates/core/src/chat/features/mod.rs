@@ -24,6 +24,7 @@ pub mod moderation;
 pub mod account;
 pub mod room;
 pub mod timeline;
+pub(crate) mod capacity;
 pub mod durability;
 pub mod invite;
 pub mod refusal_detail;

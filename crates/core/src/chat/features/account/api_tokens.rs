@@ -30,15 +30,13 @@ pub const API_TOKEN_PREFIX: &str = "chatty_";
 pub const NAME_BYTES_MAX: usize = 100;
 /// The maximum number of working tokens per account.
 pub const ACTIVE_MAX: usize = 50;
-/// The maximum number of tokens per account, including revoked ones, which stay stored.
-const STORED_MAX: usize = 1000;
 
 /// Identifies one of an account's API tokens. It is not secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ApiTokenId(u64);
 
 impl ApiTokenId {
-    fn of_subkey(subkey: u128) -> Self {
+    pub(crate) fn of_subkey(subkey: u128) -> Self {
         Self(u64::try_from(subkey >> 64).unwrap_or_default())
     }
 
@@ -219,13 +217,8 @@ impl FeatureHandler for CreateApiToken {
             context.done();
             return Ok(());
         }
-        if active(context.rooms(), account).count() >= ACTIVE_MAX {
-            let reason =
-                format!("you have reached the limit of {ACTIVE_MAX} API tokens; revoke one");
-            return Err((Why::Full, reason));
-        }
-        let full = format!("this account has reached the limit of {STORED_MAX} created API tokens");
-        context.require_capacity(API_TOKEN, own, id.subkey(), STORED_MAX, full)?;
+        let full = format!("you have reached the limit of {ACTIVE_MAX} API tokens; revoke one");
+        context.require_capacity(API_TOKEN, own, id.subkey(), ACTIVE_MAX, full)?;
         let (name, created_ms) = (self.name.clone(), context.clock_ms());
         let stored = Some(Stored { name, created_ms, login: context.login() });
         context.change(API_TOKEN, own, id.subkey(), Merge::Last, &stored)?;

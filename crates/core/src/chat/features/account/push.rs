@@ -24,7 +24,7 @@ use crate::wire::session::{Item, Why};
 
 /// The maximum number of subscriptions per account. One more replaces the oldest.
 pub const SUBSCRIPTIONS_MAX: usize = 16;
-/// The maximum number of rooms for which an account has ever changed [`SetNotifyAll`].
+/// The maximum number of rooms for which an account has turned on [`SetNotifyAll`].
 const NOTIFY_ALL_MAX: usize = 10_000;
 
 /// The value of a subscription's register, which holds `None` once the subscription has ended.
@@ -285,10 +285,8 @@ impl FeatureHandler for SetNotifyAll {
         let (own, subkey) = (RoomId::own(context.account()), self.room.bits());
         let was_on = notifies_all(context.rooms(), context.account(), self.room);
         if was_on != is_on || !context.is_caught_up() {
-            let full = format!(
-                "you have changed notifications for {NOTIFY_ALL_MAX} rooms, which is the limit; you \
-                 can still change those"
-            );
+            let full =
+                format!("all messages of {NOTIFY_ALL_MAX} rooms notify you, which is the limit");
             context.require_capacity(NOTIFY_ALL, own, subkey, NOTIFY_ALL_MAX, full)?;
             context.change(NOTIFY_ALL, own, subkey, Merge::Last, &self.to)?;
         }

@@ -19,9 +19,7 @@ pub(crate) const FEATURE_ID: u16 = SETTINGS;
 
 /// The maximum number of active settings per account.
 pub const SETTINGS_MAX: usize = 1000;
-/// The maximum including disabled settings. Those stay stored, or a delayed older change would
-/// enable them again.
-const SETTINGS_STORED_MAX: usize = 10_000;
+
 /// The maximum length of a highlight word, in bytes.
 pub const WORD_BYTES_MAX: usize = 100;
 
@@ -113,17 +111,14 @@ impl FeatureHandler for ChangeSetting {
         let (room, about) = (RoomId::own(context.account()), self.what.subkey());
         let Settings { settings } = Settings::of(context.rooms(), context.account());
         let is_made = settings.contains(&self.what);
+        let full = format!(
+            "you have reached the limit of {SETTINGS_MAX} active settings; remove one first"
+        );
         if self.to == Switch::On && !is_made && settings.len() >= SETTINGS_MAX {
-            let reason = format!(
-                "you have reached the limit of {SETTINGS_MAX} active settings; remove one first"
-            );
-            return Err((Why::Full, reason));
+            return Err((Why::Full, full));
         }
         if is_made != (self.to == Switch::On) || !context.is_caught_up() {
-            let full = format!(
-                "you have reached the limit of {SETTINGS_STORED_MAX} settings; you can still change existing ones"
-            );
-            context.require_capacity(FEATURE_ID, room, about, SETTINGS_STORED_MAX, full)?;
+            context.require_capacity(FEATURE_ID, room, about, SETTINGS_MAX, full)?;
             context.change(FEATURE_ID, room, about, Merge::Last, &(&self.what, self.to))?;
         }
         context.done();

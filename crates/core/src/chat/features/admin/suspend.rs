@@ -18,7 +18,7 @@ use crate::wire::session::{TOPIC_BYTES_MAX, Why};
 /// The feature number of its registers.
 pub(crate) const FEATURE_ID: u16 = SUSPENDED;
 
-/// The maximum number of stored suspensions, including ended ones.
+/// The maximum number of suspensions.
 const SUSPENDED_STORED_MAX: usize = 100_000;
 const HOUR_MS: u64 = 3_600_000;
 

@@ -18,7 +18,7 @@ use crate::wire::session::{Item, Why};
 /// The feature number of its registers, which are keyed by account.
 pub(crate) const FEATURE_ID: u16 = QUIET;
 
-/// The maximum number of accounts ever made read-only in a room. Lifted restrictions stay stored.
+/// The maximum number of read-only users in a room.
 pub const QUIET_STORED_MAX: usize = 10_000;
 
 /// Makes a user read-only, or lifts the restriction.

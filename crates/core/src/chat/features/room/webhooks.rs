@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
 use crate::chat::features::admin::owner::owner;
+use crate::chat::features::capacity::RECENT_MS;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
@@ -42,7 +43,7 @@ pub const DEFAULT_NAME: &str = "webhook";
 
 /// The maximum number of webhooks in a room, not counting revoked ones.
 pub const WEBHOOKS_PER_ROOM_MAX: usize = 50;
-/// The maximum number of webhooks that an account can ever create. Revoked ones stay stored.
+/// The maximum number of webhooks of an account that work or were created recently.
 const STORED_PER_ACCOUNT_MAX: usize = 1000;
 /// Once this many are stored, only the cluster's owner can create more.
 const STORED_MAX: usize = 100_000;
@@ -302,12 +303,16 @@ pub(crate) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
 /// Checks that the limits allow another webhook in a room.
 fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
     let (rooms, user) = (context.rooms(), context.account());
-    let creators = || rooms.features(WEBHOOK, RoomId::cluster()).map(|(.., creator)| creator);
+    let counts = |it: &StoredWebhook| {
+        (!it.is_revoked(rooms) && !rooms.is_deleted(it.room))
+            || context.clock_ms().saturating_sub(it.created_ms(rooms)) < RECENT_MS
+    };
+    let creators = || StoredWebhook::all(rooms).filter(counts).map(|webhook| webhook.creator);
     let reason = if StoredWebhook::active_in(rooms, room).count() >= WEBHOOKS_PER_ROOM_MAX {
         format!("this room has reached the limit of {WEBHOOKS_PER_ROOM_MAX} webhooks; revoke one")
     } else if creators().filter(|creator| *creator == user).count() >= STORED_PER_ACCOUNT_MAX {
         format!(
-            "you have reached the limit of {STORED_PER_ACCOUNT_MAX} webhooks ever created; ask \
+            "you have reached the limit of {STORED_PER_ACCOUNT_MAX} active or recent webhooks; ask \
              another moderator to create this one"
         )
     } else if creators().count() >= STORED_MAX && owner(rooms) != Some(user) {

@@ -4,13 +4,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::access::Permission;
+use crate::chat::access::{self, Permission};
 use crate::chat::features::admin::suspend::suspension;
 use crate::chat::features::timeline::read_messages::SELECTED_MAX;
 use crate::chat::features::timeline::replies::message_texts;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::rooms::Rooms;
 use crate::chat::sessions::messages::send::RAISE_LIMIT_HINT;
 use crate::node::Node;
 use crate::node::files::FILES_MAX;
@@ -24,6 +25,8 @@ use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
 /// A new message's file counts as being uploaded for this long, even before a piece has arrived.
 const UPLOAD_STARTS_MS: u64 = 60_000;
+const DISK_FULL: &str =
+    "this server's disk is nearly full; ask the server operator to free some space";
 
 /// Sends the message of a file, whose bytes are uploaded afterwards. It is ordered, retried and
 /// acknowledged like [`Send`], and the request's ID for the change is the message's ID.
@@ -103,7 +106,13 @@ impl FeatureHandler for CheckUpload {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_limits(context.node, context.account(), self.size, self.size)?;
+        let checked =
+            check_limits(context.node, context.rooms(), context.account(), self.size, self.size);
+        checked.map_err(|(code, reason)| {
+            // This code makes the client try the other servers.
+            let may_fit_elsewhere = reason.ends_with(DISK_FULL) && !context.node.links.is_empty();
+            (if may_fit_elsewhere { Why::Storage } else { code }, reason)
+        })?;
         context.done();
         Ok(())
     }
@@ -112,6 +121,7 @@ impl FeatureHandler for CheckUpload {
 /// Checks that an account may add a file of this size, which takes `bytes` with its thumbnail.
 pub(crate) fn check_limits(
     node: &Node,
+    rooms: &Rooms,
     account: AccountId,
     size: u64,
     bytes: u64,
@@ -119,7 +129,16 @@ pub(crate) fn check_limits(
     let (limits, ledger) = (&node.config.limits, &node.broadcast.files);
     let left = |limit: u64, of| limit.saturating_sub(ledger.used_bytes(of));
     let (own, all) = (limits.account_file_bytes, limits.cluster_file_bytes);
-    let (own_left, all_left) = (left(own, Some(account)), left(all, None));
+    // A user can't delete their files in a room that they can no longer read.
+    let now_ms = node.clock.last().ms();
+    let is_lost = |room| {
+        rooms.name(room).is_some()
+            && !account.is_imported()
+            && access::authorize(rooms, now_ms, account, room, Permission::Read).is_err()
+    };
+    let lost = ledger.usage_by_room(account).filter(|(room, _)| is_lost(*room));
+    let allowed = lost.map(|(_, bytes)| bytes).fold(own, u64::saturating_add);
+    let (own_left, all_left) = (left(allowed, Some(account)), left(all, None));
     let problem = if bug!(FileLimitsIgnored) {
         return Ok(());
     } else if limits.file_bytes == 0 {
@@ -135,7 +154,7 @@ pub(crate) fn check_limits(
     } else if ledger.count() >= FILES_MAX {
         format!("the cluster has reached the limit of {FILES_MAX} files; delete some first")
     } else if ledger.free_bytes.is_some_and(|free| bytes > free) {
-        "this server's disk is nearly full; ask the server operator to free some space".to_owned()
+        DISK_FULL.to_owned()
     } else {
         return Ok(());
     };

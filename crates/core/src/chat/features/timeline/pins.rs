@@ -21,8 +21,6 @@ use crate::wire::session::Why;
 /// users see on arrival.
 pub const PINS_MAX: usize = 25;
 const _: () = assert!(PINS_MAX * (BODY_BYTES_MAX + EVENT_OVERHEAD_BYTES) <= PAGE_BYTES_MAX);
-/// The maximum number of messages ever pinned in a room. Unpinned ones stay stored.
-pub const PINS_STORED_MAX: usize = 1000;
 
 /// The feature number of its registers.
 pub(crate) const FEATURE_ID: u16 = PINS;
@@ -97,18 +95,14 @@ impl FeatureHandler for Pin {
             // Ignore the author, so that a message that no longer exists can also be unpinned.
             Place::Down => pinned.iter().any(|held| held.mid == self.line),
         };
+        let full =
+            format!("{name} has reached the limit of {PINS_MAX} pins; unpin a message first");
         if self.place == Place::Up && !is_up && pinned.len() >= PINS_MAX {
-            let reason =
-                format!("{name} has reached the limit of {PINS_MAX} pins; unpin a message first");
-            return Err((Why::Full, reason));
+            return Err((Why::Full, full));
         }
         if is_up != (self.place == Place::Up) || !context.is_caught_up() {
             let about = self.line.bits();
-            let full = format!(
-                "{name} has reached the limit of {PINS_STORED_MAX} messages ever pinned; you can \
-                 still pin one of those again"
-            );
-            context.require_capacity(FEATURE_ID, self.room, about, PINS_STORED_MAX, full)?;
+            context.require_capacity(FEATURE_ID, self.room, about, PINS_MAX, full)?;
             if self.place == Place::Up {
                 match context.find_message(message) {
                     MessageLookup::Found(_) => {}
@@ -179,12 +173,22 @@ fn missing(name: &str, context: &RequestContext<'_>) -> Refusal {
 
 /// The pinned messages that are still retained.
 fn pinned(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Identity> + '_ {
-    let cutoff_ms = rooms.cutoff_ms(room);
-    rooms.features(FEATURE_ID, room).filter_map(move |(message, value, _)| {
-        let (account, pin_state): (AccountId, Place) = postcard::from_bytes(value).ok()?;
-        let message = Identity { room, account, mid: Mid::new(message) };
-        let is_erased = rooms.is_account_erased(account);
-        (pin_state == Place::Up && !is_erased && !is_before_cutoff(message.mid, cutoff_ms))
-            .then_some(message)
-    })
+    rooms
+        .features(FEATURE_ID, room)
+        .filter_map(move |(mid, value, _)| pinned_message(rooms, room, mid, value))
+}
+
+/// A register's message, if it is pinned and still retained.
+pub(crate) fn pinned_message(
+    rooms: &Rooms,
+    room: RoomId,
+    mid: u128,
+    value: &[u8],
+) -> Option<Identity> {
+    let (account, state): (AccountId, Place) = postcard::from_bytes(value).ok()?;
+    let message = Identity { room, account, mid: Mid::new(mid) };
+    (state == Place::Up
+        && !rooms.is_account_erased(account)
+        && !is_before_cutoff(message.mid, rooms.cutoff_ms(room)))
+    .then_some(message)
 }

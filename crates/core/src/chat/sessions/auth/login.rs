@@ -211,16 +211,12 @@ impl Chat {
         if before.as_ref() != Some(&stored)
             || self.rooms.predates_keys(DEVICE, RoomId::own(account), device.bits())
         {
-            let devices = self.rooms.features(DEVICE, RoomId::own(account)).count();
-            if before.is_none() && devices >= DEVICES_MAX {
-                let reason = format!(
-                    "your account has reached the limit of {devices} devices; log in with the \
-                     name of an earlier device"
-                );
-                return Err(refusal(*request, Why::Full, reason));
-            }
             let by = Author { account, mid: None, seen: self.sessions.seen(id) };
             let register = FeatureKey::new(DEVICE, RoomId::own(account), device.bits());
+            let full =
+                format!("your account has reached the limit of {DEVICES_MAX} devices; log one out");
+            features::capacity::check(&self.rooms, now.wall_ms, register, DEVICES_MAX, full)
+                .map_err(refused)?;
             let written = self.write_change(node, now, by, register, Merge::Last, &stored);
             self.sessions.await_own(id, written.map_err(refused)?);
         }

@@ -272,8 +272,14 @@ impl Chat {
             return Err(refusal(request, Why::NoSuchPerson, "that account was deleted"));
         }
         if let Some(file) = &extras.file {
-            files::check_limits(node, self.sessions.account(id), file.size, file.stored_bytes())
-                .map_err(refused)?;
+            files::check_limits(
+                node,
+                &self.rooms,
+                self.sessions.account(id),
+                file.size,
+                file.stored_bytes(),
+            )
+            .map_err(refused)?;
         }
         let begins = matches!(body, Body::Direct(_)) && !self.rooms.has_direct(room);
         if begins {

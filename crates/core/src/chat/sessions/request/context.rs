@@ -445,24 +445,4 @@ impl RequestContext<'_> {
     pub(crate) fn answer_with_name(&mut self) {
         self.chat.answer_later(self.node, self.id, PendingResponse::Named(self.request));
     }
-
-    /// Checks that a feature can store this subkey in a room, given a limit of `max`. Registers
-    /// are never removed, but existing ones can always be changed.
-    ///
-    /// # Errors
-    /// `full`, if the limit is reached.
-    pub(crate) fn require_capacity(
-        &self,
-        feature: u16,
-        room: RoomId,
-        about: u128,
-        max: usize,
-        full: String,
-    ) -> Result<(), Refusal> {
-        let is_new = self.rooms().feature(feature, room, about).is_none();
-        if is_new && self.rooms().features(feature, room).count() >= max {
-            return Err((Why::Full, full));
-        }
-        Ok(())
-    }
 }

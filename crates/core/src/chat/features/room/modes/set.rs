@@ -23,7 +23,7 @@ use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
-/// The maximum number of masks ever listed in a room, and of users ever voiced in it. Removed ones
+/// The maximum number of masks ever listed in a room, and of voiced users in it. Removed ones
 /// stay stored.
 const STORED_MAX: usize = 10_000;
 

@@ -325,3 +325,21 @@ fn edit_changes_or_removes_only_the_caption() {
     let empty = submit(&mut setup.world, setup.bob.0, &EditMessage::new(plain, String::new()));
     assert!(empty.ends_with("the text is empty"), "{empty}");
 }
+
+#[test]
+fn files_in_a_private_room_that_the_user_left_use_no_quota() {
+    let mut setup = Setup::new();
+    setup.limits().account_file_bytes = 1000;
+    setup.succeeds(
+        setup.ann,
+        &SetRoom { room: tea(), door: Some(Door::Invited), listing: None, writers: None },
+    );
+    setup.send(setup.bob, 1000).unwrap();
+    assert!(submit(&mut setup.world, setup.bob.0, &CheckUpload::new(1)).contains("delete some"));
+    let request = setup.world.request();
+    setup
+        .world
+        .submit(setup.bob.0, Close { request, room: "tea".into(), mode: CloseMode::Leave }.into());
+    setup.succeeds(setup.bob, &CheckUpload::new(1000));
+    assert!(submit(&mut setup.world, setup.bob.0, &CheckUpload::new(1001)).contains("delete some"));
+}

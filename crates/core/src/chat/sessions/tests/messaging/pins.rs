@@ -1,14 +1,14 @@
 //! Pinned messages, checked by the responses to requests.
 
 use crate::chat::features::Role;
-use crate::chat::features::timeline::pins::{
-    FEATURE_ID, ListPins, PINS_MAX, PINS_STORED_MAX, Pin, Place,
-};
+use crate::chat::features::capacity::{ENDED_MAX, RECENT_MS};
+use crate::chat::features::timeline::pins::{FEATURE_ID, ListPins, PINS_MAX, Pin, Place};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
+use crate::types::time::Hlc;
 use crate::types::time::Key;
 use crate::wire::session::{Asked, Level, Mode, Request, Send};
 
@@ -156,21 +156,23 @@ fn only_moderators_pin_and_pins_are_bounded() {
 }
 
 #[test]
-fn stored_pins_per_room_are_bounded() {
-    let (mut world, (ann, author), _) = lobby(2);
-    let value = postcard::to_allocvec(&(author, Place::Down)).unwrap();
-    let down = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: author };
-    for message in 1..PINS_STORED_MAX {
-        let name = RegisterKey::Feature(FEATURE_ID, RoomId::public(LOBBY), message as u128);
-        world.replica.chat.rooms.write_for_tests(name, down.clone());
+fn removed_pins_count_only_in_great_numbers_and_for_a_while() {
+    for (count, age_ms, expected) in [
+        (ENDED_MAX - 1, 0, "done"),
+        (ENDED_MAX, 0, "try again later"),
+        (ENDED_MAX, RECENT_MS, "done"),
+    ] {
+        let (mut world, (ann, author), _) = lobby(2);
+        let value = postcard::to_allocvec(&(author, Place::Down)).unwrap();
+        let key = Key { hlc: Hlc::at_ms(WALL_MS - age_ms), ..Key::MIN };
+        let down = Register::Feature { key, merge: Merge::Last, value, by: author };
+        for message in 0..count {
+            let name = RegisterKey::Feature(FEATURE_ID, RoomId::public(LOBBY), message as u128);
+            world.replica.chat.rooms.write_for_tests(name, down.clone());
+        }
+        let received = world.exchange(ann, pin(author, 1, Place::Up));
+        assert!(received.iter().any(|received| received.ends_with(expected)), "{received:?}");
     }
-    let received = world.exchange(ann, pin(author, 1, Place::Up));
-    assert!(received.iter().any(|received| received.ends_with("done")), "{received:?}");
-    let refused = world.exchange(ann, pin(author, 2, Place::Up)).join("");
-    let reason = "lobby has reached the limit of 1000 messages ever pinned; you can still pin one of those again";
-    assert!(refused.ends_with(reason), "{refused}");
-    let again = world.exchange(ann, pin(author, 1, Place::Down));
-    assert!(again.iter().any(|received| received.ends_with("done")), "{again:?}");
 }
 
 #[test]

@@ -1,0 +1,105 @@
+//! Limits on registers. They count what is in effect now.
+//!
+//! A register that was undone stays stored, or a delayed older write would restore it. Those only
+//! count for a while, which bounds how fast they accumulate.
+
+use super::account::api_tokens;
+use super::account::settings::{Setting, Switch};
+use super::admin::suspend::suspension;
+use super::timeline::pins;
+use super::{Refusal, RequestContext};
+use crate::chat::register_kinds as kinds;
+use crate::chat::rooms::bans::StoredBan;
+use crate::chat::rooms::masks::StoredMask;
+use crate::chat::rooms::{Rooms, members, modes};
+use crate::store::register::FeatureKey;
+use crate::types::id::{AccountId, DeviceId, RoomId};
+use crate::wire::session::Why;
+
+/// How long an ended register counts.
+pub(crate) const RECENT_MS: u64 = 30 * 86_400_000;
+/// The maximum number of recently ended registers of one kind in a room or account.
+pub(crate) const ENDED_MAX: usize = 10_000;
+
+fn is_in_effect(
+    rooms: &Rooms,
+    now_ms: u64,
+    register: FeatureKey,
+    value: &[u8],
+    by: AccountId,
+) -> bool {
+    let FeatureKey { feature, room, about } = register;
+    let account = AccountId::new(about);
+    match feature {
+        kinds::PINS => pins::pinned_message(rooms, room, about, value).is_some(),
+        kinds::API_TOKEN => {
+            api_tokens::check(rooms, by, api_tokens::ApiTokenId::of_subkey(about)).is_ok()
+        }
+        kinds::DEVICE => rooms.active_device(by, DeviceId::new(about)).is_some(),
+        kinds::NOTIFY_ALL | kinds::QUIET => postcard::from_bytes(value) == Ok(Switch::On),
+        kinds::SETTINGS => {
+            matches!(postcard::from_bytes::<(Setting, Switch)>(value), Ok((_, Switch::On)))
+        }
+        kinds::SUSPENDED => suspension(rooms, now_ms, account).is_some(),
+        kinds::INVITED => {
+            members::is_admitted(rooms, room, account) || rooms.is_member(room, account)
+        }
+        kinds::BANS => {
+            StoredBan::of(rooms, room, account).is_some_and(|ban| !ban.is_expired(now_ms))
+        }
+        kinds::VOICED => modes::is_voiced(rooms, room, account) && rooms.is_member(room, account),
+        kinds::ROOM_MASKS => {
+            postcard::from_bytes(value).is_ok_and(|mask: StoredMask| mask.is_listed)
+        }
+        _ => true,
+    }
+}
+
+/// Checks that a register can be written while at most `max` of its kind are in effect in its room. An
+/// existing one can always be changed.
+///
+/// # Errors
+/// `full`, if the limit is reached.
+pub(crate) fn check(
+    rooms: &Rooms,
+    now_ms: u64,
+    register: FeatureKey,
+    max: usize,
+    full: String,
+) -> Result<(), Refusal> {
+    let FeatureKey { feature, room, about } = register;
+    if rooms.feature(feature, room, about).is_some()
+        || rooms.features(feature, room).count() < max.min(ENDED_MAX)
+    {
+        return Ok(());
+    }
+    let (mut active, mut ended) = (0, 0);
+    for (about, value, by) in rooms.features(feature, room) {
+        if is_in_effect(rooms, now_ms, FeatureKey::new(feature, room, about), value, by) {
+            active += 1;
+        } else if now_ms.saturating_sub(rooms.written_ms(feature, room, about)) < RECENT_MS {
+            ended += 1;
+        }
+    }
+    if ended >= ENDED_MAX {
+        return Err((
+            Why::Full,
+            format!("{ENDED_MAX} of these were added and removed within 30 days; try again later"),
+        ));
+    }
+    if active >= max { Err((Why::Full, full)) } else { Ok(()) }
+}
+
+impl RequestContext<'_> {
+    /// See [`check`].
+    pub(crate) fn require_capacity(
+        &self,
+        feature: u16,
+        room: RoomId,
+        about: u128,
+        max: usize,
+        full: String,
+    ) -> Result<(), Refusal> {
+        check(self.rooms(), self.clock_ms(), FeatureKey::new(feature, room, about), max, full)
+    }
+}
