@@ -126,6 +126,7 @@ const REQUESTS: Numbers = &[
     ("account::reset::RevokeResetLink", 112),
     ("timeline::annotations::ClearReaction", 113),
     ("members::authors::FindAuthors", 114),
+    ("account::push::TestPush", 115),
 ];
 
 /// The updates.

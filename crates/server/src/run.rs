@@ -344,6 +344,7 @@ impl RunningServer {
             &mut replica,
             inbox_sender.clone(),
             counts,
+            monitor.push_rejections.clone(),
         )?;
         let store = data.with_rosters(disk(store));
         let services = DriverServices {

@@ -2,7 +2,7 @@
 
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::account::push::{
-    GetPushKey, PushKey, SubscribePush, UnsubscribePush,
+    GetPushKey, PushKey, SubscribePush, TestPush, UnsubscribePush,
 };
 use chatty_core::client::{Failure, Ticket};
 use chatty_core::session::Fact;
@@ -24,6 +24,9 @@ pub(crate) struct Push {
     status: RequestStatus,
     /// The latest request. Responses to earlier ones are outdated.
     latest: Ticket,
+    /// The latest test notification, and its request.
+    test: RequestStatus,
+    test_ticket: Ticket,
     /// The follow request and the number of renewals when it was sent, or `None` if there is something new to send.
     sent_for: Option<(Ticket, u64)>,
 }
@@ -36,7 +39,12 @@ impl Push {
 
     pub(crate) fn render(&self, session: &Session) -> PushState {
         let Push { key, status, .. } = self;
-        PushState { key: key.clone(), account: session.client().account(), status: status.clone() }
+        PushState {
+            key: key.clone(),
+            account: session.client().account(),
+            status: status.clone(),
+            test: self.test.clone(),
+        }
     }
 
     pub(crate) const fn load_key(&mut self) {
@@ -50,6 +58,12 @@ impl Push {
         if self.subscription != new {
             (self.subscription, self.status, self.sent_for) = (new, RequestStatus::Pending, None);
         }
+    }
+
+    pub(crate) fn send_test(&mut self, session: &mut Session) {
+        let endpoint = self.subscription.as_ref().map(|it| it.endpoint.clone()).unwrap_or_default();
+        session.request_feature(NO_CONVERSATION, RequestPurpose::Push, &TestPush(endpoint));
+        (self.test, self.test_ticket) = (RequestStatus::Pending, session.last_ticket());
     }
 
     pub(crate) fn unsubscribe(&mut self, endpoint: &Secret, session: &mut Session) {
@@ -81,6 +95,10 @@ impl Push {
 
     pub(crate) fn on_response(&mut self, ticket: Ticket, failure: Option<&Failure>) {
         match failure {
+            _ if ticket == self.test_ticket => {
+                self.test =
+                    failure.map_or(RequestStatus::Done, |it| RequestStatus::Failed(it.to_string()));
+            }
             _ if ticket != self.latest => {}
             None if self.subscription.is_some() => self.status = RequestStatus::Done,
             None => self.status = RequestStatus::Idle,

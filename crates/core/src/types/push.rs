@@ -17,9 +17,12 @@ const PUBLIC_KEY_BYTES: usize = 65;
 const AUTH_BYTES: usize = 16;
 const HTTPS_PORT: u16 = 443;
 
+/// The push services of Chrome's stable channel, and of its others.
+const GOOGLE_SERVICES: [&str; 2] = ["fcm.googleapis.com", "jmt17.google.com"];
 /// The push services of Chrome, Firefox, Safari and Edge. `*.` matches any subdomain.
-const BROWSER_SERVICES: [&str; 4] = [
-    "fcm.googleapis.com",
+const BROWSER_SERVICES: [&str; 5] = [
+    GOOGLE_SERVICES[0],
+    GOOGLE_SERVICES[1],
     "*.push.services.mozilla.com",
     "*.push.apple.com",
     "*.notify.windows.com",
@@ -47,6 +50,13 @@ impl Subscription {
 
     pub(crate) fn id(&self) -> SubscriptionId {
         SubscriptionId(first_eight(&blake3::hash(self.endpoint.as_bytes())))
+    }
+
+    /// Whether its service is Google's, which throttles pushes that replace each other and drops a device's
+    /// whole queue at 100 others.
+    pub fn is_at_google(&self) -> bool {
+        Endpoint::parse(&self.endpoint, &[])
+            .is_ok_and(|it| GOOGLE_SERVICES.contains(&it.authority.host.as_str()))
     }
 
     /// Whether the keys have the form that RFC 8291 requires.
@@ -91,6 +101,8 @@ pub struct Push {
     pub time_ms: u64,
     /// Whether it should wake the device.
     pub urgency: Urgency,
+    /// Whether the user asked for it as a test, so that it has no message.
+    pub is_test: bool,
 }
 
 /// The urgency of a push (RFC 8030, section 5.3).

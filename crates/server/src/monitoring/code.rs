@@ -38,6 +38,7 @@ codes! {
     CertificateExpiring = "certificate_expiring",
     WebCertificateExpiring = "web_certificate_expiring",
     AcmeFailing = "acme_failing",
+    PushRejected = "push_rejected",
     JoinStuck = "join_stuck",
     ChangeStuck = "change_stuck",
     SettingsDiffer = "settings_differ",

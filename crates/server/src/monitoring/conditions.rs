@@ -62,6 +62,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.files(host);
     search.clock();
     search.certificates(host);
+    search.pushes(host);
     search.roster();
     search.settings(host.settings);
     search.versions();
@@ -184,6 +185,15 @@ impl Search<'_> {
                 format!("The files on {me} take over 90% of the cluster's limit of {limit}.");
             let action = "Delete files, shorten the rooms' retention, or raise `cluster_files_size` on all servers.";
             self.add(Code::FileLimitNear, summary, action);
+        }
+    }
+
+    fn pushes(&mut self, host: &Host) {
+        if host.are_pushes_rejected {
+            let summary =
+                format!("A push service keeps rejecting the notifications of {}.", self.me);
+            let action = "Its log has the reason. Check its clock, and set `contact` under `[push]` to a real email address.";
+            self.add(Code::PushRejected, summary, action);
         }
     }
 

@@ -14,6 +14,7 @@ pub(super) struct Host {
     pub(super) settings: Settings,
     /// The number of events that the search index lacks, unless it is turned off.
     pub(super) search_index_lag: Option<u64>,
+    pub(super) are_pushes_rejected: bool,
 }
 
 /// The space on the data volume, in bytes.

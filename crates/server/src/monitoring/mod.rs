@@ -12,14 +12,14 @@ mod tracker;
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use chatty_core::node::settings::Settings;
 use chatty_core::types::problem::Problem;
 use prometheus_client::metrics::gauge::Gauge;
 
 use crate::config::Config;
-use crate::push::PushCounts;
+use crate::push::{PushCounts, Rejections};
 use crate::runtime::inbox::InboxSender;
 use crate::search::SearchIndex;
 use code::Code;
@@ -43,6 +43,7 @@ pub(crate) struct Monitor {
     settings: Settings,
     search: SearchIndex,
     measurements: Measurements,
+    pub(crate) push_rejections: Rejections,
     last_check: Arc<Mutex<Check>>,
 }
 
@@ -63,6 +64,7 @@ impl Monitor {
             settings: config.shared_settings(),
             search,
             measurements: Measurements::default(),
+            push_rejections: Rejections::default(),
             last_check: Arc::default(),
         }
     }
@@ -97,6 +99,7 @@ impl Monitor {
                 web_certificate: web_certificate(),
                 settings: self.settings,
                 search_index_lag: self.search.lag(),
+                are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
             };
             let Some(server) = self.inbox.request(|replica, now| replica.observe(now)).await else {
                 return;

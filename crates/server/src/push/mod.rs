@@ -11,15 +11,17 @@ mod addresses;
 mod encrypt;
 mod http;
 mod payload;
+mod rejections;
 mod vapid;
 
 use std::io;
+use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
 use chatty_core::replica::Replica;
 use chatty_core::token::TokenKey;
-use chatty_core::types::push::{Endpoint, Push, PushOutcome, PushSettings, Urgency};
+use chatty_core::types::push::{Authority, Endpoint, Push, PushOutcome, PushSettings, Urgency};
 use http_body_util::Full;
 use hyper::Request;
 use hyper::header::{AUTHORIZATION, CONTENT_ENCODING, CONTENT_TYPE, HOST};
@@ -27,9 +29,11 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 
 use crate::config::{self, Config};
+use crate::gateway::web::is_public_host;
 use crate::runtime::inbox::InboxSender;
 use encrypt::EncryptError;
 use http::Client;
+pub(crate) use rejections::Rejections;
 use vapid::Vapid;
 
 /// How long a push service keeps a notification for a device that is offline.
@@ -38,6 +42,9 @@ const TTL: Duration = Duration::from_secs(24 * 3600);
 const ATTEMPT_LIMIT: Duration = Duration::from_secs(8);
 /// The minimum time between warnings about failed pushes.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The contact of a cluster without a public name, at a domain that is reserved for examples.
+const NO_CONTACT: &str = "mailto:chatty@example.org";
 
 /// The number of attempts, by result.
 pub(crate) type PushCounts = Family<[(&'static str, &'static str); 1], Counter>;
@@ -52,6 +59,7 @@ struct Inner {
     client: Client,
     inbox: InboxSender,
     counts: PushCounts,
+    rejections: Rejections,
     last_warning: Mutex<Option<Instant>>,
 }
 
@@ -66,6 +74,7 @@ impl PushSender {
         replica: &mut Replica,
         inbox: InboxSender,
         counts: PushCounts,
+        rejections: Rejections,
     ) -> io::Result<Self> {
         let settings = config.push.clone();
         let vapid = Vapid::new(token_key, contact(config))?;
@@ -77,7 +86,15 @@ impl PushSender {
             counts.get_or_create(&[("result", result)]).inc_by(0);
         }
         let (client, last_warning) = (Client::default(), Mutex::default());
-        Ok(Self(Arc::new(Inner { settings, vapid, client, inbox, counts, last_warning })))
+        Ok(Self(Arc::new(Inner {
+            settings,
+            vapid,
+            client,
+            inbox,
+            counts,
+            rejections,
+            last_warning,
+        })))
     }
 
     /// Starts sending the replica's new pushes.
@@ -88,15 +105,17 @@ impl PushSender {
     }
 }
 
-/// The configured contact, or else the server's own address. Apple rejects tokens without one.
+/// The configured contact, or else the server's own address. Apple rejects tokens without one, and
+/// those with a private name.
 fn contact(config: &Config) -> String {
-    let web = || config.web.address.clone().filter(|address| address.starts_with("https://"));
-    config
-        .push
-        .contact
-        .clone()
-        .or_else(web)
-        .unwrap_or_else(|| format!("https://{}", config.address()))
+    let own = [config.web.address.clone(), Some(format!("https://{}", config.address()))];
+    let public = || own.into_iter().flatten().find(|url| has_public_name(url));
+    config.push.contact.clone().or_else(public).unwrap_or_else(|| NO_CONTACT.into())
+}
+
+fn has_public_name(url: &str) -> bool {
+    let authority = url.strip_prefix("https://").and_then(Authority::parse);
+    authority.is_some_and(|it| it.host.parse::<Ipv4Addr>().is_err() && is_public_host(&it.host))
 }
 
 impl Inner {
@@ -121,6 +140,9 @@ impl Inner {
         let response = tokio::time::timeout(ATTEMPT_LIMIT, self.client.send(&endpoint, request));
         let response =
             response.await.unwrap_or_else(|_| Err((PushOutcome::Failed, "timed out".into())));
+        let outcome =
+            response.as_ref().map_or_else(|(outcome, _)| *outcome, |()| PushOutcome::Accepted);
+        self.rejections.record(&endpoint.authority, outcome, Instant::now());
         // The rest of the URL is a secret.
         response.map_err(|(outcome, reason)| (outcome, format!("{}: {reason}", endpoint.authority)))
     }
@@ -135,14 +157,17 @@ impl Inner {
                 EncryptError::Crypto => failed(&error),
             })?;
         let authorization = self.vapid.authorization(&endpoint.authority, SystemTime::now());
-        Request::post(&endpoint.path)
+        let mut request = Request::post(&endpoint.path);
+        if !push.subscription.is_at_google() {
+            request = request.header("topic", payload::topic(push));
+        }
+        request
             .header(HOST, endpoint.authority.to_string())
             .header(AUTHORIZATION, authorization.map_err(|error| failed(&error))?)
             .header(CONTENT_ENCODING, "aes128gcm")
             .header(CONTENT_TYPE, "application/octet-stream")
             .header("ttl", TTL.as_secs())
             .header("urgency", if push.urgency == Urgency::High { "high" } else { "normal" })
-            .header("topic", payload::topic(push))
             .body(Full::from(body))
             .map_err(|error| (PushOutcome::Rejected, error.to_string()))
     }
@@ -152,6 +177,27 @@ impl Inner {
         if last.is_none_or(|last| last.elapsed() >= WARNING_INTERVAL) {
             *last = Some(Instant::now());
             tracing::warn!("could not send a push notification: {reason}");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_public_name_is_a_contact() {
+        assert!(has_public_name("https://chat.example.org:8443"));
+        for host in [
+            "chat.lan",
+            "ship.local:7400",
+            "pi",
+            "localhost",
+            "10.0.0.1:7400",
+            "203.0.113.1",
+            "[fd00::1]",
+        ] {
+            assert!(!has_public_name(&format!("https://{host}")), "{host}");
         }
     }
 }

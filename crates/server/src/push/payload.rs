@@ -12,6 +12,9 @@ const TOPIC_BYTES: usize = 24;
 
 /// The plaintext of a push.
 pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
+    if push.is_test {
+        return serde_json::json!({ "test": push.text }).to_string().into_bytes();
+    }
     let Identity { room, account, mid } = push.message;
     // The open app uses the same title and tag, so that one notification replaces the other.
     let (title, tag) = match &push.room {

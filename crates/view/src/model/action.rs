@@ -39,6 +39,8 @@ pub enum Action {
     Unmute(ConversationId),
     /// Loads [`PushState::key`](super::PushState::key) as soon as a server responds.
     LoadPushKey,
+    /// Sends a test notification to this device.
+    TestPush,
     /// Asks for pushes to a browser's subscription: its endpoint, then its `p256dh` and `auth` keys in hexadecimal.
     /// The view sends it again whenever the servers may have lost it.
     SubscribePush(

@@ -18,4 +18,6 @@ pub struct PushState {
     pub account: Option<AccountId>,
     /// Whether the servers have the subscription, or why they refused it or the request for the key.
     pub status: RequestStatus,
+    /// Whether the push service has accepted the latest [`Action::TestPush`](super::Action::TestPush).
+    pub test: RequestStatus,
 }

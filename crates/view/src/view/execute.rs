@@ -66,6 +66,7 @@ impl View {
             Action::Unmute(conv) => {
                 self.preferences.mute(conv, Switch::Off, &mut self.conversations, &mut self.session)
             }
+            Action::TestPush => self.push.send_test(&mut self.session),
             Action::LoadPushKey => self.push.load_key(),
             Action::SubscribePush(endpoint, p256dh, auth) => {
                 self.push.subscribe(&endpoint, &p256dh, &auth);

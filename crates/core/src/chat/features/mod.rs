@@ -239,6 +239,7 @@ features! {
     112 => account::reset::RevokeResetLink,
     113 => timeline::annotations::ClearReaction,
     114 => members::authors::FindAuthors,
+    115 => account::push::TestPush,
 }
 
 macro_rules! updates {

@@ -8,10 +8,12 @@
 //!
 //! - `interests.rs`: an index of whom a message may notify
 //! - `rules.rs`: whether it still does when the push is due
+//! - `pacing.rs`: fewer pushes for a conversation that stays unread
 //! - `notices.rs`: what servers tell each other
 
 mod interests;
 pub(crate) mod notices;
+mod pacing;
 mod rules;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -19,15 +21,18 @@ use std::time::Duration;
 
 use super::Chat;
 use super::features::account::push::{end_subscription, subscriptions};
+use super::sessions::request::refuse::refusal;
 use crate::bugs::bug;
 use crate::io::Severity;
 use crate::node::Node;
 use crate::store::{Batch, Committed, LoadedState, Outcome};
 use crate::types::event::Identity;
-use crate::types::id::{AccountId, Slot};
-use crate::types::push::{Push, PushId, PushOutcome, PushSettings, SubscriptionId};
+use crate::types::id::{AccountId, Mid, RequestId, SessionId, Slot};
+use crate::types::push::{
+    Push, PushId, PushOutcome, PushSettings, Subscription, SubscriptionId, Urgency,
+};
 use crate::types::time::{Key, Now, Time};
-use crate::wire::session::{Line, ServerState};
+use crate::wire::session::{Item, Line, Plain, ServerState, Why};
 
 use super::rooms::Rooms;
 use interests::Interests;
@@ -71,6 +76,9 @@ pub(crate) struct Pushes {
     account_tasks: BTreeMap<AccountId, usize>,
     /// Those in flight that the driver has not taken yet.
     outbox: VecDeque<Push>,
+    pacing: pacing::Pacing,
+    /// The test notifications in flight, and the requests that wait for their outcomes.
+    tests: BTreeMap<PushId, (SessionId, RequestId)>,
     last_id: u64,
     /// Nothing is decided before this time.
     held_until: Time,
@@ -110,6 +118,38 @@ impl Pushes {
     /// The next push for the driver to send.
     pub(crate) fn poll(&mut self) -> Option<Push> {
         self.outbox.pop_front()
+    }
+
+    /// Sends a test notification, whose outcome answers the request. Returns false if too many are in flight.
+    pub(crate) fn send_test(
+        &mut self,
+        session: SessionId,
+        request: RequestId,
+        subscription: Subscription,
+        time_ms: u64,
+    ) -> bool {
+        if self.tests.len() >= IN_FLIGHT_MAX
+            || self.tests.values().any(|(other, _)| *other == session)
+        {
+            return false;
+        }
+        self.last_id += 1;
+        let (id, message) =
+            (PushId(self.last_id), Identity::of_change(AccountId::new(0), Mid::default()));
+        let (author, text) = ("chatty".into(), "This is a test notification.".into());
+        self.outbox.push_back(Push {
+            id,
+            subscription,
+            message,
+            room: None,
+            author,
+            text,
+            time_ms,
+            urgency: Urgency::High,
+            is_test: true,
+        });
+        self.tests.insert(id, (session, request));
+        true
     }
 
     fn finish(&mut self, task: &Task) {
@@ -195,7 +235,7 @@ fn schedule(chat: &mut Chat, node: &mut Node, now: Now, message: Identity, entry
     if is_too_old(node.clock.client_time_ms(now), key) || pushes.messages.contains_key(&message) {
         return;
     }
-    let mut tasks = BTreeSet::new();
+    let (mut tasks, mut paced) = (BTreeSet::new(), Vec::new());
     for account in pushes.interests.candidates(rooms, &entry.event) {
         let delay = rank_delay(node, account);
         let is_flooded = pushes.account_tasks.get(&account) >= Some(&ACCOUNT_TASKS_MAX);
@@ -208,10 +248,17 @@ fn schedule(chat: &mut Chat, node: &mut Node, now: Now, message: Identity, entry
             if since.ms() <= latest_ms || bug!(PushBeforeSubscription) {
                 let task =
                     Task { key, message, account, subscription: subscription.id(), failures: 0 };
-                tasks.insert((now.time + FIRST_DELAY + delay, task));
+                let due = (now.time + FIRST_DELAY + delay, task);
+                if subscription.is_at_google() {
+                    paced.push(due);
+                } else {
+                    tasks.insert(due);
+                }
             }
         }
     }
+    tasks.extend(paced.into_iter().filter(|(_, task)| pacing::admit(chat, task, &entry.event)));
+    let pushes = &mut chat.pushes;
     if tasks.is_empty() {
         return;
     }
@@ -263,6 +310,24 @@ pub(crate) fn on_sent(
     id: PushId,
     outcome: PushOutcome,
 ) {
+    if let Some((session, request)) = chat.pushes.tests.remove(&id) {
+        let reason = match outcome {
+            PushOutcome::Accepted => {
+                return chat.answer(node, session, Item::Done(Plain { request }));
+            }
+            PushOutcome::Gone => {
+                "the push service no longer knows this browser; turn notifications off and on"
+            }
+            PushOutcome::RetryAfter(_) => "the push service is busy; try again later",
+            PushOutcome::Failed => {
+                "the server can't reach the push service; ask the operator to read its log"
+            }
+            PushOutcome::Rejected => {
+                "the push service rejected it; ask the operator to read the server's log"
+            }
+        };
+        return chat.refuse(node, session, refusal(request, Why::Conflict, reason));
+    }
     let Some(task) = chat.pushes.in_flight.remove(&id) else { return };
     let now_ms = node.clock.client_time_ms(now);
     let Task { account, subscription, message, .. } = task;

@@ -65,11 +65,11 @@ fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push
     };
     let room = chat.rooms.name(event.room).map(str::to_owned);
     let (message, time_ms) = (task.message, event.wall_ms);
-    Some(Push { id, subscription, message, room, author, text, time_ms, urgency })
+    Some(Push { id, subscription, message, room, author, text, time_ms, urgency, is_test: false })
 }
 
 /// Whether the user has read the message, or joined the room after it.
-fn is_read(chat: &Chat, task: &Task, keys: &[Key]) -> bool {
+pub(super) fn is_read(chat: &Chat, task: &Task, keys: &[Key]) -> bool {
     let read = chat.marks.read_state(&chat.rooms, (task.account, task.message.room));
     let membership = chat.rooms.membership(task.message.room, task.account);
     let joined = membership.filter(|_| chat.rooms.is_member(task.message.room, task.account));
@@ -90,7 +90,7 @@ fn has_access(chat: &Chat, now_ms: u64, task: &Task) -> bool {
 }
 
 /// How a message notifies a user, if it does. As in the open app, a mention does so even in a muted room.
-fn urgency(chat: &Chat, account: AccountId, message: &Event) -> Option<Urgency> {
+pub(super) fn urgency(chat: &Chat, account: AccountId, message: &Event) -> Option<Urgency> {
     let Settings { settings } = Settings::of(&chat.rooms, account);
     let is_own = message.actor == account && !bug!(PushOwn);
     let is_blocked = settings.contains(&Setting::Ignored(message.actor)) && !bug!(PushBlocked);

@@ -1,7 +1,7 @@
 // Connects the app to notifications: shows them, handles clicks on them, and renews the push subscription.
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { NotificationTarget } from "../service-worker/notification-data";
+import { type NotificationTarget, take_target } from "../service-worker/notification-data";
 import type { Action, Snapshot } from "../types";
 import type { ChatSession } from "./chat-session";
 import { clearNotifications, notify, shouldOfferNotifications } from "./notifications";
@@ -18,11 +18,15 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
 
   useEffect(() => {
     session.act("load_push_key");
+    const open = (target: NotificationTarget | undefined) => {
+      if (target?.message) latestGo.current({ open_message: target.message });
+      else if (target?.go) latestGo.current({ open: target.go });
+    };
     const onMessage = ({ data }: MessageEvent<NotificationTarget | "renew_push">) => {
       if (data === "renew_push") void syncPush(session);
-      else if (data.message) latestGo.current({ open_message: data.message });
-      else if (data.go) latestGo.current({ open: data.go });
+      else void take_target().then(() => open(data));
     };
+    void take_target().then(open);
     // Undefined where there are no service workers. See `service-worker/register.ts`.
     const workers = navigator.serviceWorker as ServiceWorkerContainer | undefined;
     workers?.addEventListener("message", onMessage);

@@ -76,7 +76,7 @@ export class FakeSession implements ChatSession {
   role: Role = "member";
   chat: ChatSummary = { name: null, is_owner: false, can_invite: false };
   guests = true;
-  push: Snapshot["push"] = { key: null, account: "account-bosun", status: "idle" };
+  push: Snapshot["push"] = { key: null, account: "account-bosun", status: "idle", test: "idle" };
   /** The accounts that can't post. */
   readOnly = ["account-radio"];
   /** The names of rooms that the user was just added to. */

@@ -34,12 +34,44 @@ export async function show_notification(
   title: string,
   options: MessageNotification,
 ): Promise<void> {
-  const shown = (await registration.getNotifications({ tag: options.tag }).catch(() => [])).at(-1);
+  const earlier = await registration.getNotifications({ tag: options.tag }).catch(() => []);
+  const shown = earlier.at(-1);
   const shown_ms = (shown?.data as Partial<NotificationData> | null | undefined)?.time_ms ?? -1;
   const is_new = options.data.time_ms > shown_ms;
-  const alert = { renotify: is_new, silent: options.silent === true || !is_new ? true : null };
+  // Safari on a Mac plays a sound only for an explicit `silent: false`.
+  const alert = { renotify: is_new, silent: options.silent === true || !is_new };
   // Pushes can arrive out of order.
   const newer = shown && shown_ms > options.data.time_ms ? shown : undefined;
   const content = newer && { body: newer.body, data: newer.data as unknown };
+  // iOS does not replace a notification by its tag.
+  for (const notification of earlier) notification.close();
   await registration.showNotification(newer?.title ?? title, { ...options, ...alert, ...content });
+}
+
+const TARGET_CACHE = "notification target";
+const TARGET_PATH = "/notification-target";
+/** How long a tab may take to start. */
+const TARGET_MS = 60_000;
+
+/** Stores what a click opens. Where storage is blocked, only a running tab opens it. */
+export async function store_target(target: NotificationTarget): Promise<void> {
+  try {
+    const stored = JSON.stringify({ ...target, until_ms: Date.now() + TARGET_MS });
+    await (await caches.open(TARGET_CACHE)).put(TARGET_PATH, new Response(stored));
+  } catch {
+    // See above.
+  }
+}
+
+/** Removes and returns the target of a recent click. */
+export async function take_target(): Promise<NotificationTarget | undefined> {
+  try {
+    const response = await caches.match(TARGET_PATH, { cacheName: TARGET_CACHE });
+    if (response === undefined) return undefined;
+    const target = (await response.json()) as NotificationTarget & { until_ms: number };
+    await caches.delete(TARGET_CACHE);
+    return target.until_ms > Date.now() ? target : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -1,6 +1,6 @@
 /** The service worker's handlers for Web Push and for clicks on notifications. */
 
-import { type NotificationData, show_notification } from "./notification-data.js";
+import { type NotificationData, show_notification, store_target } from "./notification-data.js";
 
 declare const self: ServiceWorkerGlobalScope;
 
@@ -29,7 +29,16 @@ function show_generic(body: string): Promise<void> {
 /** Shows a pushed message, or a generic notification if the payload is unreadable. */
 export async function show_push(push: PushMessageData | null): Promise<void> {
   try {
-    const { title, body, tag, link, time_ms } = push?.json() as Payload;
+    const payload = push?.json() as Payload | { test: string };
+    if ("test" in payload) {
+      await self.registration.showNotification("chatty", {
+        body: payload.test,
+        silent: false,
+        data: { link: "/" },
+      });
+      return;
+    }
+    const { title, body, tag, link, time_ms } = payload;
     // A tab that runs the previous build can only open conversations.
     const go = tag.startsWith("#") ? { room: tag.slice(1) } : { person: tag.slice(1) };
     const data = { go, message: link, link: `/#${link}`, time_ms };
@@ -48,8 +57,13 @@ export async function open_target({ go, message, link }: NotificationData): Prom
     await self.clients.openWindow(link);
     return;
   }
-  if (go) tab.postMessage({ go, message });
-  await tab.focus();
+  const focused = tab.focus();
+  if (go) {
+    // A tab that is still starting misses the message, and finds the stored target instead.
+    await store_target(message === undefined ? { go } : { go, message });
+    tab.postMessage({ go, message });
+  }
+  await focused;
 }
 
 /** Handles the end of a subscription. Only a tab has a session with which to send a new one to the servers. */

@@ -159,6 +159,11 @@ pub(super) fn fingerprint(certificate: &CertificateDer<'_>) -> String {
     pairs.join(":")
 }
 
+/// Whether a name or IP address can exist on the internet.
+pub(crate) fn is_public_host(host: &str) -> bool {
+    host.contains(['.', ':']) && !is_private(host.trim_matches(['[', ']']))
+}
+
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;

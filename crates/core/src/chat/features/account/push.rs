@@ -250,6 +250,37 @@ impl FeatureHandler for UnsubscribePush {
     }
 }
 
+/// Sends a test notification to the account's subscription with this endpoint. Answered by `Done` once the
+/// push service has accepted it. Later requests may be answered first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TestPush(pub String);
+
+impl Feature for TestPush {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for TestPush {
+    fn cost(&self) -> u64 {
+        5 * cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![endpoint_text(&self.0)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
+        let found =
+            subscriptions(context.rooms(), context.account()).find(|(_, it)| it.endpoint == self.0);
+        let reason = "this browser is not subscribed; turn notifications off and on";
+        let ((_, subscription), now_ms) =
+            (found.ok_or((Why::Unknown, reason.to_owned()))?, context.clock_ms());
+        let is_sent =
+            context.chat.pushes.send_test(context.id, context.request, subscription, now_ms);
+        is_sent.then_some(()).ok_or((Why::Full, "another test is in progress; try again".into()))
+    }
+}
+
 /// Sets whether every message in a room notifies the account, unless the room is muted. Otherwise
 /// only mentions and highlight words do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

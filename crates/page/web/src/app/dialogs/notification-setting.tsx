@@ -35,6 +35,12 @@ export function NotificationSetting({ session, push, explainHomeScreen }: Props)
         toggle={() => void toggle()}
       />
       <p role="status">{isOn ? describePush(push, browserWorks) : describeObstacle()}</p>
+      {isOn && push.status === "done" && (
+        <button disabled={push.test === "pending"} onClick={() => session.act("test_push")}>
+          Send a test notification
+        </button>
+      )}
+      {isOn && push.test !== "idle" && <p role="status">{describeTest(push)}</p>}
     </>
   );
 }
@@ -55,4 +61,10 @@ function describePush({ status }: PushState, browserWorks: boolean): string {
   if (typeof status === "object") return `${limited}: ${status.failed}.`;
   if (!browserWorks) return `${limited}: the browser's push service is unavailable, as in a private window.`;
   return status === "done" ? "Also while chatty is closed." : "Setting up…";
+}
+
+function describeTest({ test }: PushState): string {
+  if (typeof test === "object") return `The test failed: ${test.failed}.`;
+  if (test === "pending") return "Sending…";
+  return "The push service accepted it. If nothing appears, check this device's notification settings.";
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::push::{
-    GetPushKey, NotifyAllRooms, PushKey, SUBSCRIPTIONS_MAX, SetNotifyAll, SubscribePush,
+    GetPushKey, NotifyAllRooms, PushKey, SUBSCRIPTIONS_MAX, SetNotifyAll, SubscribePush, TestPush,
     UnsubscribePush, subscriptions,
 };
 use crate::chat::features::account::settings::Switch;
@@ -144,5 +144,41 @@ fn nothing_is_scheduled_without_a_subscription_and_sending_is_bounded() {
             let now = world.now;
             world.replica.on_push_sent(now, push.id, PushOutcome::Accepted);
         }
+    }
+}
+
+#[test]
+fn unread_conversation_is_thinned_out_for_google_only() {
+    let mut world = enabled();
+    let [(ann, _), (bob, _)] = ["ann", "bob"].map(|nick| world.guest(nick));
+    let mut google = subscribe(0);
+    google.subscription.endpoint = "https://jmt17.google.com/fcm/send/1".into();
+    [google, subscribe(1)].iter().for_each(|it| assert_eq!(refusal(&mut world, bob, it), ""));
+    let mut sent = [Vec::new(), Vec::new()];
+    for n in 0..30 {
+        world.send_message(ann, Target::Nick("bob".into()), 100, "hello");
+        world.pass_ms(10_000);
+        while let Some(push) = world.replica.poll_push() {
+            sent[usize::from(push.subscription.is_at_google())].push(n);
+            world.replica.on_push_sent(world.now, push.id, PushOutcome::Accepted);
+        }
+    }
+    assert_eq!(sent, [Vec::from_iter(0..30), vec![0, 1, 2, 3, 4, 10, 22]]);
+}
+
+#[test]
+fn test_notification_is_answered_with_its_outcome() {
+    let mut world = enabled();
+    let [(ann, _), (bob, _)] = ["ann", "bob"].map(|nick| world.guest(nick));
+    request(&mut world, ann, &subscribe(1));
+    assert!(refusal(&mut world, bob, &TestPush(endpoint(1))).contains("not subscribed"));
+    for (outcome, expected) in
+        [(PushOutcome::Accepted, "done"), (PushOutcome::Rejected, "rejected it")]
+    {
+        assert!(request(&mut world, ann, &TestPush(endpoint(1))).is_empty());
+        let push = world.replica.poll_push().unwrap();
+        world.replica.on_push_sent(world.now, push.id, outcome);
+        world.run_until_idle();
+        assert!(world.transcript(ann).concat().contains(expected));
     }
 }

@@ -11,6 +11,7 @@ use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::password::ChangePassword;
 use crate::chat::features::account::positions::{GetCursor, ReadTime, SaveCursor};
+use crate::chat::features::account::push::TestPush;
 use crate::chat::features::account::push::{
     GetPushKey, SetNotifyAll, SubscribePush, UnsubscribePush,
 };
@@ -204,6 +205,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &SetNotifyAll::new(room, Switch::On)),
         numbered_request(n, &CreateApiToken::new("bot".into())),
         numbered_request(n, &ListApiTokens {}),
+        numbered_request(n, &TestPush(name())),
         numbered_request(n, &FindAuthors::all("nobody")),
         numbered_request(n, &ClearReaction::new(message, "👍".into())),
         numbered_request(n, &RevokeResetLink(Default::default())),
