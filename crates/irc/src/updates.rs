@@ -1,13 +1,14 @@
 //! Shows what happens to users and rooms, apart from messages.
 
 use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::durability::{ChangeStatus, STORED_WARNING};
 use chatty_core::chat::features::members::activity::{RoomEntered, UserChange, UserChanged};
 use chatty_core::chat::features::members::lookup::User;
 use chatty_core::chat::features::room::entry::UserInvited;
 use chatty_core::chat::features::room::modes::{ModeChanged, RoomMode};
 use chatty_core::event::{Body, Event};
 use chatty_core::id::RoomId;
-use chatty_core::session::{ClosedWhy, Fact, Item, RoomClosed};
+use chatty_core::session::{ClosedWhy, Fact, Item, Level, RoomClosed};
 
 use crate::capabilities::Cap;
 use crate::client::{Client, away_text};
@@ -39,6 +40,10 @@ impl Client {
             match &mut self.own_modes {
                 Some(changes) if by.0 == self.account => changes.push((room, mode)),
                 _ => self.show_modes(by.0, &by.1, login(by.0), room, &[mode]),
+            }
+        } else if let Some(status) = ChangeStatus::read(update) {
+            if status.level == Some(Level::Stored) {
+                self.out.send(&self.server_line("NOTICE").param(self.nick()).text(STORED_WARNING));
             }
         } else if let Some(invited) = UserInvited::read(update) {
             self.on_invited(&invited, login(invited.by.0));

@@ -18,7 +18,7 @@ use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFi
 use crate::chat::features::timeline::read_messages::ReadMessages;
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::search::Search;
-use crate::chat::features::{Feature as _, cost};
+use crate::chat::features::{Close, Feature as _, LegacyRequest as _, Open, cost};
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
 use crate::chat::sessions::{OpenRoom, Session, Sessions};
 use crate::node::Node;
@@ -27,7 +27,9 @@ use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::{Attach, Direct, Request, Why};
 
 /// The features that an API token can use.
-const FEATURES: [u16; 10] = [
+const FEATURES: [u16; 12] = [
+    Open::NUMBER,
+    Close::NUMBER,
     FindRoom::NUMBER,
     ReadMessages::NUMBER,
     Search::NUMBER,

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use chatty_core::chat::features::account::api_tokens::API_TOKEN_PREFIX;
+use chatty_core::chat::features::durability::ChangeStatus;
 use chatty_core::chat::features::room::naming::FindRoom;
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use chatty_core::chat::features::{Feature, Tell, Who};
@@ -11,7 +12,8 @@ use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId};
 use chatty_core::replica::Replica;
 use chatty_core::session::{
-    Attach, CLIENT_MINOR, Direct, Item, Line, Page, Request, RoomInfo, Target, Welcome, Why, by_id,
+    Attach, CLIENT_MINOR, Direct, Item, Level, Line, Page, Request, RoomInfo, Target, Welcome, Why,
+    by_id,
 };
 use chatty_core::types::message::MessageRef;
 use chatty_core::types::vector::Vector;
@@ -163,6 +165,26 @@ impl Call {
     pub(super) async fn feature(&mut self, feature: impl Feature) -> Result<Vec<Item>, Rejection> {
         let mid = self.new_mid()?;
         in_time(self.session.call_feature(mid, &feature)).await
+    }
+
+    /// Makes a change, and waits until it is replicated or overdue.
+    pub(super) async fn change(&mut self, feature: impl Feature) -> Result<Level, ApiError> {
+        let items = self.feature(feature).await?;
+        Ok(self.level_after(items).await)
+    }
+
+    /// Waits for the level of the change that has these items as its response.
+    pub(super) async fn level_after(&mut self, mut items: Vec<Item>) -> Level {
+        loop {
+            let Some(status) = updates::<ChangeStatus>(&items).last() else {
+                return Level::Replicated;
+            };
+            if let Some(level) = status.level {
+                return level;
+            }
+            let Ok(item) = in_time(self.session.next()).await else { return Level::Stored };
+            items.push(item);
+        }
     }
 
     /// Looks up a room. A hidden one gets the same error as a missing one.

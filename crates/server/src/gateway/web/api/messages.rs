@@ -176,29 +176,30 @@ pub(super) async fn edit(
     mut call: Call,
     query: MessageQuery,
     Json(Edit { text }): Json<Edit>,
-) -> Result<(), ApiError> {
+) -> Result<Level, ApiError> {
     check_text(&text).map_err(ApiError::invalid)?;
     let (_, message, _) = call.message(query.author).await?;
-    call.feature(EditMessage::new(message, text)).await?;
-    Ok(())
+    call.change(EditMessage::new(message, text)).await
 }
 
-pub(super) async fn delete(mut call: Call, query: MessageQuery, (): ()) -> Result<(), ApiError> {
+pub(super) async fn delete(mut call: Call, query: MessageQuery, (): ()) -> Result<Level, ApiError> {
     let (_, message, _) = call.message(query.author).await?;
-    call.feature(DeleteMessage::new(message)).await?;
-    Ok(())
+    call.change(DeleteMessage::new(message)).await
 }
 
-async fn react(mut call: Call, query: MessageQuery, add: bool) -> Result<(), ApiError> {
+async fn react(mut call: Call, query: MessageQuery, add: bool) -> Result<Level, ApiError> {
     let emoji = call.path_value("emoji");
     let reason = "that is not an emoji; put the emoji itself in the path, percent-encoded";
     check_emoji(&emoji).map_err(|_| ApiError::not_found("no-such-emoji", reason))?;
     let (_, message, _) = call.message(query.author).await?;
-    call.feature(React::new(message, emoji, add)).await?;
-    Ok(())
+    call.change(React::new(message, emoji, add)).await
 }
 
-pub(super) async fn add_reaction(call: Call, query: MessageQuery, (): ()) -> Result<(), ApiError> {
+pub(super) async fn add_reaction(
+    call: Call,
+    query: MessageQuery,
+    (): (),
+) -> Result<Level, ApiError> {
     react(call, query, true).await
 }
 
@@ -206,6 +207,6 @@ pub(super) async fn remove_reaction(
     call: Call,
     query: MessageQuery,
     (): (),
-) -> Result<(), ApiError> {
+) -> Result<Level, ApiError> {
     react(call, query, false).await
 }

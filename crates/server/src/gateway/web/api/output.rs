@@ -1,6 +1,8 @@
 //! Successful responses.
 
+use chatty_core::session::Level;
 use hyper::StatusCode;
+use hyper::header::HeaderName;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -17,13 +19,18 @@ pub(super) trait Output: 'static {
     fn into_response(self) -> StreamedResponse;
 }
 
-impl Output for () {
+/// A change, and how durable it is.
+impl Output for Level {
     fn describe(_: &mut SchemaGenerator) -> Value {
-        json!({"204": {"description": "Done."}})
+        let level = json!({"description": "`stored` if the change is on one server only.", "schema": {"type": "string", "enum": ["stored", "replicated"]}});
+        json!({"204": {"description": "Done.", "headers": {"Chatty-Level": level}}})
     }
 
     fn into_response(self) -> StreamedResponse {
-        streamed(empty(StatusCode::NO_CONTENT))
+        let mut response = empty(StatusCode::NO_CONTENT);
+        let level = if self == Self::Stored { "stored" } else { "replicated" };
+        assets::set_header(&mut response, HeaderName::from_static("chatty-level"), level);
+        streamed(response)
     }
 }
 

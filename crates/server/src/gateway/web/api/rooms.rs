@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use chatty_core::chat::features::LegacyRequest as _;
 use chatty_core::chat::features::{Close, ListRooms, Open, Who};
+use chatty_core::session::Level;
 use chatty_core::session::{CloseMode, Item, Mode, RoomInfo, Why, by_id};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -94,13 +96,16 @@ async fn room(call: &mut Call) -> Result<String, ApiError> {
     Ok(by_id(room.id, &room.name))
 }
 
-pub(super) async fn join(mut call: Call, _: NoQuery, (): ()) -> Result<(), ApiError> {
+pub(super) async fn join(mut call: Call, _: NoQuery, (): ()) -> Result<Level, ApiError> {
     let room = room(&mut call).await?;
-    call.request(|request| Open { request, room, last: 0, mode: Mode::Join }.into()).await?;
-    Ok(())
+    let mid = call.new_mid()?;
+    let items = call
+        .request(|request| Open { request, room, last: 0, mode: Mode::Join }.with_mid(request, mid))
+        .await?;
+    Ok(call.level_after(items).await)
 }
 
-pub(super) async fn leave(mut call: Call, _: NoQuery, (): ()) -> Result<(), ApiError> {
+pub(super) async fn leave(mut call: Call, _: NoQuery, (): ()) -> Result<Level, ApiError> {
     let room = room(&mut call).await?;
     match call.request(|request| Close { request, room, mode: CloseMode::Leave }.into()).await {
         Err(rejection) if rejection.cause != Why::NotIn => Err(rejection.into()),
