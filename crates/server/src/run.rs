@@ -29,6 +29,7 @@ use crate::gateway::{IrcGateway, Sessions, Transfers, quic, web};
 use crate::identity::authority;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::credentials;
+use crate::identity::new_keys;
 use crate::identity::owner_link::OwnerLinks;
 use crate::import::ImportService;
 use crate::links::peer_retention;
@@ -280,6 +281,7 @@ impl RunningServer {
         let mut sources = JoinSet::new();
         sources.spawn(dial_all(endpoint.clone(), greeter.clone(), rng));
         sources.spawn(peer_retention::restore(&config.data, &mut replica, inbox_sender.clone()));
+        sources.spawn(new_keys::record(config.data.clone(), inbox_sender.clone()));
         let sessions_max = config.limits.sessions;
         let sessions = Sessions::new(
             inbox_sender.clone(),

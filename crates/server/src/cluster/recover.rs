@@ -18,6 +18,7 @@ use super::{Address, Outcome, public_name, server_name, service};
 use crate::config::{self, Config};
 use crate::control::{self, ControlError, OnTimeout, RosterCommand};
 use crate::identity::credentials::token_key_text;
+use crate::identity::new_keys;
 use crate::init::Layout;
 use crate::store::roster_file;
 use crate::system::console::{print_err, print_out};
@@ -201,7 +202,10 @@ fn replace_keys(
         token_key: token_key_text(cluster, &random::hex_key()?),
         replaces: None,
     };
-    refounding.write(&config.file, &config.data, fill)
+    refounding.write(&config.file, &config.data, || {
+        fill()?;
+        Ok(new_keys::note(&config.data)?)
+    })
 }
 
 /// Starts the server and prints its links, unless something else is in charge of running it.

@@ -4,3 +4,4 @@ pub(crate) mod authority;
 pub(crate) mod certificate;
 pub mod credentials;
 pub(crate) mod owner_link;
+pub(crate) mod new_keys;
