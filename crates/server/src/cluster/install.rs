@@ -74,7 +74,11 @@ fn sections(grant: &Grant, address: &Address) -> Sections {
     if let Some(port) = settings.web_port {
         let listen = std::net::SocketAddr::new(address.listen().ip(), port);
         let host = grant.view.roster.public_name.as_ref().unwrap_or(&address.host);
-        let port = if port == HTTPS_PORT { String::new() } else { format!(":{port}") };
+        let port = if port == HTTPS_PORT || settings.is_forwarded {
+            String::new()
+        } else {
+            format!(":{port}")
+        };
         web.insert("listen".into(), Value::Array(vec![listen.to_string().into()]));
         web.insert("address".into(), format!("https://{host}{port}").into());
     }

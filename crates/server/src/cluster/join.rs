@@ -120,6 +120,7 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
         ));
     }
     let summary = control::roster(&config, RosterCommand::AwaitReady, |line| print_err(line))?;
+    members::print_web_advice(&config)?;
     Ok(print_out(format!("{} has joined at {}. {summary}", config.name, config.address()))?)
 }
 

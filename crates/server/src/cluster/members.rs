@@ -6,8 +6,9 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
 use super::{Address, Outcome, service};
-use crate::config::{self, Config};
+use crate::config::{self, Config, Https};
 use crate::control::{self, ControlError, RosterCommand};
+use crate::gateway::web::is_public_host;
 use crate::identity::{authority, owner_link};
 use crate::store::roster_file;
 use crate::system::console::{print_err, print_out};
@@ -28,6 +29,34 @@ pub(crate) fn url(config: &Config) -> Outcome<String> {
         Some(stored) => owner_link::cluster_url(&stored.view, authority),
         None => owner_link::url(&config.servers, authority),
     })
+}
+
+/// Says what browsers need in order to fail over to a new server.
+pub(super) fn print_web_advice(config: &Config) -> Outcome {
+    let (name, Address { host, .. }) = (&config.name, config.address().parse()?);
+    let public = roster_file::read(&config.data)?.and_then(|it| it.view.roster.public_name.clone());
+    if let Some(public) = &public {
+        print_err(format!(
+            "Add this machine's address to the DNS name {public}, if it is not there yet."
+        ));
+    }
+    let is_covered = !is_public_host(&host)
+        || config.servers.len() == 1
+        || public.as_ref().is_some_and(|public| host.ends_with(&format!(".{public}")));
+    match &config.web.https {
+        Some(Https::Acme(_)) if !is_public_host(&host) => print_err(format!(
+            "warning: a public authority does not certify {host}, so browsers cannot fail over to {name} \
+             quickly. Give this machine its own DNS name, and run `chatty-server set-address {name} NAME`."
+        )),
+        Some(Https::Acme(_)) => print_err(format!(
+            "Browsers fail over to {host}, so its TCP port 443 must lead to this machine."
+        )),
+        Some(Https::Private) if !is_covered => print_err(format!(
+            "Devices must install the root certificate again to fail over to {host}."
+        )),
+        _ => {}
+    }
+    Ok(())
 }
 
 fn execute(config: &Config, command: RosterCommand) -> Result<String, ControlError> {

@@ -112,7 +112,7 @@ fn check_same(new: &New, config: &Config) -> Outcome {
 
 /// The cluster-wide settings that the arguments ask for.
 pub(super) fn settings(new: &New) -> Outcome<Settings> {
-    let mut settings = Settings::default();
+    let mut settings = Settings { is_forwarded: new.acme, ..Settings::default() };
     if let Some(guests) = &new.guests {
         settings.top.insert("guests".into(), guests.clone().into());
         settings.web.insert("guests".into(), guests.clone().into());
@@ -190,6 +190,7 @@ fn root_fingerprint(config: &Config) -> Option<String> {
 pub(super) fn print_links(home: &Home, config: &Config) -> Outcome {
     let mut text =
         format!("\nThe cluster's URL, for terminal clients:\n  {}\n", members::url(config)?);
+    members::print_web_advice(config)?;
     let web = &config.web;
     if let Some(address) = web.address.as_ref().filter(|_| web.https == Some(Https::Private)) {
         let plain = address.replacen("https://", "", 1);

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use serde::{Deserialize, Serialize};
 use toml::Table;
 
-use crate::config::{self, Config, GuestPolicy};
+use crate::config::{self, Config, GuestPolicy, Https};
 use crate::system::files;
 
 /// The keys of `[web]` that are the same on all servers.
@@ -24,6 +24,9 @@ pub(crate) struct Settings {
     pub(crate) push: Table,
     /// The port for HTTPS, if servers get their own certificates.
     pub(crate) web_port: Option<u16>,
+    /// Whether browsers use port 443 whatever `web_port` is, because it is forwarded for ACME.
+    #[serde(default)]
+    pub(crate) is_forwarded: bool,
     /// The contents of the file `acme_authority`.
     pub(crate) acme_authority: Option<String>,
     /// The admitting server's IRC gateway, if it has a TCP listener.
@@ -87,6 +90,13 @@ impl Settings {
         web.retain(|key, _| SHARED_WEB_KEYS.contains(&key));
         Ok(Self {
             web_port: web_port.filter(|_| web.contains_key("https")),
+            is_forwarded: matches!(config.web.https, Some(Https::Acme(_)))
+                && config
+                    .web
+                    .address
+                    .as_deref()
+                    .and_then(|it| it.rsplit_once(':'))
+                    .is_some_and(|(_, port)| port.parse::<u16>().is_err()),
             acme_authority: authority.transpose()?,
             irc: IrcSettings::of(config),
             top,

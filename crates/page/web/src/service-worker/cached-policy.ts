@@ -10,7 +10,8 @@ const ORIGIN = /^https?:\/\/[\w.:[\]-]+$/;
 
 /** Returns the policy with these origins allowed for connections, images and media. */
 export function with_origins(policy: string, origins: string[]): string {
-  const http = origins.filter((origin) => ORIGIN.test(origin));
+  // A policy can't name an IPv6 address.
+  const http = origins.filter((origin) => ORIGIN.test(origin)).map((origin) => origin.replace(/\[.*\]/, "*"));
   const all = http.flatMap((origin) => [origin, origin.replace("http", "ws")]);
   return policy.replace(/(connect|img|media)-src[^;]*/g, (old, kind) =>
     [...new Set([...old.split(" "), ...(kind === "connect" ? all : http)])].join(" "),

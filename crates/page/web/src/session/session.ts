@@ -40,6 +40,8 @@ export type LoginReason = "locked" | "deleted" | "refused" | "name_taken";
  * takes seconds, and failover is impossible without them.
  */
 const PAGES_MS = 5000;
+/** How long a tab tries the servers that it started with, before it reloads to reach newer ones. */
+const RELOAD_MS = 5000;
 /**
  * After this long, the session starts without storage. A slow phone takes seconds after waking up, and giving up too
  * early would give its user a new account.
@@ -71,6 +73,10 @@ export class Session {
   #new_pages: string[] | undefined;
   /** Whether the next connection is not the first, so that the cluster may have changed. */
   #was_connected = false;
+  /** Whether the servers share a name, through which new ones can usually be reached without a reload. */
+  #shares_name = false;
+  /** Runs from the first attempt to connect until one succeeds. */
+  #reload_timer: ReturnType<typeof setTimeout> | undefined;
   #sign_in: SignIn = {};
   #timer: ReturnType<typeof setTimeout> | undefined;
   #is_drawing = false;
@@ -85,6 +91,8 @@ export class Session {
         connected: (conn, page) => {
           if (this.#was_connected || page !== tab.origin) void this.#learn_pages(page);
           this.#was_connected = true;
+          clearTimeout(this.#reload_timer);
+          this.#reload_timer = undefined;
           this.#page = page;
           this.#drive((machine, now) => {
             machine.connected(now, conn);
@@ -94,7 +102,7 @@ export class Session {
           this.#drive((machine, now) => {
             machine.disconnected(now, conn, reason);
           });
-          void this.#reload_for_new_pages();
+          if (!this.#shares_name) void this.#reload_for_new_pages();
         },
         message: (conn, bytes) => {
           this.#drive((machine, now) => {
@@ -295,7 +303,13 @@ export class Session {
     try {
       const signal = AbortSignal.timeout(PAGES_MS);
       const response = await this.#env.fetch(`${from}/cluster.json`, { signal });
-      const { pages, guests } = (await response.json()) as { pages: string[]; guests?: string };
+      const {
+        pages: origins,
+        direct = [],
+        guests,
+      } = (await response.json()) as { pages: string[]; direct?: string[]; guests?: string };
+      const pages = [...origins, ...direct];
+      this.#shares_name = direct.length > 0;
       if (from === this.#env.origin) this.#allows_guests = guests !== "no";
       this.#store?.save_pages(pages);
       return pages;
@@ -359,6 +373,8 @@ export class Session {
     switch (step[0]) {
       case "dial":
         this.#connections.dial(step[1], step[2]);
+        if (this.#new_pages !== undefined)
+          this.#reload_timer ??= setTimeout(() => void this.#reload_for_new_pages(), RELOAD_MS);
         break;
       case "send":
         this.#connections.send(step[1], step[2]);

@@ -2,22 +2,24 @@
 
 use std::error::Error;
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use instant_acme::{
-    Account, AccountCredentials, AuthorizationStatus, ChallengeType, Identifier, NewAccount,
-    NewOrder, Order, OrderStatus, RetryPolicy,
+    Account, AccountCredentials, AuthorizationStatus, CertificateIdentifier, ChallengeType,
+    Identifier, NewAccount, NewOrder, Order, OrderStatus, RetryPolicy,
 };
 use rcgen::{CertificateParams, CustomExtension, DistinguishedName, KeyPair};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
+use super::renewal::Advice;
+use super::tls::chain;
 use crate::config::Acme;
 use crate::system::state_file::StateFile;
 
-/// The file of this server's account.
-const ACCOUNT_FILE: &str = "acme-account.key";
+/// The only profile in which Let's Encrypt certifies IP addresses.
+const ADDRESS_PROFILE: &str = "shortlived";
 /// The timeout for a whole order.
 const ORDER_LIMIT: Duration = Duration::from_mins(5);
 /// How long to wait for the linked servers to take the challenge. A silent one is probably down.
@@ -44,6 +46,8 @@ pub(super) struct AcmeOrder {
     pub(super) authority: Acme,
     /// The data folder.
     pub(super) data: PathBuf,
+    /// The file of the account in it.
+    pub(super) account_file: &'static str,
     /// The DNS name or IP address to certify.
     pub(super) host: String,
     pub(super) challenges: mpsc::Sender<ChallengeRequest>,
@@ -59,13 +63,41 @@ impl AcmeOrder {
         placed.map_err(|_| "the authority did not answer in time")?.map_err(|it| describe(&*it))
     }
 
+    /// Asks when to renew a certificate. `None` if the authority does not say.
+    pub(super) async fn renewal_advice(self, pem: String) -> Option<Advice> {
+        let request = async {
+            let leaf = chain(&pem)?.swap_remove(0);
+            let (mut file, stored) = StateFile::open(&self.data, self.account_file);
+            let account = self.account(&mut file, stored).await?;
+            let (info, wait) =
+                account.renewal_info(&CertificateIdentifier::try_from(&leaf)?).await?;
+            let (start, end) = (
+                SystemTime::from(info.suggested_window.start),
+                SystemTime::from(info.suggested_window.end),
+            );
+            // The point in the window is arbitrary, but the same on all servers that share the certificate.
+            let step = end.duration_since(start)? / 256;
+            Ok::<_, Failure>((start + step * blake3::hash(&leaf).as_bytes()[0].into(), wait))
+        };
+        let advice = timeout(ORDER_LIMIT, request).await.ok()?;
+        advice
+            .inspect_err(|error| tracing::debug!("no advice on renewing the certificate: {error}"))
+            .ok()
+    }
+
     async fn order(&self) -> Result<(String, String), Failure> {
         let host = &self.host;
         let identifiers =
             [host.parse().map_or_else(|_| Identifier::Dns(host.clone()), Identifier::Ip)];
-        let wanted = NewOrder::new(&identifiers);
-        let (mut file, stored) = StateFile::open(&self.data, ACCOUNT_FILE);
-        let mut order = match self.account(&mut file, stored).await?.new_order(&wanted).await {
+        let mut wanted = NewOrder::new(&identifiers);
+        let (mut file, stored) = StateFile::open(&self.data, self.account_file);
+        let account = self.account(&mut file, stored).await?;
+        if matches!(identifiers, [Identifier::Ip(_)])
+            && account.profiles().any(|it| it.name == ADDRESS_PROFILE)
+        {
+            wanted = wanted.profile(ADDRESS_PROFILE);
+        }
+        let mut order = match account.new_order(&wanted).await {
             Err(error) if is_unknown_account(&error) => {
                 self.account(&mut file, None).await?.new_order(&wanted).await?
             }

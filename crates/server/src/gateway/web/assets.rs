@@ -165,8 +165,14 @@ pub(super) fn set_header<B>(answer: &mut Response<B>, name: HeaderName, value: &
 /// The Content Security Policy: load code only from this server, and connect to and show files from
 /// only the cluster's servers. Previews of files that are being uploaded are `blob:` URLs.
 pub(super) fn policy(pages: &[String]) -> HeaderValue {
+    // A policy can't name an IPv6 address, so any host is allowed on that port.
+    let source = |page: &String| match (page.split_once('['), page.split_once(']')) {
+        (Some((scheme, _)), Some((_, port))) => format!("{scheme}*{port}"),
+        _ => page.clone(),
+    };
+    let pages = Vec::from_iter(pages.iter().map(source));
     let mut connect = String::from("'self'");
-    for page in pages {
+    for page in &pages {
         // `http` and `ws`, `https` and `wss`.
         connect.push_str(&format!(" {page} {}", page.replacen("http", "ws", 1)));
     }
@@ -277,5 +283,13 @@ mod tests {
             assert!(policy.contains(&files), "{policy}");
         }
         assert!(policy.starts_with("default-src 'none';") && !policy.contains("unsafe-inline"));
+    }
+
+    #[test]
+    fn policy_allows_an_ipv6_address_by_its_port() {
+        let policy = policy(&["https://[fd00::1]:8443".to_owned()]);
+        assert!(
+            policy.to_str().unwrap().contains("connect-src 'self' https://*:8443 wss://*:8443;")
+        );
     }
 }

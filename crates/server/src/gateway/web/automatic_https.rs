@@ -21,9 +21,10 @@ use super::acme::{AcmeOrder, Challenge, ChallengeRequest, challenge_certificate}
 use super::credential::{Credential, is_due};
 use super::election::{self, Backoff, Candidate};
 use super::private_root;
+use super::renewal::RenewalAdvice;
 use super::site::{SiteWatch, origin_host};
 use super::tls::{Certificates, chain};
-use crate::config::{Config, Https};
+use crate::config::{Acme, Config, Https};
 use crate::links::{Announced, Announcements, Topic};
 use crate::runtime::cluster_state::ClusterWatch;
 use crate::system::files;
@@ -32,6 +33,8 @@ use crate::system::wall_clock::unix_ms;
 
 /// The file of the certificate from an ACME authority. A removed server deletes all `.key` files.
 const ACME_FILE: &str = "web-certificate.key";
+/// The same for the direct origin.
+const DIRECT_FILE: &str = "web-direct-certificate.key";
 /// The file of the private root.
 const ROOT_FILE: &str = "web-root.key";
 /// How often the clock is compared with the certificate.
@@ -58,11 +61,22 @@ struct Status {
     error: Option<String>,
 }
 
+/// Which origin a task certifies.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Scope {
+    /// The one that users open. With a private root, this task also certifies the direct one.
+    Main,
+    /// The direct origin, for which each server places its own orders.
+    Direct,
+}
+
 /// The task that keeps the certificate current.
 pub(super) struct AutomaticHttps {
     name: Slot,
     data: PathBuf,
     mode: Https,
+    scope: Scope,
+    renewal: RenewalAdvice,
     /// The cluster's authority. A credential from another cluster or from before new keys is dropped.
     authority: Fingerprint,
     cluster: ClusterWatch,
@@ -93,6 +107,7 @@ impl AutomaticHttps {
     /// if `https` is not set.
     pub(super) fn new(
         config: &Config,
+        scope: Scope,
         authority: Fingerprint,
         cluster: ClusterWatch,
         site: SiteWatch,
@@ -100,18 +115,27 @@ impl AutomaticHttps {
         certificates: Certificates,
     ) -> Option<Self> {
         let mode = config.web.https.clone()?;
-        let name = if mode == Https::Private { ROOT_FILE } else { ACME_FILE };
+        let (name, announcements, wait) = match (scope, &mode) {
+            (Scope::Main, Https::Private) => (ROOT_FILE, announcements, STARTUP_WAIT),
+            (Scope::Main, Https::Acme(_)) => (ACME_FILE, announcements, STARTUP_WAIT),
+            (Scope::Direct, Https::Private) => return None,
+            (Scope::Direct, Https::Acme(_)) => {
+                (DIRECT_FILE, Announcements::default(), Duration::ZERO)
+            }
+        };
         let (file, credential) = StateFile::open(&config.data, name);
         let mut this = Self {
             name: config.name.clone(),
             data: config.data.clone(),
             mode,
+            scope,
+            renewal: RenewalAdvice::default(),
             authority,
             cluster,
             site,
             announcements,
             certificates,
-            wait_until: Instant::now() + STARTUP_WAIT,
+            wait_until: Instant::now() + wait,
             host: String::new(),
             subject: String::new(),
             credential: credential.filter(Credential::is_intact),
@@ -151,6 +175,9 @@ impl AutomaticHttps {
 
     fn step(&mut self) {
         self.follow_site();
+        if self.host.is_empty() {
+            return self.certificates.set_https_error(None);
+        }
         let linked = self.announcements.read::<Status>(Topic::WebCertificate);
         let peers: Vec<(&Slot, &Status)> = linked
             .iter()
@@ -162,7 +189,8 @@ impl AutomaticHttps {
         }
         let has_waited = self.has_waited_for(&linked);
         let validity = self.credential.as_ref().and_then(Credential::validity);
-        if validity.is_some_and(|validity| !is_due(validity, SystemTime::now())) {
+        let is_advised = self.is_renewal_advised();
+        if validity.is_some_and(|validity| !is_due(validity, SystemTime::now())) && !is_advised {
             (self.backoff, self.error) = (Backoff::default(), None);
         } else if self.is_own_turn(&peers) && has_waited {
             self.obtain();
@@ -189,9 +217,37 @@ impl AutomaticHttps {
         self.announcements.publish(Topic::WebCertificate, &status);
     }
 
+    fn is_renewal_advised(&mut self) -> bool {
+        let (Https::Acme(authority), Some(credential)) = (&self.mode, &self.credential) else {
+            return false;
+        };
+        let client = self.acme_order(authority);
+        self.renewal.is_due(client, &credential.chain)
+    }
+
+    fn acme_order(&self, authority: &Acme) -> AcmeOrder {
+        // The two tasks run at the same time, so they don't share a file.
+        let account_file = match self.scope {
+            Scope::Main => "acme-account.key",
+            Scope::Direct => "acme-direct-account.key",
+        };
+        AcmeOrder {
+            authority: authority.clone(),
+            data: self.data.clone(),
+            account_file,
+            host: self.host.clone(),
+            challenges: self.requests.0.clone(),
+        }
+    }
+
     /// Starts over if the server needs a certificate for another name.
     fn follow_site(&mut self) {
-        self.host = bare(origin_host(self.site.borrow().origin.as_deref().unwrap_or_default()));
+        let site = self.site.borrow().clone();
+        let origin = if self.scope == Scope::Main { &site.origin } else { &site.direct };
+        self.host = bare(origin_host(origin.as_deref().unwrap_or_default()));
+        if self.scope == Scope::Direct {
+            self.certificates = self.certificates.direct(&self.host);
+        }
         let subject = match &self.mode {
             Https::Acme(acme) => format!("{} {} {}", self.authority, self.host, acme.directory),
             Https::Private => root_subject(self.authority),
@@ -265,12 +321,7 @@ impl AutomaticHttps {
                     self.host,
                     authority.directory
                 );
-                let order = AcmeOrder {
-                    authority: authority.clone(),
-                    data: self.data.clone(),
-                    host: self.host.clone(),
-                    challenges: self.requests.0.clone(),
-                };
+                let order = self.acme_order(authority);
                 self.order.spawn(order.place());
             }
             Https::Private => {
@@ -315,24 +366,36 @@ impl AutomaticHttps {
         let mut hosts = vec![self.host.clone()];
         let now = SystemTime::now();
         let is_root = self.mode == Https::Private;
+        let mut direct = None;
         if is_root {
-            if !private_root::covers(credential, &self.host) {
-                *credential = private_root::extend(credential, &self.host)?;
-                let host = &self.host;
-                tracing::warn!("devices must install the root certificate again to use {host}");
-            }
             // Any other name would make devices with an earlier root reject the whole certificate.
-            let own = bare(&self.site.borrow().host);
-            hosts.extend(Some(own).filter(|it| *it != self.host && private_root::is_private(it)));
+            let site = self.site.borrow().clone();
+            let own = bare(&site.host);
+            if private_root::is_private(&own) {
+                hosts.extend(Some(own).filter(|it| *it != self.host));
+            } else if site.direct.is_some() {
+                direct = Some(own);
+            }
+            for host in direct.iter().chain([&self.host]) {
+                if !private_root::covers(credential, host) {
+                    *credential = private_root::extend(credential, host)?;
+                    tracing::warn!("devices must install the root certificate again to use {host}");
+                }
+            }
         }
         let is_outdated = |it| is_due(it, now) || now < it.not_before();
         let needs_reissue = is_root && self.certificates.validity().is_none_or(is_outdated);
-        let source = (credential.chain.clone(), hosts);
+        let source = (credential.chain.clone(), [&hosts, direct.as_slice()].concat());
         if self.installed.as_ref() == Some(&source) && !needs_reissue {
             return Ok(());
         }
         if is_root {
-            let issued = private_root::issue(credential, &source.1, now);
+            if let Some(host) = &direct {
+                let (leaf, key) = private_root::issue(credential, direct.as_slice(), now)
+                    .map_err(|error| error.to_string())?;
+                self.certificates.direct(host).set_for_browsers(&leaf, &key, None)?;
+            }
+            let issued = private_root::issue(credential, &hosts, now);
             let (leaf, key) = issued.map_err(|error| error.to_string())?;
             let root = chain(&credential.chain)?.swap_remove(0);
             let fingerprint = private_root::fingerprint(&root);

@@ -28,6 +28,9 @@ struct Record {
     disk: ServerId,
     /// `None` if it does not serve the web app.
     origin: Option<String>,
+    /// The origin that leads to it alone, if it shares the other one.
+    #[serde(default)]
+    direct: Option<String>,
     /// The last day on which it was seen in the roster, counted from 1970.
     member_on: u64,
 }
@@ -37,8 +40,19 @@ impl KnownOrigins {
     pub(super) fn set(&mut self, disk: ServerId, origin: Option<String>) {
         match self.servers.iter_mut().find(|known| known.disk == disk) {
             Some(known) => known.origin = origin,
-            None => self.servers.push(Record { disk, origin, member_on: 0 }),
+            None => self.servers.push(Record { disk, origin, direct: None, member_on: 0 }),
         }
+    }
+
+    /// Adds a server's direct origin, after [`Self::set`].
+    pub(super) fn set_direct(&mut self, disk: ServerId, direct: Option<String>) {
+        if let Some(known) = self.servers.iter_mut().find(|known| known.disk == disk) {
+            known.direct = direct;
+        }
+    }
+
+    pub(super) fn direct_of(&self, disk: ServerId) -> Option<String> {
+        self.servers.iter().find(|known| known.disk == disk)?.direct.clone()
     }
 
     /// Adds what a linked server knows. Only a server itself can correct its origin.
@@ -46,7 +60,9 @@ impl KnownOrigins {
         // Origins end up in a response header.
         let is_valid = |origin: &String| parse_origin(origin).as_ref() == Ok(origin);
         let records = peer.document.into_iter().flat_map(|known| known.servers).take(RECORDS_MAX);
-        for record in records.filter(|record| record.origin.as_ref().is_none_or(is_valid)) {
+        for record in
+            records.filter(|record| record.origin.iter().chain(&record.direct).all(is_valid))
+        {
             let Some(known) = self.servers.iter_mut().find(|known| known.disk == record.disk)
             else {
                 self.servers.push(record);
@@ -54,7 +70,7 @@ impl KnownOrigins {
             };
             known.member_on = known.member_on.max(record.member_on);
             if record.disk == peer.disk {
-                known.origin = record.origin;
+                (known.origin, known.direct) = (record.origin, record.direct);
             }
         }
     }
@@ -75,7 +91,10 @@ impl KnownOrigins {
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = &str> {
-        self.servers.iter().filter_map(|known| known.origin.as_deref())
+        self.servers
+            .iter()
+            .flat_map(|known| [&known.origin, &known.direct])
+            .filter_map(Option::as_deref)
     }
 }
 

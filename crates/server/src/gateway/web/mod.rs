@@ -30,6 +30,7 @@ mod automatic_https;
 mod credential;
 mod election;
 mod acme;
+mod renewal;
 mod private_root;
 mod root_page;
 
@@ -61,7 +62,7 @@ use crate::monitoring::Monitor;
 use crate::runtime::cluster_state::ClusterWatch;
 use crate::runtime::inbox::InboxSender;
 use assets::Assets;
-use automatic_https::AutomaticHttps;
+use automatic_https::{AutomaticHttps, Scope};
 use dashboard::Dashboard;
 use dashboard_token::DashboardTokens;
 use files::RequestLimiter;
@@ -166,12 +167,23 @@ impl WebGateway {
         let site = updater.watch();
         tasks.spawn(updater.run(announcements.clone()));
         let certificates = Certificates::new(config.web.certificate.clone(), credentials);
-        let https = authority.and_then(|authority| {
-            let (site, certificates) = (site.clone(), certificates.clone());
-            AutomaticHttps::new(config, authority, cluster, site, announcements, certificates)
-        });
-        if let Some(https) = https {
-            tasks.spawn(https.run());
+        for scope in [Scope::Main, Scope::Direct] {
+            let https = authority.and_then(|authority| {
+                let (cluster, site, certificates) =
+                    (cluster.clone(), site.clone(), certificates.clone());
+                AutomaticHttps::new(
+                    config,
+                    scope,
+                    authority,
+                    cluster,
+                    site,
+                    announcements.clone(),
+                    certificates,
+                )
+            });
+            if let Some(https) = https {
+                tasks.spawn(https.run());
+            }
         }
         Self(Arc::new(Inner {
             name: config.name.clone(),

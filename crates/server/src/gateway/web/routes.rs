@@ -34,6 +34,9 @@ const HEAD_BYTES_MAX: usize = 16 << 10;
 struct Cluster<'a> {
     name: &'a str,
     pages: Vec<&'a str>,
+    /// The origins that each lead to one of the servers that share a name.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    direct: &'a [String],
     /// `no` if newcomers need an invitation, in which case the web app does not offer to pick a
     /// name.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -49,6 +52,7 @@ impl<'a> Cluster<'a> {
         Self {
             name,
             pages: pages.filter(|page| is_here || !is_loopback_origin(page)).collect(),
+            direct: &[],
             guests,
         }
     }
@@ -189,7 +193,10 @@ impl WebGateway {
             "/cluster.json" => {
                 let cluster =
                     Cluster::of(self.0.name.as_str(), &site.pages, self.0.web.guests, host);
-                json(serde_json::to_vec(&cluster).unwrap_or_default())
+                json(
+                    serde_json::to_vec(&Cluster { direct: &site.direct_pages, ..cluster })
+                        .unwrap_or_default(),
+                )
             }
             "/invitation.json" => {
                 // A server that is catching up may not know of a revocation yet.

@@ -1,6 +1,6 @@
 //! Where the cluster can be reached: everything that follows from the current list of servers.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -15,7 +15,8 @@ use tokio::sync::watch;
 use super::assets::policy;
 use super::known_origins::KnownOrigins;
 use super::origin::{Origins, host_of};
-use crate::config::{Config, Web, loopback_origin};
+use super::private_root::is_public_host;
+use crate::config::{Config, Https, Web, loopback_origin};
 use crate::identity::owner_link;
 use crate::links::{Announcements, Topic};
 use crate::runtime::cluster_state::{ClusterState, ClusterWatch};
@@ -41,6 +42,11 @@ pub(super) struct Site {
     pub(super) host: String,
     /// The web origins of the serving servers, without duplicates and with this server's first.
     pub(super) pages: Vec<String>,
+    /// The origin that leads to this server alone, if `origin` has another host. A browser can't be made
+    /// to leave a silent address of a name, so it fails over to these.
+    pub(super) direct: Option<String>,
+    /// Those of all serving servers.
+    pub(super) direct_pages: Vec<String>,
     /// Whether other servers share this one's host name. It is assumed if fewer origins are known
     /// than servers.
     pub(super) shares_name: bool,
@@ -84,6 +90,10 @@ impl Site {
             }
         }
 
+        let members = cluster.members.serving().filter_map(|it| roster(cluster)?.named(&it.name));
+        let direct_pages =
+            Vec::from_iter(members.filter_map(|member| known.direct_of(member.disk)));
+
         let address = own_address(config, cluster);
         let public = public_name(cluster).map(|name| https_origin(&config.web, name));
         let own = || [&origin, &config.web.address, &public].into_iter().flatten();
@@ -94,7 +104,9 @@ impl Site {
             host: host_of(address).to_ascii_lowercase(),
             shares_name: pages.len() < web_addresses.len(),
             allowed,
-            policy: policy(&pages),
+            policy: policy(&[&pages[..], &direct_pages].concat()),
+            direct: direct_origin(config, cluster),
+            direct_pages,
             cluster_url: authority.map(|authority| match &cluster.roster {
                 Some(signed) => owner_link::cluster_url(&signed.view, authority),
                 None => owner_link::url(&cluster.members.all, authority),
@@ -152,6 +164,20 @@ pub(crate) fn own_origin(config: &Config, cluster: &ClusterState) -> Option<Stri
     let configured = configured.filter(|host| Some(*host) != first.as_deref());
     let host = public.or(configured).unwrap_or_else(|| host_of(own_address(config, cluster)));
     Some(https_origin(web, host))
+}
+
+/// See [`Site::direct`]. There is none if browsers would not trust it.
+fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
+    let (web, host) = (&config.web, host_of(own_address(config, cluster)));
+    let can_be_certified = match &web.https {
+        Some(Https::Acme(_)) => public_name(cluster).is_some() && is_public_host(host),
+        Some(Https::Private) => public_name(cluster).is_some(),
+        None => {
+            web.certificate.is_some() && host.trim_matches(['[', ']']).parse::<IpAddr>().is_err()
+        }
+    };
+    let (origin, direct) = (own_origin(config, cluster)?, https_origin(web, host));
+    (can_be_certified && direct != origin).then_some(direct)
 }
 
 /// The HTTPS origin with this host and the web app's public port.
@@ -213,6 +239,7 @@ impl SiteUpdater {
                     self.known.merge(peer);
                 }
                 self.known.set(self.disk, own_origin(&self.config, &cluster));
+                self.known.set_direct(self.disk, direct_origin(&self.config, &cluster));
                 let today = unix_ms(SystemTime::now()) / DAY_MS;
                 self.known.expire(today, |disk| roster.member(disk).is_some());
                 announcements.publish(Topic::WebOrigins, &self.known);

@@ -3,6 +3,7 @@
 //! answer to its challenge.
 
 use std::io;
+use std::net::IpAddr;
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -40,6 +41,8 @@ pub(crate) struct Certificates(Arc<Inner>);
 struct Inner {
     files: Option<Certificate>,
     configs: RwLock<TlsConfigs>,
+    /// The certificates of this server's direct origin.
+    direct: Option<Certificates>,
 }
 
 #[derive(Clone, Default)]
@@ -53,6 +56,8 @@ struct TlsConfigs {
     /// The private root that signed the certificate for browsers.
     root: Option<Arc<CertificateDer<'static>>>,
     https_error: Option<String>,
+    /// The host of the direct origin, in its certificates.
+    host: String,
 }
 
 /// The uses of the web app's certificate.
@@ -79,7 +84,10 @@ impl Certificates {
     /// Loads the certificates at startup. If the web certificate is unusable, the error is logged
     /// and the server runs without it.
     pub(crate) fn new(files: Option<Certificate>, credentials: &ServerCredentials) -> Self {
-        let this = Self(Arc::new(Inner { files, configs: RwLock::default() }));
+        let direct =
+            Self(Arc::new(Inner { files: None, configs: RwLock::default(), direct: None }));
+        let this =
+            Self(Arc::new(Inner { files, configs: RwLock::default(), direct: Some(direct) }));
         this.set_cluster_certificate(credentials);
         if let Err(error) = this.reload() {
             tracing::error!("{error}");
@@ -141,7 +149,15 @@ impl Certificates {
     /// Returns why the last attempt to get or renew that certificate failed, here or on a linked
     /// server that shares it. It is cleared once there is a fresh certificate.
     pub(crate) fn https_error(&self) -> Option<String> {
-        self.configs().https_error
+        self.configs().https_error.or_else(|| self.0.direct.as_ref()?.https_error())
+    }
+
+    /// The certificates for this server's direct origin, which has this host. They are separate, so that a
+    /// failure to get or to trust them does not affect the public name.
+    pub(super) fn direct(&self, host: &str) -> Self {
+        let direct = self.0.direct.as_ref().unwrap_or(self).clone();
+        direct.change(|shown| host.clone_into(&mut shown.host));
+        direct
     }
 
     pub(super) fn set_https_error(&self, error: Option<String>) {
@@ -199,7 +215,12 @@ impl Certificates {
         let offers = |wanted: &[u8]| {
             hello.client_hello().alpn().is_some_and(|mut all| all.any(|offered| offered == wanted))
         };
-        let shown = self.configs();
+        let mut shown = self.configs();
+        if let Some(direct) = self.0.direct.as_ref().map(Self::configs)
+            && is_for_host(hello.client_hello().server_name(), &direct.host)
+        {
+            (shown.web, shown.challenge) = (direct.web.or(shown.web), direct.challenge);
+        }
         let (config, client): (_, fn(_) -> TlsClient) = if offers(ALPN_NATIVE) {
             (shown.native, TlsClient::Native)
         } else if offers(ALPN_TRANSFER) {
@@ -222,6 +243,17 @@ impl Certificates {
         let web =
             self.configs().web.ok_or_else(|| io::Error::other("the web app has no certificate"))?;
         TlsAcceptor::from(web.irc).accept(stream).await
+    }
+}
+
+/// Whether a handshake with this server name is for a host. For an IP address, browsers send no name, and an
+/// ACME authority sends its reverse name (RFC 8738).
+fn is_for_host(name: Option<&str>, host: &str) -> bool {
+    match host.parse::<IpAddr>() {
+        Ok(_) => {
+            name.is_none_or(|name| name.ends_with(".in-addr.arpa") || name.ends_with(".ip6.arpa"))
+        }
+        Err(_) => name.is_some_and(|name| name.eq_ignore_ascii_case(host)),
     }
 }
 
@@ -286,4 +318,24 @@ fn config_with(
     let mut config = builder.with_client_cert_verifier(clients).with_cert_resolver(resolver);
     config.alpn_protocols = protocols.iter().map(|protocol| protocol.to_vec()).collect();
     Ok(Arc::new(config))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn handshake_is_for_an_address_if_it_has_no_name_or_the_reverse_one() {
+        let names = [
+            None,
+            Some("1.113.0.203.in-addr.arpa"),
+            Some("s1.example.org"),
+            Some("chat.example.org"),
+        ];
+        assert_eq!(names.map(|name| is_for_host(name, "203.0.113.1")), [true, true, false, false]);
+        assert_eq!(
+            names.map(|name| is_for_host(name, "s1.example.org")),
+            [false, false, true, false]
+        );
+    }
 }
