@@ -1,5 +1,6 @@
 //! Locating a cluster: its initial servers and its certificate authority.
 
+mod discover;
 mod learned;
 mod remembered;
 
@@ -73,6 +74,8 @@ fn advice(file: &Path) -> &'static str {
     let mut folders = file.ancestors().chain(here.ancestors());
     if folders.any(|folder| folder.join("scripts/cluster").is_file()) {
         "start one with `scripts/cluster up`, or name one with --cluster"
+    } else if Path::new(SERVICE_UNIT).exists() {
+        "this machine has a server, so run this with sudo, or pass the URL from `sudo chatty-server url` as --cluster"
     } else {
         "start one here with `chatty-server up`, or name yours with --cluster: its chatty:// URL \
          (`chatty-server url` prints it there), or a folder with its client.toml"
@@ -84,6 +87,11 @@ const SCHEME: &str = "chatty://";
 const FILE: &str = "client.toml";
 /// The cluster folder within the current directory.
 const LOCAL_FOLDER: &str = ".chatty";
+/// Where a server keeps the cluster's URL, within its folder.
+const SERVER_FILE: &str = "data/cluster-url.json";
+/// The folder and the unit of the system service.
+const SERVICE_FOLDER: &str = "/var/lib/chatty";
+const SERVICE_UNIT: &str = "/etc/systemd/system/chatty.service";
 
 /// Where `chatty-server up` creates a user's own cluster.
 fn own_folder() -> Option<PathBuf> {
@@ -136,7 +144,8 @@ impl Cluster {
     }
 
     /// The default cluster: `.chatty` in the current directory, else the user's own from
-    /// `chatty-server up`, else the one last saved by [`Self::remember`].
+    /// `chatty-server up`, else the one last saved by [`Self::remember`], else that of this
+    /// machine's server.
     ///
     /// # Errors
     /// See [`ClusterError`].
@@ -149,7 +158,17 @@ impl Cluster {
             return Self::load(&own);
         }
         let remembered = remembered::read().and_then(|url| Self::parse_url(&url).ok());
-        remembered.map_or_else(|| Self::load(here), Ok)
+        let of_user = || Self::of_server(&private_files::data_folder()?.join("chatty-server"));
+        let found =
+            remembered.or_else(|| Self::of_server(Path::new(SERVICE_FOLDER))).or_else(of_user);
+        found.map_or_else(|| Self::load(here), Ok)
+    }
+
+    /// The cluster of the server that `new` or `join` set up in a folder.
+    fn of_server(folder: &Path) -> Option<Self> {
+        let url: String =
+            serde_json::from_slice(&std::fs::read(folder.join(SERVER_FILE)).ok()?).ok()?;
+        Self::parse_url(&url).ok()
     }
 
     /// Saves this cluster as the default for a user who names none and has none of their own.
@@ -170,7 +189,7 @@ impl Cluster {
         format!("{SCHEME}{}/#{}", addresses.join(","), self.authority)
     }
 
-    /// Loads `client.toml`, given its path or its folder.
+    /// Loads `client.toml`, given its path or its folder. A server's folder works too.
     ///
     /// # Errors
     /// See [`ClusterError`].
@@ -185,7 +204,7 @@ impl Cluster {
                 Ok(text) => Self::parse(folder, file, &text),
                 Err(_) => Err(ClusterError::BadFile { file, what: NOT_UTF8.to_owned() }),
             },
-            Err(source) => Err(ClusterError::NoFolder { file, source }),
+            Err(source) => Self::of_server(folder).ok_or(ClusterError::NoFolder { file, source }),
         }
     }
 
@@ -260,7 +279,7 @@ impl Cluster {
         }
         let names: Vec<_> = self.servers.iter().map(|server| server.name.as_str()).collect();
         let known = if names.is_empty() {
-            "a URL has no server names: use host:port".to_owned()
+            "a URL has no server names, and no server has supplied them: use host:port".to_owned()
         } else {
             format!("choose from {}, or use host:port", names.join(", "))
         };

@@ -9,6 +9,7 @@ use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::account::check_name::{CheckName, NAME_IN_USE};
 use chatty_core::chat::features::admin::file_status::FileStatus;
 use chatty_core::chat::features::admin::health::{GetHealth, HealthReport};
+use chatty_core::chat::features::admin::roster::{GetRoster, ServerRoster};
 use chatty_core::chat::features::invite::UseInvitation;
 use chatty_core::id::RequestId;
 use chatty_core::session::{Code, Item, Plain, Refused, Request, Status, Verified};
@@ -71,6 +72,19 @@ pub async fn health(
     send_request(cluster, addr, limit, &[GetHealth {}.before_attach(RequestId(1))], |item| {
         let Item::Fact(update) = item else { return None };
         HealthReport::read(&update)
+    })
+    .await
+}
+
+/// Returns the servers that the one at host:port knows. Servers before 0.3.0 refuse the query.
+pub(crate) async fn roster(
+    cluster: &Cluster,
+    addr: &str,
+    limit: Duration,
+) -> Result<ServerRoster, String> {
+    send_request(cluster, addr, limit, &[GetRoster.before_attach(RequestId(1))], |item| {
+        let Item::Fact(update) = item else { return None };
+        ServerRoster::read(&update)
     })
     .await
 }

@@ -127,6 +127,7 @@ const REQUESTS: Numbers = &[
     ("timeline::annotations::ClearReaction", 113),
     ("members::authors::FindAuthors", 114),
     ("account::push::TestPush", 115),
+    ("admin::roster::GetRoster", 116),
 ];
 
 /// The updates.
@@ -179,6 +180,7 @@ const UPDATES: Numbers = &[
     ("account::positions::ReadTimeChanged", 61),
     ("durability::ChangeStatus", 62),
     ("account::reset::ResetLinkInfo", 63),
+    ("admin::roster::ServerRoster", 64),
 ];
 
 /// The values stored on disk.

@@ -1,6 +1,7 @@
 //! The folder of the server on this machine.
 
 use std::fs;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use nix::unistd::Uid;
@@ -35,6 +36,17 @@ impl Home {
             None => user_home().ok_or("HOME is not set; name a folder with --dir")?,
         };
         Ok(Self { dir, is_service })
+    }
+
+    /// The home of the server with this configuration, unless something else is in charge of running it.
+    pub(super) fn of(file: &Path) -> Outcome<Option<Self>> {
+        let file = std::path::absolute(file)?;
+        let dir = file.parent().unwrap_or(Path::new("/"));
+        let usual = Self::choose(None).ok().filter(|home| home.dir == dir);
+        let home = usual.map_or_else(|| Self::choose(Some(dir)), Ok)?;
+        let is_ours = home.is_service
+            || fs::metadata(dir).is_ok_and(|it| it.uid() == Uid::effective().as_raw());
+        Ok((is_ours && home.config_file() == file).then_some(home))
     }
 
     pub(super) fn config_file(&self) -> PathBuf {

@@ -4,6 +4,7 @@
 //! - `members.rs`: `invite`, `remove` and `set-address`, which a running server executes
 //! - `adopt.rs`: converting a cluster with a fixed list
 //! - `recover.rs`, `refound.rs`: going on without a majority, or under new keys
+//! - `lifecycle.rs`: `status`, `start` and `stop`
 //! - `home.rs`: the folder of this machine's server
 //! - `install.rs`: the files in that folder
 //! - `service.rs`: starting the server
@@ -12,6 +13,7 @@ pub(crate) mod adopt;
 pub(crate) mod home;
 mod install;
 pub(crate) mod join;
+pub(crate) mod lifecycle;
 pub(crate) mod members;
 pub(crate) mod new;
 pub(crate) mod recover;

@@ -2,16 +2,14 @@
 
 use std::fs;
 use std::io::{self, IsTerminal as _};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use chatty_core::id::{ClusterId, Slot};
 use chatty_net::Authority;
 use clap::{Args, Parser};
-use nix::unistd::Uid;
 
 use super::home::{Home, NO_SERVER};
+use super::lifecycle::DRAIN_LIMIT;
 use super::new::{self, New};
 use super::refound::Refounding;
 use super::{Address, Outcome, public_name, server_name, service};
@@ -26,8 +24,6 @@ use crate::system::files::{self, FileError, Readable};
 use crate::system::random;
 use crate::{backup, data_dir};
 
-/// How long a running server may take to move its clients before it is stopped.
-const DRAIN_LIMIT: Duration = Duration::from_secs(1);
 /// The file in the data folder that marks an unfinished recovery from a backup.
 const RESTORING: &str = "restoring";
 
@@ -210,17 +206,13 @@ fn replace_keys(
 
 /// Starts the server and prints its links, unless something else is in charge of running it.
 fn start(file: &Path) -> Outcome {
-    let dir = file.parent().unwrap_or(Path::new("/"));
-    let usual = Home::choose(None).ok().filter(|home| home.dir == dir);
-    let home = usual.map_or_else(|| Home::choose(Some(dir)), Ok)?;
-    let is_ours = home.is_service || fs::metadata(dir)?.uid() == Uid::effective().as_raw();
-    if !is_ours || home.config_file() != file {
+    let Some(home) = Home::of(file)? else {
         return Ok(print_out(format!(
             "The keys are new. Start the server as usual, then run `chatty-server url` and `invite` \
              with --config {}",
             file.display()
         ))?);
-    }
+    };
     let config = service::start(&home)?;
     control::roster(&config, RosterCommand::AwaitReady, |line| print_err(line))?;
     new::print_links(&home, &config)

@@ -40,7 +40,7 @@ pub(super) fn prepare(home: &Home) -> Outcome {
     if home.is_service {
         if Path::new(UNIT_FILE).exists() {
             // A server that cannot start is restarted every second, and would see half of its files.
-            run("systemctl", &["stop", NAME])?;
+            stop()?;
         }
         if User::from_name(NAME)?.is_none() {
             let options =
@@ -106,6 +106,11 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
     Ok(config)
 }
 
+/// Stops the system service.
+pub(super) fn stop() -> Outcome {
+    run("systemctl", &["stop", NAME])
+}
+
 fn start_service() -> Outcome {
     let unit = Path::new(UNIT_FILE);
     if !unit.exists() {
@@ -146,5 +151,5 @@ fn run(program: &str, arguments: &[&str]) -> Outcome {
         Err(error) => error.to_string(),
     };
     let command = arguments.join(" ");
-    Err(format!("`{program} {command}` failed: {reason}; with --dir, no service is set up").into())
+    Err(format!("`{program} {command}` failed: {reason}\nSee `journalctl -u {NAME}`. With --dir, no service is set up.").into())
 }

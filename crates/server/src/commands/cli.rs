@@ -48,6 +48,21 @@ enum Command {
     /// It sets the server up as `new` does, and waits until it has copied the cluster's data. If it is interrupted, run
     /// it again. In the folder of a removed server, it keeps that server's messages.
     Join(cluster::join::Join),
+    /// Show whether this machine's server is running, and the cluster's URL. The exit code is 1 if it is not.
+    Status {
+        #[command(flatten)]
+        server: OneServer,
+    },
+    /// Start the server that `new` or `join` set up, and wait until it answers.
+    Start {
+        #[command(flatten)]
+        server: OneServer,
+    },
+    /// Stop this machine's server. Its clients move to the others. Before an upgrade, use `drain` instead.
+    Stop {
+        #[command(flatten)]
+        server: OneServer,
+    },
     /// Print a join link for one more server. It is valid for an hour.
     Invite {
         /// Make all join links invalid instead.
@@ -365,6 +380,9 @@ fn execute(command: Command) -> CommandResult {
     match command {
         Command::New(args) => cluster::new::run(&args),
         Command::Join(args) => cluster::join::run(&args),
+        Command::Status { server } => cluster::lifecycle::status(&server.config()?),
+        Command::Start { server } => cluster::lifecycle::start(&server.config()?),
+        Command::Stop { server } => cluster::lifecycle::stop(&server.config()?),
         Command::Invite { revoke, server } => members::invite(&server.first()?, revoke),
         Command::Remove { name, server } => members::remove(&server.running()?, &name),
         Command::SetAddress { name, address, server } => {

@@ -208,10 +208,17 @@ fn start(
 /// # Errors
 /// See [`UpError`].
 pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
+    let folders = dir.map_or_else(crate::cluster::home::usual_folders, |dir| vec![dir.to_owned()]);
     let dir = location::folder(dir)?;
     let file = Layout::of(&dir).client();
     match fs::metadata(&file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            if let Some(home) = folders.iter().find(|it| it.join("server.toml").exists()) {
+                return Ok(print_out(format!(
+                    "`down` only stops what `up` started; to stop this server, run `chatty-server stop --dir {}`",
+                    home.display()
+                ))?);
+            }
             return Ok(print_out(format!("no cluster in {}: nothing to stop", dir.display()))?);
         }
         found => {

@@ -499,9 +499,10 @@ pub enum Answers {
 }
 
 impl Args {
-    pub fn cluster(&self) -> Result<Cluster, Trouble> {
-        let cluster = self.cluster.as_deref().map_or_else(Cluster::usual, Cluster::open)?;
-        if let Some(server) = &self.server {
+    pub async fn cluster(&self) -> Result<Cluster, Trouble> {
+        let mut cluster = self.cluster.as_deref().map_or_else(Cluster::usual, Cluster::open)?;
+        if let Some(server) = self.server.as_ref().filter(|it| cluster.address_of(it).is_err()) {
+            cluster = cluster.discover().await;
             cluster.address_of(server)?;
         }
         Ok(cluster)

@@ -77,7 +77,7 @@ async fn run(args: Args) -> Result<(), Trouble> {
     // A link includes its cluster's address.
     let (cluster, secret) = match commands::links::from_args(&args)? {
         Some((cluster, secret)) => (cluster, secret),
-        None => (args.cluster()?, Secret::default()),
+        None => (args.cluster().await?, Secret::default()),
     };
     let context = CommandContext::new(args, cluster);
     match &context.args.command {
@@ -207,10 +207,10 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
             } else {
                 commands::status::HealthRequirement::One
             };
-            commands::status::run(cluster, out, needed).await
+            commands::status::run(&cluster.discover().await, out, needed).await
         }
-        Some(Command::Health) => commands::health::run(cluster, out).await,
-        Some(Command::Verify) => commands::verify::run(cluster, out).await,
+        Some(Command::Health) => commands::health::run(&cluster.discover().await, out).await,
+        Some(Command::Verify) => commands::verify::run(&cluster.discover().await, out).await,
         Some(Command::Bench(plan)) => bench::run(cluster, out, plan, args.server.as_deref()).await,
     }
 }

@@ -240,6 +240,7 @@ features! {
     113 => timeline::annotations::ClearReaction,
     114 => members::authors::FindAuthors,
     115 => account::push::TestPush,
+    116 => admin::roster::GetRoster,
 }
 
 macro_rules! updates {
@@ -301,6 +302,7 @@ updates! {
     61 => account::positions::ReadTimeChanged,
     62 => durability::ChangeStatus,
     63 => account::reset::ResetLinkInfo,
+    64 => admin::roster::ServerRoster,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.

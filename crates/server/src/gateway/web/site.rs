@@ -26,6 +26,8 @@ use crate::system::wall_clock::unix_ms;
 
 /// The file of the [`KnownOrigins`].
 const FILE: &str = "web-origins.json";
+/// The file in which `chatty` finds the cluster, when it runs on this machine.
+const URL_FILE: &str = "cluster-url.json";
 /// How often removed servers are checked for expiry.
 const EXPIRY_INTERVAL: Duration = Duration::from_hours(1);
 const DAY_MS: u64 = 86_400_000;
@@ -231,6 +233,7 @@ impl SiteUpdater {
     /// Runs until the server stops.
     pub(super) async fn run(mut self, announcements: Announcements) {
         let mut peers = announcements.watch();
+        let (mut url_file, _) = StateFile::open::<String>(&self.config.data, URL_FILE);
         loop {
             let cluster = self.cluster.borrow_and_update().clone();
             // With a fixed list, the configuration says everything.
@@ -248,6 +251,8 @@ impl SiteUpdater {
                     site.inform(&self.inbox);
                     self.site.send_replace(Arc::new(site));
                 }
+                let url = self.site.borrow().cluster_url.clone();
+                url_file.save(&url).await;
                 self.file.save(&self.known).await;
             }
             tokio::select! {

@@ -8,6 +8,7 @@ pub mod free_name;
 pub mod health;
 pub mod identities;
 pub mod owner;
+pub mod roster;
 pub mod server_list;
 pub mod suspend;
 pub mod tcp_addresses;

@@ -15,6 +15,7 @@ use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::reset::ResetPassword;
 use crate::chat::features::admin::health::GetHealth;
+use crate::chat::features::admin::roster::GetRoster;
 use crate::chat::features::room::webhooks::PostWebhook;
 use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
@@ -313,6 +314,7 @@ fn precedes_attach(request: &Request) -> bool {
         ResetPassword::NUMBER,
         CheckName::NUMBER,
         GetHealth::NUMBER,
+        GetRoster::NUMBER,
         PostWebhook::NUMBER,
         StartGateway::NUMBER,
     ];

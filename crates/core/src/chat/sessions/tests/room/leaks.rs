@@ -27,6 +27,7 @@ use crate::chat::features::admin::free_name::FreeName;
 use crate::chat::features::admin::health::GetHealth;
 use crate::chat::features::admin::identities::{AssignIdentity, ListIdentities};
 use crate::chat::features::admin::owner::ClaimOwnership;
+use crate::chat::features::admin::roster::GetRoster;
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::durability::WatchChange;
 use crate::chat::features::invite::{Invite, ListInvitations, RevokeInvitations, UseInvitation};
@@ -205,6 +206,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &SetNotifyAll::new(room, Switch::On)),
         numbered_request(n, &CreateApiToken::new("bot".into())),
         numbered_request(n, &ListApiTokens {}),
+        numbered_request(n, &GetRoster),
         numbered_request(n, &TestPush(name())),
         numbered_request(n, &FindAuthors::all("nobody")),
         numbered_request(n, &ClearReaction::new(message, "👍".into())),

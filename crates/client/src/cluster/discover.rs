@@ -1,0 +1,61 @@
+//! Asks a cluster for its current servers.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use chatty_core::session::ServerAddr;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use super::{Cluster, LearnedServers};
+use crate::query;
+
+/// How long a server has to answer.
+const ANSWER_LIMIT: Duration = Duration::from_millis(2500);
+/// How long to wait for a further answer, which may have a newer list.
+const GRACE: Duration = Duration::from_millis(200);
+
+impl Cluster {
+    /// This cluster with its current servers and their names, which are also saved for later
+    /// sessions. It is unchanged if no server says.
+    pub async fn discover(&self) -> Self {
+        let mut learned = LearnedServers::load(self);
+        let mut queries = JoinSet::new();
+        for addr in
+            self.servers.iter().chain(learned.additional()).map(|it| &it.addr).chain(&self.seeds)
+        {
+            let (cluster, addr) = (self.clone(), addr.clone());
+            queries.spawn(async move {
+                Some((query::roster(&cluster, &addr, ANSWER_LIMIT).await.ok()?, addr))
+            });
+        }
+        let mut answers = Vec::new();
+        while let Ok(Some(answer)) =
+            timeout(if answers.is_empty() { ANSWER_LIMIT } else { GRACE }, queries.join_next())
+                .await
+        {
+            answers.extend(answer.ok().flatten());
+        }
+        let newest = answers.iter().max_by_key(|(roster, _)| roster.version);
+        // A fixed list is already in `client.toml`.
+        let Some((newest, reached)) =
+            newest.filter(|(it, _)| it.version.is_some() || self.servers.is_empty())
+        else {
+            return self.clone();
+        };
+        learned.update(&newest.servers, reached);
+        // A given address may be the only one that works from here, but a name in a URL may lead to any server.
+        let is_of_one_server =
+            |addr: &String| addr.parse::<SocketAddr>().is_ok() || !self.seeds.contains(addr);
+        let servers = newest.servers.iter().map(|server| {
+            let answer = answers
+                .iter()
+                .find(|(it, addr)| it.sender == server.name && is_of_one_server(addr));
+            ServerAddr {
+                name: server.name.clone(),
+                addr: answer.map_or(&server.addr, |(_, addr)| addr).clone(),
+            }
+        });
+        Self { servers: servers.collect(), seeds: Vec::new(), ..self.clone() }
+    }
+}
