@@ -128,10 +128,11 @@ start() {
     case $key in
       ExecStart) command=$value ;;
       User) user=$value ;;
+      '# Sandbox') break ;;
       AmbientCapabilities) value=${value#CAP_} && capabilities=(--{inh,ambient}-caps="+${value,,}") ;;
       '' | '#'* | '['*) ;;
       Description | After | Wants | StartLimitIntervalSec | ExecReload | Restart | RestartSec | \
-        RestartPreventExitStatus | TimeoutStopSec | LimitNOFILE | NoNewPrivileges | ProtectSystem | WantedBy) ;;
+        RestartPreventExitStatus | TimeoutStartSec | TimeoutStopSec | LimitNOFILE | Type | WantedBy) ;;
       *) echo "systemctl: this stand-in does not know $key=$value" >&2; exit 1 ;;
     esac
   done <"$unit"

@@ -19,6 +19,7 @@ use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::{FormatTime, SystemTime};
 
 use crate::config::{LogConfig, LogFormat};
+use crate::system::systemd;
 use queue::{Entry, Queue};
 
 /// How long an exiting process waits for its log to be written.
@@ -94,7 +95,7 @@ pub(crate) fn start(name: &Slot, config: &LogConfig) -> io::Result<()> {
 /// Runs on the writer thread. Errors are ignored: there is nowhere to report them.
 fn write_entry(server: &Slot, format: LogFormat, entry: Entry) {
     let _ = match entry {
-        Entry::Stderr(line) => io::stderr().write_all(&line),
+        Entry::Stderr(line) => write_line(&line),
         Entry::Stdout(line) => io::stdout().write_all(&line),
         Entry::Dropped(count) => {
             let message =
@@ -105,9 +106,13 @@ fn write_entry(server: &Slot, format: LogFormat, entry: Entry) {
                 }
                 LogFormat::Json => line(server, "WARN", &message),
             };
-            io::stderr().write_all((line.unwrap_or(message) + "\n").as_bytes())
+            write_line((line.unwrap_or(message) + "\n").as_bytes())
         }
     };
+}
+
+fn write_line(line: &[u8]) -> io::Result<()> {
+    io::stderr().write_all(&[systemd::priority_prefix(line).as_bytes(), line].concat())
 }
 
 /// Prints a line on standard output, whatever the log level is.
@@ -121,7 +126,7 @@ pub(crate) fn announce(message: String) {
 /// [`FLUSH_LIMIT`].
 pub(crate) fn write_stderr(line: impl fmt::Display) {
     let Some(log) = LOG.get() else {
-        let _ = writeln!(io::stderr().lock(), "{line}");
+        let _ = write_line(format!("{line}\n").as_bytes());
         return;
     };
     log.queue.push(Entry::Stderr(format!("{line}\n").into_bytes()));

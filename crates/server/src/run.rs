@@ -49,6 +49,7 @@ use crate::search::{IndexSettings, SearchIndex};
 use crate::store::{self, FjallStore};
 use crate::system::file_owner::as_owner_of;
 use crate::system::random::{self, NoRandomness};
+use crate::system::systemd;
 
 /// On shutdown, how long peers and clients have to receive the close.
 const CLOSE_LIMIT: Duration = Duration::from_millis(300);
@@ -125,6 +126,7 @@ pub fn from_file(file: &Path) -> Result<(), RunError> {
 /// See [`RunError`].
 pub fn run(config: Config) -> Result<(), RunError> {
     if authority::was_removed(&config) {
+        systemd::notify_ready();
         return retire(&config);
     }
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -137,6 +139,7 @@ pub fn run(config: Config) -> Result<(), RunError> {
         let running = start_when_bindable(config).await?;
         last_resources = Some(Arc::clone(&running.last_resources));
         signals.forward_to(running.inbox.clone(), running.reloader.clone());
+        systemd::notify_ready();
         running.finish().await
     });
     shut_down(runtime);
@@ -180,6 +183,8 @@ async fn start_when_bindable(config: Config) -> Result<RunningServer, RunError> 
                         config.file.display()
                     );
                     is_logged = true;
+                    // The machine's boot must not wait for the address.
+                    systemd::notify_ready();
                 }
                 tokio::time::sleep(BIND_RETRY).await;
             }

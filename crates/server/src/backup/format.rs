@@ -106,7 +106,7 @@ pub(super) struct FilePart<'a> {
 /// # Errors
 /// Describes the problem and its position.
 pub fn verify(file: &Path) -> Result<Summary, BackupError> {
-    scan(file, |_| Ok(()))
+    scan(file, File::open(file).map_err(FileError::new(file, "opening"))?, |_| Ok(()))
 }
 
 /// Like [`verify`], for any reader. `file` is only used in errors.
@@ -120,9 +120,9 @@ pub fn verify_from(file: &Path, from: impl Read) -> Result<Summary, BackupError>
 /// Reads a backup; `take` is given its contents as they are verified.
 pub(super) fn scan(
     file: &Path,
+    opened: File,
     take: impl FnMut(Content<'_>) -> Result<(), BackupError>,
 ) -> Result<Summary, BackupError> {
-    let opened = File::open(file).map_err(FileError::new(file, "opening"))?;
     scan_records(RecordReader::new(file, BufReader::new(opened))?, take)
 }
 

@@ -69,7 +69,8 @@ pub fn restore(
     let leftover = config.data.join(IDENTITY);
     files::remove(&leftover).map_err(FileError::new(&leftover, "removing"))?;
     let data = DataDir::open(&config.data, &identity).map_err(CheckError::from)?;
-    let restored = write_database(&config.data, from, &summary);
+    let opened = fs::File::open(from).map_err(FileError::new(from, "opening"))?;
+    let restored = write_database(&config.data, from, opened, &summary);
     drop(data);
     restored
 }
@@ -92,6 +93,7 @@ pub(crate) fn verify_file(from: &Path) -> Result<Summary, BackupError> {
 pub(crate) fn write_database(
     data: &Path,
     from: &Path,
+    opened: fs::File,
     summary: &Summary,
 ) -> Result<Summary, BackupError> {
     let broken = |source| BackupError::Store { data: data.to_owned(), source };
@@ -110,7 +112,7 @@ pub(crate) fn write_database(
     let holders = Batch { slots: slots.collect(), ..Batch::default() };
     store.commit(&holders).map_err(broken)?;
     let folder = FileFolder::in_data_folder(data);
-    let again = scan(from, |content| match content {
+    let again = scan(from, opened, |content| match content {
         Content::Events(entries) => {
             store.commit(&Batch { entries, ..Batch::default() }).map(drop).map_err(broken)
         }

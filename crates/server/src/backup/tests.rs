@@ -78,7 +78,7 @@ fn backup_contains_only_the_snapshot_at_its_start() {
     assert_eq!(summary.bytes, fs::metadata(&out).unwrap().len());
     assert_eq!(verify(&out).unwrap(), summary);
     let mut read = Vec::new();
-    format::scan(&out, |content| {
+    format::scan(&out, std::fs::File::open(&out).unwrap(), |content| {
         let format::Content::Events(entries) = content else { panic!("an attachment") };
         read.extend(entries.into_iter().map(|entry| (entry.log, entry.event.seq)));
         Ok(())

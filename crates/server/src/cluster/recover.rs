@@ -117,6 +117,8 @@ pub(crate) fn from_backup(from: &Path, dir: Option<&Path>, recover: &Recover) ->
     let (data, file) = (home.data(), home.config_file());
     let marker = data.join(RESTORING);
     let summary = backup::verify_file(from)?;
+    // The data is written as the service's user, who may not be able to open this.
+    let opened = fs::File::open(from).map_err(FileError::new(from, "opening"))?;
     let (cluster, backup_id) = (summary.source.cluster, summary.taken_ms.to_string());
     let has_data = data_dir::database(&data).exists();
     if has_data && !files::read(&marker).is_ok_and(|restoring| restoring == backup_id) {
@@ -148,7 +150,7 @@ pub(crate) fn from_backup(from: &Path, dir: Option<&Path>, recover: &Recover) ->
     replace_keys(&config::load(&file)?, cluster, recover, || {
         if !has_data {
             files::write(&marker, &backup_id, Readable::ByOwner)?;
-            let contents = backup::write_database(&data, from, &summary)?.contents();
+            let contents = backup::write_database(&data, from, opened, &summary)?.contents();
             print_err(format!("Restored {contents} from a backup of {}.", summary.source.slot));
         }
         Ok(())

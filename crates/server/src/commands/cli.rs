@@ -17,6 +17,7 @@ use crate::identity::certificate::NEVER_EXPIRES_DAYS;
 use crate::init::{self, Cluster, ClusterSpec, InitError};
 use crate::run::{self, RunError};
 use crate::system::console::{print_err, print_out};
+use crate::system::systemd;
 use crate::system::wall_clock::unix_ms;
 use crate::{
     backup, commands::check, commands::reset_clock, config, control, logging, runtime::restart, up,
@@ -372,6 +373,11 @@ pub fn main() -> ExitCode {
     print_err(line.unwrap_or_else(|| format!("chatty-server: {error}")));
     match error.downcast_ref() {
         Some(RunError::Excluded) => ExitCode::from(EXCLUDED),
+        Some(RunError::Check(check::CheckError::Config(_)))
+            if systemd::notify_socket().is_some() =>
+        {
+            ExitCode::from(systemd::EXIT_CONFIG)
+        }
         _ => ExitCode::FAILURE,
     }
 }

@@ -6,3 +6,4 @@ pub mod files;
 pub mod random;
 pub(crate) mod state_file;
 pub(crate) mod wall_clock;
+pub(crate) mod systemd;
