@@ -366,7 +366,7 @@ impl RunningServer {
         };
         let driver = Driver::start(replica, clock, inbox_sender.clone(), inbox, services)?;
         let driver = tokio::spawn(driver.run());
-        sources.spawn(web::serve_monitoring(config.monitoring.clone(), monitor.clone()));
+        sources.spawn(web::serve_monitoring(config.monitoring.clone(), web.clone()));
         let certificates = web.certificates();
         sources.spawn(monitor.run(move || web_certificate(&certificates)));
         let (name, listen) = (config.name.clone(), config.listen);

@@ -284,7 +284,10 @@ impl Server {
     pub(super) fn hello(&self) -> Option<Hello> {
         let Run { broadcast, membership, .. } = self.run()?;
         let (origin, disk_health) = (origin(self.n, self.runs), broadcast.disk_health());
-        let greeting = Greeting::Roster(membership.announced()?.clone());
+        let greeting = Greeting::Roster(
+            membership.announced()?.clone(),
+            membership.roster_holders().collect(),
+        );
         Some((Peer { origin, standing: disk_health, ..kit::peer(self.n) }, greeting))
     }
 

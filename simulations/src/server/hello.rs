@@ -65,8 +65,10 @@ impl World {
         let roster = replica.membership().announced().cloned();
         Some(Hello {
             peer: Peer { standing: replica.broadcast().disk_health(), ..self.servers[n].peer() },
-            greeting: roster
-                .map_or_else(|| Greeting::Fixed(Some(voters.clone())), Greeting::Roster),
+            greeting: roster.map_or_else(
+                || Greeting::Fixed(Some(voters.clone())),
+                |it| Greeting::Roster(it, replica.membership().roster_holders().collect()),
+            ),
             voters,
         })
     }

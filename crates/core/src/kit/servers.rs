@@ -101,7 +101,7 @@ impl Servers {
         let greeting = |n: usize| {
             let roster = self.replicas[n].as_ref().and_then(|it| it.membership().announced());
             let fixed = Greeting::Fixed(Some(self.configs[n].common().voters));
-            (self.peer(n), roster.cloned().map_or(fixed, Greeting::Roster))
+            (self.peer(n), roster.cloned().map_or(fixed, |it| Greeting::Roster(it, Vec::new())))
         };
         let [first, second] = [(a, greeting(b)), (b, greeting(a))].map(|(n, (peer, greeting))| {
             let replica = self.replicas[n].as_mut().ok_or("it is not running")?;

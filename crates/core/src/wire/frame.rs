@@ -175,6 +175,8 @@ pub struct Hello {
     pub roster: Option<SignedRoster>,
     /// Whether the sender admits guests. Absent up to 0.2.0.
     pub admits_guests: Option<bool>,
+    /// The other members that are known to have the same roster. Absent up to 0.2.0.
+    pub roster_holders: Vec<ServerId>,
 }
 
 /// The settings that must be equal on all servers of a cluster.
@@ -204,7 +206,7 @@ impl Hello {
             ..ROSTERS_FROM => (None, &[][..]),
             _ => postcard::take_from_bytes(rest).map_err(malformed)?,
         };
-        let admits_guests = postcard::from_bytes(rest).unwrap_or_default();
+        let (admits_guests, roster_holders) = postcard::from_bytes(rest).unwrap_or_default();
         Ok(Self {
             minor,
             origin,
@@ -214,6 +216,7 @@ impl Hello {
             common,
             roster,
             admits_guests,
+            roster_holders,
         })
     }
 }
@@ -448,6 +451,7 @@ mod tests {
             common: Some(common),
             roster: None,
             admits_guests: Some(true),
+            roster_holders: Vec::new(),
         };
         let mut body = postcard::to_allocvec(&hello).unwrap();
         assert_eq!(Hello::decode(&body), Ok(hello.clone()));

@@ -92,10 +92,14 @@ pub(crate) fn run(join: &Join) -> Outcome {
     join_with(join, home, link)
 }
 
-/// Like `join --dir DIR --address ADDRESS --replace NAME` for this server, with this link.
+/// Like `join --dir DIR --address ADDRESS --replace NAME` for this server, with this link. The name may be new.
 pub(crate) fn in_folder(dir: &Path, server: &ServerAddr, link: JoinLink) -> Outcome {
     let (address, replace) = (Some(server.addr.parse()?), Some(server.name.clone()));
-    join_with(&Join { address, replace, ..Join::default() }, Home::choose(Some(dir))?, Some(link))
+    join_with(
+        &Join { address, name: replace.clone(), replace, ..Join::default() },
+        Home::choose(Some(dir))?,
+        Some(link),
+    )
 }
 
 fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
@@ -196,6 +200,7 @@ fn enrol(join: &Join, home: &Home, link: &JoinLink) -> Outcome<Option<Secret>> {
         public_key: KeyPair::from_pem(&key)?.subject_public_key_info(),
         name: join.replace.clone().or_else(|| join.name.clone()),
         replace: join.replace.is_some(),
+        must_exist: join.replace.is_some() && join.name.is_none(),
         host,
         port,
         previous_name: config::name_in(&home.config_file()),

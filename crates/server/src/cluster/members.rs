@@ -1,5 +1,7 @@
 //! `chatty-server invite`, `remove` and `set-address`, which a running server executes.
 
+use std::time::{Duration, Instant};
+
 use chatty_core::id::Slot;
 use chatty_net::Fingerprint;
 use rustls::pki_types::CertificateDer;
@@ -80,6 +82,8 @@ pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
     let leaver = running.iter().find(|config| config.name == *name);
     let executor = running.iter().find(|config| config.name != *name).or(leaver);
     let executor = executor.ok_or("no server is running here")?;
+    let listed = executor.servers.iter().find(|it| it.name == *name).filter(|_| leaver.is_none());
+    let remote = listed.and_then(|it| it.addr.parse::<Address>().ok()).filter(Address::answers);
     let done = match execute(executor, RosterCommand::Remove { name: name.clone() }) {
         // A server that removes itself may exit before it replies.
         Err(_) if executor.name == *name && has_left(executor) => {
@@ -96,8 +100,27 @@ pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
             ),
             false => format!("{name} stops once a majority of the others have confirmed this."),
         });
+    } else {
+        print_err(describe_departure(name, remote));
     }
     Ok(print_out(done)?)
+}
+
+/// Waits for a removed server to stop, if it has answered at an address, and says what became of its keys.
+fn describe_departure(name: &Slot, address: Option<Address>) -> String {
+    let began = Instant::now();
+    while let Some(address) = address.as_ref().filter(|_| began.elapsed() < service::EXIT_LIMIT) {
+        if !address.answers() {
+            return format!(
+                "{name} has stopped, which deletes its keys. Its messages stay on its disk."
+            );
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    format!(
+        "{name} may still have its keys. It deletes them once it reaches a member, and `chatty-server \
+         status` there says whether it has. If it was stolen, run `chatty-server recover --new-keys`."
+    )
 }
 
 /// Whether a server's own roster no longer lists its name.
@@ -107,6 +130,17 @@ pub(super) fn has_left(config: &Config) -> bool {
 
 /// Corrects a server's address on all `running` servers of this machine.
 pub(crate) fn set_address(running: &[Config], name: &Slot, address: &Address) -> Outcome {
+    let found = address.resolve()?;
+    let is_same =
+        |other: Address| other.resolve().is_ok_and(|it| it.iter().any(|it| found.contains(it)));
+    let mut others =
+        running.iter().flat_map(|config| &config.servers).filter(|it| it.name != *name);
+    if let Some(other) = others.find(|it| it.addr.parse().is_ok_and(is_same)).map(|it| &it.name) {
+        return Err(format!(
+            "{address} is the address of {other}; if {other} has moved, set its address first"
+        )
+        .into());
+    }
     let mut done = String::new();
     for config in running {
         let command =

@@ -16,11 +16,12 @@ pub(crate) mod join;
 pub(crate) mod lifecycle;
 pub(crate) mod members;
 pub(crate) mod new;
+mod probe;
 pub(crate) mod recover;
 pub(crate) mod refound;
 mod service;
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::str::FromStr;
 
 use chatty_core::id::Slot;
@@ -78,13 +79,30 @@ impl Address {
         SocketAddr::new(self.ip().filter(IpAddr::is_loopback).unwrap_or_else(any_ip), self.port)
     }
 
-    /// Checks that a server could listen here.
+    fn resolve(&self) -> Outcome<Vec<SocketAddr>> {
+        let found = self.to_string().to_socket_addrs().map_err(|error| format!("{} does not resolve ({error}); check its spelling, add it to DNS first, or use an IP address", self.host))?;
+        Ok(found.collect())
+    }
+
+    /// Whether a server answers here.
+    fn answers(&self) -> bool {
+        self.resolve().is_ok_and(|found| found.into_iter().any(probe::answers))
+    }
+
+    /// Checks that a new server on this machine could have this address.
     fn check_free(&self) -> Outcome {
-        UdpSocket::bind(self.listen()).map(drop).map_err(|error| {
-            let Self { host, port } = self;
+        let Self { host, port } = self;
+        self.resolve()?;
+        UdpSocket::bind(self.listen()).map_err(|error| {
             format!("cannot use UDP port {port} ({error}); give another one, as in {host}:7410")
-                .into()
-        })
+        })?;
+        if self.answers() {
+            return Err(format!(
+                "another server already answers at {self}; give this machine's own address"
+            )
+            .into());
+        }
+        Ok(())
     }
 }
 

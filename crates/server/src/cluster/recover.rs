@@ -176,6 +176,7 @@ fn replace_keys(
 ) -> Outcome {
     let address = recover.address.clone().or_else(|| config.address().parse().ok());
     let address = address.ok_or("give this machine's address with --address")?;
+    address.resolve()?;
     let roster = roster_file::read(&config.data).ok().flatten();
     let public_name = recover.public.clone().or_else(|| roster?.view.roster.public_name.clone());
     match control::drain(config, DRAIN_LIMIT, OnTimeout::Stop, |_| {}) {

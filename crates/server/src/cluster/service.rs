@@ -29,7 +29,7 @@ const COPIED_PROGRAM: &str = "/usr/local/bin/chatty-server";
 /// How long a server has to open its database.
 const START_LIMIT: Duration = Duration::from_secs(120);
 /// How long a removed server has to exit.
-const EXIT_LIMIT: Duration = Duration::from_secs(15);
+pub(super) const EXIT_LIMIT: Duration = Duration::from_secs(15);
 /// How many lines of its log are shown if it does not start.
 const LOG_LINES: usize = 5;
 

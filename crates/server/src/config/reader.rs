@@ -141,6 +141,10 @@ impl<'a> Section<'a> {
         match self.take(key) {
             None => Ok(None),
             Some((at, DeValue::String(text))) => Ok(Some((text.into_owned(), at))),
+            Some((at, DeValue::Boolean(value))) if example == "yes" => Err(at.error(format!(
+                "{value} is not valid; use {:?}, with the quotes",
+                if value { "yes" } else { "no" }
+            ))),
             Some((at, other)) => Err(at.error(format!(
                 "{} is not a string; put it in quotes, as in {example:?}",
                 describe_value(&other)

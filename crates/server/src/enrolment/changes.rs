@@ -11,6 +11,7 @@ use chatty_core::types::roster::StoredRoster;
 use tokio::io::AsyncWrite;
 
 use crate::control::Reply;
+use crate::monitoring::is_about_space;
 use crate::runtime::inbox::InboxSender;
 
 /// How often the replica is asked.
@@ -75,7 +76,13 @@ pub(crate) async fn follow(
     let (mut last, mut changed_at) = (Progress::Done, Instant::now());
     let (mut reported, mut reported_at) = (String::new(), Instant::now());
     loop {
-        let progress = inbox.request(step.clone()).await.ok_or(STOPPING)?;
+        let mut progress = inbox.request(step.clone()).await.ok_or(STOPPING)?;
+        if let Progress::Working(what) = &mut progress {
+            let problems = inbox.request(|replica, _| replica.problems()).await.unwrap_or_default();
+            if let Some(problem) = problems.iter().find(|it| is_about_space(it)) {
+                *what = format!("{what}. {} {}", problem.summary, problem.action);
+            }
+        }
         if progress != last {
             (last, changed_at) = (progress, Instant::now());
         }

@@ -46,6 +46,9 @@ pub(crate) struct JoinRequest {
     pub(crate) name: Option<Slot>,
     /// Whether to remove an unreachable member with that name first.
     pub(crate) replace: bool,
+    /// Whether the name must be that of a current or former member.
+    #[serde(default)]
+    pub(crate) must_exist: bool,
     /// Its host, or `None` for the address that the request comes from.
     pub(crate) host: Option<String>,
     pub(crate) port: u16,

@@ -106,6 +106,19 @@ impl Enrolments {
             }
             _ => {}
         }
+        if let Some(name) =
+            request.name.clone().filter(|it| request.must_exist && roster.named(it).is_none())
+        {
+            let reason = format!(
+                "there is no server {name} to replace; check its name, or leave out --replace to add one"
+            );
+            let is_former = self
+                .inbox
+                .request(move |it, _| it.broadcast().holders().any(|old| old.slot == name));
+            if is_former.await != Some(true) {
+                return Err(reason);
+            }
+        }
         let seen = SocketAddr::new(from.ip().to_canonical(), request.port);
         let old =
             request.name.as_ref().filter(|_| request.replace).or(request.previous_name.as_ref());

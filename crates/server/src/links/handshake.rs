@@ -163,12 +163,13 @@ impl Greeter {
                     common,
                     roster,
                     admits_guests,
+                    roster_holders,
                     ..
                 } = hello;
                 let retention = common.as_ref().map(|common| common.retention).unwrap_or_default();
                 let settings = Settings { retention, admits_guests };
                 let fixed = || Greeting::Fixed(common.map(|common| common.voters));
-                let greeting = roster.map_or_else(fixed, Greeting::Roster);
+                let greeting = roster.map_or_else(fixed, |it| Greeting::Roster(it, roster_holders));
                 let peer = Peer { slot, generation, server, origin, standing: disk_health, minor };
                 Ok(PendingLink {
                     peer,
@@ -274,6 +275,7 @@ impl Greeter {
             common: Some(common),
             roster: cluster.roster.clone(),
             admits_guests: self.settings.admits_guests,
+            roster_holders: cluster.roster_holders.clone(),
         })
     }
 }

@@ -248,6 +248,7 @@ mod tests {
         };
         let all = ["s1", "s2"].map(|name| ServerAddr { name: slot(name), addr: String::new() });
         let cluster = ClusterState {
+            roster_holders: Vec::new(),
             members: Members::fixed(slot("s1"), all.into()),
             roster: None,
             status: MemberStatus::Member(Stage::Full),

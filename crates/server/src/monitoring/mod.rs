@@ -139,3 +139,8 @@ fn log_quorum_change(before: &[Problem], after: &[Problem]) {
         (None, None) | (Some(_), Some(_)) => {}
     }
 }
+
+/// Whether a problem keeps a server from copying data.
+pub(crate) fn is_about_space(problem: &Problem) -> bool {
+    [Code::DiskFull, Code::NoSpaceForFiles].iter().any(|code| problem.code == code.as_str())
+}

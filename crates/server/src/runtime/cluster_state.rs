@@ -1,6 +1,7 @@
 //! The cluster's current members, which the driver publishes to the server's other tasks.
 
 use chatty_core::config::Members;
+use chatty_core::id::ServerId;
 use chatty_core::io::Standing;
 use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
@@ -16,6 +17,8 @@ pub(crate) struct ClusterState {
     pub(crate) members: Members,
     /// The roster on disk, or `None` with a fixed list.
     pub(crate) roster: Option<SignedRoster>,
+    /// The linked members that have the same roster.
+    pub(crate) roster_holders: Vec<ServerId>,
     pub(crate) status: MemberStatus,
     pub(crate) disk_health: Standing,
 }
@@ -25,6 +28,7 @@ impl ClusterState {
         Self {
             members: replica.members().clone(),
             roster: replica.membership().announced().cloned(),
+            roster_holders: replica.membership().roster_holders().collect(),
             status: replica.membership().status(),
             disk_health: replica.broadcast().disk_health(),
         }
@@ -34,6 +38,7 @@ impl ClusterState {
     pub(crate) fn is_current(&self, replica: &Replica) -> bool {
         self.members == *replica.members()
             && self.roster.as_ref() == replica.membership().announced()
+            && self.roster_holders.iter().copied().eq(replica.membership().roster_holders())
             && self.status == replica.membership().status()
             && self.disk_health == replica.broadcast().disk_health()
     }

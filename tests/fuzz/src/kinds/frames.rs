@@ -73,6 +73,7 @@ fn hello(disk_health: chatty_core::io::Standing) -> Hello {
         common,
         roster: Some(signed_roster()),
         admits_guests: Some(true),
+        roster_holders: Vec::new(),
     }
 }
 

@@ -6,7 +6,7 @@ use super::Membership;
 use crate::bugs::bug;
 use crate::io::Peer;
 use crate::node::broadcast::Broadcast;
-use crate::types::id::Slot;
+use crate::types::id::{ServerId, Slot};
 use crate::types::roster::{Roster, SignedRoster};
 use crate::types::time::Time;
 
@@ -15,8 +15,8 @@ use crate::types::time::Time;
 pub enum Greeting {
     /// It has a fixed list with these voters. The oldest servers don't send them.
     Fixed(Option<BTreeSet<Slot>>),
-    /// It has a roster.
-    Roster(SignedRoster),
+    /// It has a roster, and knows that these other members have the same one.
+    Roster(SignedRoster, Vec<ServerId>),
 }
 
 impl Membership {
@@ -34,7 +34,14 @@ impl Membership {
     ) -> Result<(), String> {
         let Some(roster) = self.roster() else { return Ok(()) };
         match greeting {
-            Greeting::Roster(signed) => return self.receive(broadcast, now, peer, signed),
+            Greeting::Roster(signed, holders) => {
+                self.receive(broadcast, now, peer, signed)?;
+                let theirs = &signed.view.roster;
+                if self.informed.contains(&peer.server) && self.roster() == Some(theirs) {
+                    self.informed
+                        .extend(holders.iter().filter(|disk| theirs.member(**disk).is_some()));
+                }
+            }
             Greeting::Fixed(voters) if roster.member(peer.server).is_some() => {
                 self.unadopted.insert(peer.server, voters.clone().unwrap_or_default());
             }

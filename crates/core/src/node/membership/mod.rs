@@ -31,6 +31,7 @@ use crate::io::{Peer, Severity};
 use crate::store::{Batch, LoadedState};
 use crate::types::id::{LinkId, ServerId, Slot};
 use crate::types::rng::Rng;
+use crate::types::roster::RosterId;
 use crate::types::roster::{ClusterView, Roster, SignedRoster, Stage, StoredRoster, Vote};
 use crate::types::time::Time;
 use crate::wire::frame::Frame;
@@ -58,6 +59,8 @@ pub enum MemberStatus {
 /// A linked server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct LinkedPeer {
+    /// The roster on its disk, once it has sent it.
+    roster: Option<RosterId>,
     peer: Peer,
     /// What its last signed roster said, or `None` before the first.
     is_healthy: Option<bool>,
@@ -140,6 +143,16 @@ impl Membership {
         self.announced.as_ref()
     }
 
+    /// The members that have this server's announced roster on disk, as far as they are linked. A removed server
+    /// needs to know, and may not reach them itself.
+    pub fn roster_holders(&self) -> impl Iterator<Item = ServerId> {
+        let announced = self.announced.as_ref().map(|signed| signed.view.roster.id);
+        self.peers
+            .values()
+            .filter(move |it| it.roster.is_some() && it.roster == announced)
+            .map(|it| it.peer.server)
+    }
+
     /// The roster by which this server counts. It may not be on disk yet.
     pub fn roster(&self) -> Option<&Arc<Roster>> {
         self.state.as_ref().map(|state| &state.view.roster)
@@ -191,7 +204,7 @@ impl Membership {
 
     /// Handles a new link. Call it before [`Broadcast::link_up`], so that the roster goes first.
     pub fn link_up(&mut self, broadcast: &mut Broadcast, link: LinkId, peer: &Peer) {
-        self.peers.insert(link, LinkedPeer { peer: peer.clone(), is_healthy: None });
+        self.peers.insert(link, LinkedPeer { peer: peer.clone(), is_healthy: None, roster: None });
         if let Some(signed) = &self.announced {
             broadcast.send_control(link, Frame::Roster(signed.clone()));
         }
@@ -221,7 +234,14 @@ impl Membership {
         match frame {
             Frame::Roster(signed) if self.state.is_some() => {
                 self.receive(broadcast, now, &peer, &signed)?;
-                self.peers.insert(link, LinkedPeer { peer, is_healthy: Some(signed.is_healthy) });
+                self.peers.insert(
+                    link,
+                    LinkedPeer {
+                        peer,
+                        is_healthy: Some(signed.is_healthy),
+                        roster: Some(signed.view.roster.id),
+                    },
+                );
             }
             Frame::Mark(mark) if self.roster().is_some_and(|roster| roster.id == mark.roster) => {
                 self.marks.receive(broadcast, link, peer.server, mark);

@@ -16,6 +16,7 @@ use serde_json::json;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
+use super::WebGateway;
 use super::assets::{self, HttpResponse, empty, plain_text, set_header};
 use super::listen::bind;
 use crate::config::Monitoring;
@@ -74,7 +75,7 @@ fn stopping() -> HttpResponse {
 }
 
 /// Runs the `[monitoring]` listener, if there is one, until the task is aborted.
-pub(crate) async fn serve_monitoring(config: Monitoring, monitor: Monitor) {
+pub(crate) async fn serve_monitoring(config: Monitoring, gateway: WebGateway) {
     let Some(address) = config.listen else { return };
     let listener = listen(address).await;
     let mut connections = JoinSet::new();
@@ -89,7 +90,7 @@ pub(crate) async fn serve_monitoring(config: Monitoring, monitor: Monitor) {
         let limit =
             if audience == Audience::Public { CONNECTIONS_MAX / 2 } else { CONNECTIONS_MAX };
         if connections.len() < limit {
-            connections.spawn(serve(stream, monitor.clone(), audience));
+            connections.spawn(serve(stream, gateway.clone(), audience));
         }
     }
 }
@@ -109,14 +110,18 @@ async fn listen(address: SocketAddr) -> TcpListener {
     }
 }
 
-async fn serve(stream: TcpStream, monitor: Monitor, audience: Audience) {
-    let monitor = &monitor;
+async fn serve(stream: TcpStream, gateway: WebGateway, audience: Audience) {
+    let (gateway, monitor) = (&gateway, &gateway.0.monitor);
     let service = service_fn(|request: Request<Incoming>| async move {
         Ok::<_, Infallible>(match (request.method(), request.uri().path()) {
             (&Method::GET | &Method::HEAD, "/health") => health(monitor, audience).await,
             (&Method::GET | &Method::HEAD, "/metrics") => metrics(monitor, audience).await,
-            (_, "/health" | "/metrics") => empty(StatusCode::METHOD_NOT_ALLOWED),
-            _ => plain_text(StatusCode::NOT_FOUND, "not found; try /health or /metrics"),
+            (&Method::GET | &Method::HEAD, "/ready") => match gateway.accepts_clients().await {
+                Ok(()) => plain_text(StatusCode::OK, gateway.0.name.as_str()),
+                Err(reason) => plain_text(StatusCode::SERVICE_UNAVAILABLE, reason),
+            },
+            (_, "/health" | "/metrics" | "/ready") => empty(StatusCode::METHOD_NOT_ALLOWED),
+            _ => plain_text(StatusCode::NOT_FOUND, "not found; try /health, /ready or /metrics"),
         })
     });
     let connection = http1::Builder::new()

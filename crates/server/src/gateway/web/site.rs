@@ -293,7 +293,13 @@ pub(super) mod tests {
 
     fn state(members: Members, roster: Option<SignedRoster>) -> ClusterState {
         let status = MemberStatus::Member(Stage::Full);
-        ClusterState { members, roster, status, disk_health: Standing::Sound }
+        ClusterState {
+            members,
+            roster,
+            roster_holders: Vec::new(),
+            status,
+            disk_health: Standing::Sound,
+        }
     }
 
     /// The site of [`config`] with its fixed list.

@@ -58,6 +58,7 @@ impl NewerPeer {
             }),
             roster: None,
             admits_guests: None,
+            roster_holders: Vec::new(),
         });
         let mut body = Vec::new();
         hello.encode_body(&mut body);
