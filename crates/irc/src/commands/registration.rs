@@ -138,6 +138,7 @@ impl<H: Host> Connection<H> {
         let device = credentials.map(|it| it.device.clone()).unwrap_or_default();
         let (profile, fetches_history) =
             (self.client.profile.clone(), self.client.fetches_history());
+
         self.messages.replay.device =
             credentials.filter(|_| !fetches_history).map(|_| device.clone());
         self.request(&StartGateway { profile, device, fetches_history }).await?;
@@ -155,6 +156,7 @@ impl<H: Host> Connection<H> {
             return Err(Error::Closing("The server sent no welcome".into()));
         };
         self.set_clock(welcome.clock_ms);
+        self.messages.replay.connected_ms = welcome.clock_ms;
         if self.client.has(Cap::ReadMarker) {
             self.load_read_markers().await?;
         }

@@ -3,6 +3,8 @@
 //! Stored text has Markdown instead of formatting codes. In IRC's text, LF separates lines and
 //! [`CONCAT`] separates the parts of one line of a multiline batch.
 
+use pulldown_cmark::{Event, LinkType, Options, Parser, Tag};
+
 /// Separates two parts of one line.
 pub(super) const CONCAT: char = '\r';
 
@@ -35,6 +37,41 @@ pub(super) fn from_stored(text: &str) -> String {
     }
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     text.chars().filter(|c| is_safe(*c) || *c == '\n').collect()
+}
+
+/// Replaces Markdown's emphasis, code and links with IRC's formatting, and leaves the rest as it is.
+pub(super) fn from_markdown(text: &str) -> String {
+    let mut edits = Vec::new();
+    for (event, range) in Parser::new_ext(text, Options::ENABLE_STRIKETHROUGH).into_offset_iter() {
+        let source = &text[range.clone()];
+        let (style, width) = match event {
+            Event::Start(Tag::Strong) if source.starts_with('*') => (0, 2),
+            Event::Start(Tag::Emphasis) => (1, 1),
+            Event::Start(Tag::Strikethrough) if source.starts_with("~~") => (2, 2),
+            Event::Code(_) => (MONOSPACE, source.bytes().take_while(|byte| *byte == b'`').count()),
+            Event::Start(Tag::Link { link_type: LinkType::Inline, .. }) => {
+                if let Some(at) = source.rfind("](").map(|at| range.start + at) {
+                    edits.extend([(range.start, 1, None), (at, 1, Some(' '))]);
+                }
+                continue;
+            }
+            _ => continue,
+        };
+        // IRC's formatting ends with each line.
+        if !source.contains('\n') {
+            edits.extend(
+                [range.start, range.end - width].map(|at| (at, width, Some(STYLES[style].0))),
+            );
+        }
+    }
+    edits.sort_unstable();
+    let (mut formatted, mut copied) = (String::new(), 0);
+    for (at, width, replacement) in edits {
+        formatted.push_str(text.get(copied..at).unwrap_or_default());
+        formatted.extend(replacement);
+        copied = at + width;
+    }
+    formatted + text.get(copied..).unwrap_or_default()
 }
 
 /// IRC's text without the control characters that are neither separators nor formatting codes.
@@ -123,5 +160,16 @@ mod tests {
     fn stored_text_keeps_no_control_characters_but_line_feeds() {
         assert_eq!(from_stored("a\r\nb\rc\0\x01d\x03\te\u{85}"), "a\nb\ncd\te");
         assert_eq!(sanitize("\x01\x02a\0\rb\x1b"), "\x02a\rb");
+    }
+
+    #[test]
+    fn markdown_becomes_formatting_codes() {
+        let alert = "**[Disk füll](https://example.org/a_b_c)** on `db*1*`\n> _since_ ~~noon~~";
+        assert_eq!(
+            from_markdown(alert),
+            "\x02Disk füll (https://example.org/a_b_c)\x02 on \x11db*1*\x11\n> \x1dsince\x1d \x1enoon\x1e"
+        );
+        let plain = "# 2 * 3 * 4 in __init__ and a_b_c\n```\n**x**\n```";
+        assert_eq!(from_markdown(plain), plain);
     }
 }

@@ -224,7 +224,7 @@ impl<H: Host> Connection<H> {
 
 impl Client {
     /// Opens a batch if the client knows batches. Returns where it starts, and its name.
-    fn open_batch(&mut self, params: &[&str]) -> (usize, Option<String>) {
+    pub(super) fn open_batch(&mut self, params: &[&str]) -> (usize, Option<String>) {
         let (start, name) = (self.out.len(), self.has(Cap::Batch).then(|| self.out.new_batch()));
         if let Some(name) = &name {
             self.out.send(&self.server_line("BATCH").param(format!("+{name}")).params(params));

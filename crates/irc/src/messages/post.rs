@@ -104,6 +104,9 @@ impl Post {
         let original = original.map(|(_, original)| formatting::sanitize(&original));
         let original = original.filter(|original| formatting::to_stored(original) == text);
         let mut text = original.unwrap_or_else(|| formatting::from_stored(text));
+        if event.actor.is_webhook() {
+            text = formatting::from_markdown(&text);
+        }
         if let Some(parent) = details.reply.map(|reply| reply.parent) {
             // Few clients show replies, so IRC users address each other by name.
             if details.tags.is_empty() && manner == Manner::Said && recipient.is_none() {

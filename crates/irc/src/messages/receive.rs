@@ -83,6 +83,12 @@ impl<H: Host> Connection<H> {
             return;
         }
         let is_own = post.author.account == self.client.account;
+        let replay = &self.messages.replay;
+        let is_replayed = replay.device.is_some()
+            && post.key.is_some_and(|key| key.hlc.ms() < replay.connected_ms);
+        if is_replayed && self.client.has(Cap::Batch) {
+            return self.show_replayed(post);
+        }
         if !is_own
             && let Some(channel) = self.client.rooms.get(&post.room)
             && let Some(lines) = post.shared_lines(&self.client, channel)
@@ -115,6 +121,16 @@ impl<H: Host> Connection<H> {
                 }
             }
         }
+    }
+
+    /// Shows a message in a batch of history, so that a bot does not run a command again.
+    fn show_replayed(&mut self, post: &Post) {
+        let Some(target) = self.target_of(post) else { return };
+        let client = &mut self.client;
+        let conversation = if target == client.nick() { post.author.nick() } else { &target };
+        let (_, Some(batch)) = client.open_batch(&["chathistory", conversation]) else { return };
+        post.write(client, &target, Some(&batch), false);
+        client.out.send(&client.server_line("BATCH").param(format!("-{batch}")));
     }
 
     /// The channel or the nick that a post is addressed to, if it belongs in one of the client's

@@ -28,6 +28,8 @@ const CONFIRM_EVERY: Duration = Duration::from_secs(30);
 pub(crate) struct Replay {
     /// The device whose cursor the client advances. Visitors and clients that fetch history have none.
     pub(crate) device: Option<String>,
+    /// When the client connected, in Unix milliseconds. Older messages are history.
+    pub(crate) connected_ms: u64,
     /// The events that were handled, apart from the gaps.
     handled: Vector,
     /// The conversations in which the server dropped messages, and what was handled before.

@@ -32,7 +32,7 @@ fn disk_failed(error: io::Error) -> TransferRefusal {
 }
 
 impl Files {
-    /// Creates a spool for a file of this size.
+    /// Creates a spool for a file of up to this size.
     pub(crate) async fn spool(&self, size: u64) -> Result<Spool, TransferRefusal> {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         // No message has this identity.
@@ -68,6 +68,12 @@ impl Spool {
             || TransferRefusal::new(RefusalCode::NoSpace, "this server's disk is nearly full");
         self.hashes.push(written.await.map_err(disk_failed)?.ok_or_else(full)?);
         Ok(())
+    }
+
+    /// Appends the last piece, which settles the size.
+    pub(crate) async fn finish(&mut self, piece: Bytes) -> Result<(), TransferRefusal> {
+        self.size = self.hashes.len() as u64 * PIECE_BYTES as u64 + piece.len() as u64;
+        self.append(piece).await
     }
 
     fn piece_hashes(&self) -> PieceHashes {

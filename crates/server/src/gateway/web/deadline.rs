@@ -1,4 +1,4 @@
-//! The lifetime of an HTTP connection, which only a file transfer or the API can extend.
+//! The lifetime of an HTTP connection, which each request and each piece of a file extend.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-/// The maximum lifetime of other connections: enough to load the whole web app at 1 KB/s.
+/// The time for a request: enough to load the whole web app at 1 KB/s.
 pub(super) const CONNECTION_LIMIT: Duration = Duration::from_mins(5);
 /// The time for each piece of a file, at the same speed.
 const PIECE_LIMIT: Duration = Duration::from_mins(10);

@@ -2,7 +2,7 @@
 
 use std::convert::Infallible;
 use std::net::IpAddr;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use chatty_core::session::ServerState;
@@ -18,16 +18,22 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::Instant;
 
 use super::assets::{HttpResponse, add_security_headers, empty, json, plain_text, set_header};
-use super::deadline::{CONNECTION_LIMIT, Deadline};
+use super::deadline::Deadline;
 use super::files::{self, StreamedResponse};
 use super::monitoring::{self, Audience};
 use super::{
-    Caller, Exposure, WebGateway, api, hooks, invitation, listen, origin, root_page, upgrade,
+    Caller, Exposure, HELLO_LIMIT, HTTP_CONNECTIONS_MAX, WebGateway, api, hooks, invitation,
+    listen, origin, root_page, upgrade,
 };
 use crate::config::{GuestPolicy, Web};
 
 /// The largest head of a request, in bytes.
 const HEAD_BYTES_MAX: usize = 16 << 10;
+/// How long a connection may be idle between requests. A proxy must close it first, or it may send a request
+/// just as it closes. Caddy waits two minutes.
+const IDLE_LIMIT: Duration = Duration::from_secs(130);
+/// With this many connections open, only a trusted proxy's may be idle that long.
+const IDLE_CONNECTIONS_MAX: usize = 256;
 
 /// The contents of `/cluster.json`.
 #[derive(Serialize)]
@@ -99,15 +105,19 @@ impl WebGateway {
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let deadline = Deadline::after(CONNECTION_LIMIT);
+        let deadline = Deadline::after(by.saturating_duration_since(Instant::now()));
+        let open = HTTP_CONNECTIONS_MAX.saturating_sub(self.0.http_connections.available_permits());
+        let may_idle =
+            self.0.web.trusted_proxies.contains(&caller.from) || open < IDLE_CONNECTIONS_MAX;
         let shared = (self.clone(), deadline.clone());
         let answer = service_fn(move |request| {
             let (gateway, deadline) = shared.clone();
+            deadline.renew();
             async move { Ok::<_, Infallible>(gateway.respond(request, caller, deadline).await) }
         });
         let answered = http1::Builder::new()
             .timer(TokioTimer::new())
-            .header_read_timeout(by.saturating_duration_since(Instant::now()))
+            .header_read_timeout(if may_idle { IDLE_LIMIT } else { HELLO_LIMIT })
             .max_buf_size(HEAD_BYTES_MAX)
             .serve_connection(TokioIo::new(stream), answer)
             .with_upgrades();

@@ -129,8 +129,7 @@ impl Call {
         deadline: Deadline,
     ) -> Result<Self, ApiError> {
         let (session, welcome) = attach(&gateway, &head, from, None).await?;
-        // A connection that is kept alive must not expire in the middle of a request.
-        deadline.renew();
+
         Ok(Self { gateway, head, from, deadline, session, welcome, welcomed: Instant::now(), path })
     }
 

@@ -3,39 +3,33 @@
 //! A file's message holds its hash, and is written before any server accepts the bytes. An upload is
 //! therefore spooled to disk first, so an interrupted one posts nothing.
 
-use std::time::Duration;
-
-use bytes::BytesMut;
 use chatty_core::chat::features::timeline::annotations::DeleteMessage;
 use chatty_core::chat::features::timeline::files::{CheckUpload, FileTickets, GetFileTickets};
 use chatty_core::event::Identity;
 use chatty_core::session::{Level, Why};
-use chatty_core::types::file::{FileState, PIECE_BYTES, piece_count};
+use chatty_core::types::file::{FileState, PIECE_BYTES};
 use chatty_core::types::message::Extras;
 use chatty_core::wire::transfer::TransferStatus;
 use hyper::StatusCode;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tokio::time::Instant;
 
 use super::call::{Call, updates};
 use super::error::ApiError;
 use super::input::{Json, RequestBody};
 use super::messages::{Destination, Receipt, reused_key};
+use super::multipart::FileBody;
 use super::output::Output;
 use super::parameters::{Account, MessageId, MessageQuery, Text};
 use crate::files::Spool;
 use crate::gateway::web::files::StreamedResponse;
 
-/// How long an upload may send nothing.
-const STALL_LIMIT: Duration = Duration::from_secs(30);
-
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct UploadQuery {
-    /// The file's name.
-    name: Text<1, 255>,
+    /// The file's name. It is required unless the body is a form that names the file.
+    name: Option<Text<1, 255>>,
     /// A text to show with it.
     caption: Option<Text<0, 1000>>,
     /// The ID of the message that this one replies to.
@@ -47,7 +41,7 @@ pub(super) struct UploadQuery {
 pub(super) async fn upload(
     mut call: Call,
     query: UploadQuery,
-    mut body: RequestBody,
+    body: RequestBody,
 ) -> Result<Json<Receipt>, ApiError> {
     let reason = "an upload needs a Content-Length";
     let size = body.declared_len();
@@ -60,20 +54,23 @@ pub(super) async fn upload(
     })?;
     let permit = call.gateway.admit_file_request(call.from).await?;
     let mut spool = call.gateway.0.transfers.files().spool(size).await?;
-    let mut buffer = BytesMut::new();
-    for _ in 0..piece_count(size) {
+    let mut file = FileBody::open(&call.head.headers, body).await?;
+    let name = query.name.map(|Text(name)| name).or(file.name.take());
+    let name = name.ok_or_else(|| ApiError::invalid("the query needs the file's `name`"))?;
+    loop {
         call.deadline.extend();
-        while buffer.len() < PIECE_BYTES
-            && let Some(data) = body.next(Instant::now() + STALL_LIMIT).await?
-        {
-            buffer.extend_from_slice(&data);
+        let (piece, is_last) = file.next(PIECE_BYTES).await?;
+        if is_last {
+            spool.finish(piece).await?;
+            break;
         }
-        spool.append(buffer.split_to(buffer.len().min(PIECE_BYTES)).freeze()).await?;
+        spool.append(piece).await?;
     }
+    let caption = query.caption.map(|Text(caption)| caption).unwrap_or_default();
     // Once the message is posted, its file must follow even if the client has left.
     let posted = tokio::spawn(async move {
         let _permit = permit;
-        post(call, to, &spool, query).await
+        post(call, to, &spool, &name, &caption).await
     });
     posted.await.map_err(|_| ApiError::unavailable("the server is stopping; try another one"))?
 }
@@ -82,10 +79,11 @@ async fn post(
     mut call: Call,
     to: Destination,
     spool: &Spool,
-    query: UploadQuery,
+    name: &str,
+    caption: &str,
 ) -> Result<Json<Receipt>, ApiError> {
-    let file = spool.attachment(&query.name.0);
-    let text = file.text_with(&query.caption.map(|Text(caption)| caption).unwrap_or_default());
+    let file = spool.attachment(name);
+    let text = file.text_with(caption);
     let mut sent = to.post(&mut call, &text, &Extras::new(to.reply, Some(file))).await?;
     let message = Identity { room: sent.room, account: call.account(), mid: sent.mid };
     let status = store(&mut call, message, spool).await;

@@ -20,6 +20,7 @@ mod rooms;
 mod history;
 mod messages;
 mod files;
+mod multipart;
 mod events;
 mod objects;
 mod cursor;
