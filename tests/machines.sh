@@ -6,7 +6,7 @@
 #   tests/machines.sh probe          can this machine do it? (needs root)
 #   tests/machines.sh run FOLDER     runs FOLDER/home.sh on the home computer, in FOLDER/home
 #
-# MACHINES=N gives up to 8 machines instead.
+# MACHINES=N gives up to 8 machines instead. With DEBIAN=FOLDER, each boots a copy of that system with real systemd.
 # For tests, home also has `cable out|in ADDRESS`, which drops all packets of a machine silently.
 set -euo pipefail
 mapfile -t addresses < <(seq --format 10.0.0.%g "${MACHINES:-3}")
@@ -14,6 +14,15 @@ home_address=10.0.0.9
 
 inside() {
   unshare --mount --net --pid --fork --kill-child --mount-proc --propagation private "$@"
+}
+
+# Prints the test's folder below this process's own, in each hierarchy of control groups that systemd uses.
+cgroups() {
+  local mount
+  for mount in $(findmnt --noheadings --output TARGET --types cgroup2); do
+    echo "$mount$(sed -n 's/^0:://p' /proc/self/cgroup)/$cgroup"
+  done
+  sed -n "s|^[0-9]*:name=systemd:\(.*\)|/sys/fs/cgroup/systemd\1/$cgroup|p" /proc/self/cgroup
 }
 
 case ${1-} in
@@ -28,6 +37,11 @@ case ${1-} in
     export work
     if [[ -z ${chatty_machines_inside-} ]]; then
       export chatty_machines_inside=yes
+      if [[ -n ${DEBIAN-} ]]; then
+        # Each systemd needs a control group of its own, and those outlast the namespaces.
+        export cgroup=chatty-$$
+        trap 'cgroups | xargs -I{} find {} -depth -type d -delete' EXIT
+      fi
       inside "$0" "$@"
       exit
     fi
@@ -51,6 +65,17 @@ plug() { # NAME ADDRESS
   ip -n "$1" link set lo up
 }
 
+boot() { # ADDRESS
+  cp -a "$DEBIAN" "$work/$1"
+  : >"$work/$1/etc/machine-id"
+  (
+    for group in $(cgroups); do mkdir -p "$group/$1" && echo 0 >"$group/$1/cgroup.procs"; done
+    exec systemd-nspawn --quiet --boot --register=no --keep-unit --console=passive --resolv-conf=off \
+      --directory="$work/$1" --machine="machine${1##*.}" --network-namespace-path="/run/netns/$1"
+  ) &
+  until pgrep --parent $! --exact systemd >"$work/init-$1"; do kill -0 $! && sleep 0.1 || exit; done
+}
+
 ip link add net type bridge
 ip link set net up
 plug home "$home_address"
@@ -58,6 +83,10 @@ plug home "$home_address"
 for address in "${addresses[@]}"; do
   plug "$address" "$address"
   machine=$work/$address
+  if [[ -n ${DEBIAN-} ]]; then
+    boot "$address"
+    continue
+  fi
   mkdir -p "$machine"/{usr,etc/systemd/system,proc,dev,tmp,root,run/systemd/system,stubs,var/lib,var/log}
   ln -s usr/bin usr/sbin usr/lib "$machine"
   [[ ! -e /lib64 ]] || ln -s usr/lib64 "$machine"
@@ -92,6 +121,8 @@ set -euo pipefail
 address=${1#*@}
 shift
 [[ -d $work/$address ]] || { echo "ssh: no machine $address" >&2; exit 255; }
+[[ -z ${DEBIAN-} ]] || exec nsenter --all --target "$(<"$work/init-$address")" /usr/bin/env -i \
+  PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root bash -c "$*"
 exec ip netns exec "$address" chroot "$work/$address" /usr/bin/env -i \
   PATH=/stubs:/usr/local/bin:/usr/sbin:/usr/bin HOME=/root address="$address" bash -c "$*"
 STUB

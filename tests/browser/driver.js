@@ -15,7 +15,7 @@ import { createServer } from "node:http";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { chromium } from "playwright-core";
+import { chromium, firefox } from "playwright-core";
 
 /** How long to wait for an element. It is generous for busy machines; passing tests wait far less. */
 const WAIT_MS = 60_000;
@@ -35,10 +35,15 @@ const args = [
 // Trust certificates with these keys: comma-separated SHA-256 hashes in base64.
 const { CHATTY_TRUST: trust } = process.env;
 if (trust) args.push(`--ignore-certificate-errors-spki-list=${trust}`);
-const browser = await chromium.launch({
-  executablePath: execFileSync("which", ["chromium"], { encoding: "utf8" }).trim(),
-  args,
-});
+// Use Firefox instead, with this profile for all users.
+const { CHATTY_FIREFOX_PROFILE: firefox_profile } = process.env;
+const path_of = (program) => execFileSync("which", [program], { encoding: "utf8" }).trim();
+const browser = firefox_profile
+  ? await firefox.launchPersistentContext(firefox_profile, {
+      channel: "moz-firefox",
+      executablePath: path_of("firefox-esr"),
+    })
+  : await chromium.launch({ executablePath: path_of("chromium"), args });
 /** Each user has their own browser profile. */
 const users = new Map();
 const tabs = [];
@@ -46,6 +51,7 @@ const tabs = [];
 let device = { viewport: { width: 1280, height: 800 } };
 
 async function profile_of(user) {
+  if (firefox_profile) return browser;
   if (!users.has(user)) {
     const profile = await browser.newContext({
       ...device,

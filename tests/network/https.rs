@@ -24,7 +24,7 @@ eventually() {
 logged() { for i in 1 2 3; do grep -sh "$1" "$work/10.0.0.$i/var/log/chatty" | sed "s/.*/$i/" || true; done | xargs; }
 # Prints the serial number of a machine's certificate, if root.pem vouches for it under this name.
 serial() { # NUMBER NAME
-  openssl s_client -connect "10.0.0.$1:443" -CAfile root.pem -verify_return_error -verify_hostname "$2" \
+  openssl s_client -connect "10.0.0.$1:443" -CAfile root.pem -verify_return_error -verify_hostname "$2" -servername "$2" \
     </dev/null 2>/dev/null | openssl x509 -noout -serial 2>/dev/null
 }
 trust_root() {
@@ -35,7 +35,7 @@ trust_root() {
 "#;
 
 /// Runs an ACME authority and a DNS server on the home computer. Certificates last `$lifetime` seconds.
-const PEBBLE: &str = r#"
+pub(super) const PEBBLE: &str = r#"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=pebble \
   -addext subjectAltName=IP:10.0.0.9 -addext basicConstraints=CA:FALSE -keyout pebble.key -out pebble.pem
 cat >pebble.json <<END_OF_FILE
@@ -145,7 +145,7 @@ curl -sf --noproxy '*' --cacert root.pem https://10.0.0.3/cluster.json
 
 /// Runs the steps after [`MACHINES`], and returns the output.
 #[track_caller]
-fn run(steps: &[&str]) -> String {
+pub(super) fn run(steps: &[&str]) -> String {
     let mut machines = Machines::new();
     let driver = repository().join("tests/browser/driver.js");
     machines.types(&format!("driver='{}'", driver.display()));
@@ -153,7 +153,7 @@ fn run(steps: &[&str]) -> String {
     machines.run()
 }
 
-fn result(out: &str) -> Vec<&str> {
+pub(super) fn result(out: &str) -> Vec<&str> {
     under(out, "result").lines().skip(1).map(str::trim).collect()
 }
 
@@ -215,6 +215,82 @@ download 1 >root.pem
 trusted
 "#;
     assert_eq!(result(&run(&[steps])), ["s1", "s1 s2"], "with the first root, then the second");
+}
+
+#[test]
+fn forwarded_port_stays_out_of_links_and_join_says_what_browsers_need() {
+    let steps = r#"
+resolve chat.example.org '"10.0.0.1"'
+on 1 "nft 'add table ip nat; add chain ip nat in { type nat hook prerouting priority 0; tcp dport 443 redirect to 8443; }'"
+on 1 chatty-server new 10.0.0.1 --public chat.example.org --web-port 8443 "$acme" >links
+on 2 chatty-server join <links 2>advice
+eventually serial 1 chat.example.org
+echo '=== result'
+grep -o 'https://.*#own' links
+on 2 grep ^address /var/lib/chatty/server.toml
+grep -o 'set-address s2' advice
+"#;
+    let expected = [
+        "https://chat.example.org/#own",
+        "address = \"https://chat.example.org\"",
+        "set-address s2",
+    ];
+    assert_eq!(result(&run(&["lifetime=86400", PEBBLE, steps])), expected);
+}
+
+/// This version of pebble has neither profiles nor renewal advice, so a proxy adds them.
+#[test]
+fn address_is_ordered_with_its_profile_and_renewed_when_the_authority_advises_it() {
+    let steps = r#"
+cat >proxy.cjs <<'END_OF_FILE'
+const [fs, https, { text }] = ["fs", "https", "stream/consumers"].map(require);
+const [key, cert] = ["key", "pem"].map((it) => fs.readFileSync(`pebble.${it}`));
+https.createServer({ key, cert }, async (request, response) => {
+  const [{ url, method, headers }, body] = [request, await text(request)];
+  if (url.startsWith("/advice/")) {
+    const suggestedWindow = { start: "2020-01-01T00:00:00Z", end: "2020-01-02T00:00:00Z" };
+    return response.setHeader("Retry-After", "21600").end(JSON.stringify({ suggestedWindow }));
+  }
+  if (url === "/order-plz") console.log(JSON.parse(Buffer.from(JSON.parse(body).payload, "base64url")).profile);
+  https.request(`https://10.0.0.9:14000${url}`, { method, headers, ca: cert }, async (answer) => {
+    if (url !== "/dir") return answer.pipe(response.writeHead(answer.statusCode, answer.headers));
+    const added = { renewalInfo: "https://10.0.0.9:14001/advice", meta: { profiles: { shortlived: "" } } };
+    response.end(JSON.stringify({ ...JSON.parse(await text(answer)), ...added }));
+  }).end(body);
+}).listen(14001);
+END_OF_FILE
+node proxy.cjs >profiles &
+eventually curl -sf --noproxy '*' --cacert pebble.pem https://10.0.0.9:14001/dir
+on 1 ip address add 203.0.113.1 dev eth0
+ip route add 203.0.113.1 dev eth0
+resolve chat.example.org '"10.0.0.1"'
+on 1 chatty-server new 203.0.113.1 --public chat.example.org "${acme/14000/14001}"
+is_renewed() { [[ $(logged 'got a certificate for 203') == '1 1' ]]; }
+eventually is_renewed
+echo '=== result'
+sort -u profiles
+"#;
+    assert_eq!(result(&run(&["lifetime=86400", PEBBLE, steps])), ["shortlived", "undefined"]);
+}
+
+#[test]
+fn old_client_certificates_and_idle_connections_work() {
+    let steps = r#"
+on 1 chatty-server new 10.0.0.1 --guests yes >links
+printf '[irc]\nlisten = "0.0.0.0:6697"\nguests = "yes"\n' | on 1 'cat >>/var/lib/chatty/server.toml'
+on 1 'chatty-server stop && chatty-server start'
+openssl req -new -newkey rsa:2048 -nodes -subj /CN=ann -keyout ann.key -out ann.csr
+openssl x509 -req -in ann.csr -key ann.key -out ann.pem
+echo '=== result'
+for version in 2 3; do
+  printf 'NICK ann%s\r\nUSER ann 0 * ann\r\nQUIT\r\n' $version |
+    { openssl s_client -quiet -tls1_$version -connect 10.0.0.1:6697 -cert ann.pem -key ann.key || true; } | grep -o '001 ann.'
+done
+request() { printf 'GET /ready HTTP/1.1\r\nHost: 10.0.0.1\r\nConnection: %s\r\n\r\n' "$1"; }
+# The pause is longer than the time for a first request.
+{ request keep-alive; sleep 6; request close; } | { openssl s_client -quiet -connect 10.0.0.1:443 || true; } | grep -c '200 OK'
+"#;
+    assert_eq!(result(&run(&[steps])), ["001 ann2", "001 ann3", "2"]);
 }
 
 mod long {

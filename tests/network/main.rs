@@ -8,9 +8,11 @@ use std::process::{Command, Stdio};
 
 use chatty_tests::{CodeBlock, code_blocks, programs, repository};
 
+mod failover;
 mod https;
 mod membership;
 mod page;
+mod systemd;
 mod webhooks;
 
 /// Simulated machines and an admin workstation. The workstation's commands are collected into
@@ -19,6 +21,8 @@ struct Machines {
     folder: PathBuf,
     script: String,
     count: usize,
+    /// A system for each machine to boot, or an empty path.
+    debian: PathBuf,
 }
 
 impl Machines {
@@ -39,7 +43,7 @@ impl Machines {
         let cargo = format!("#!/usr/bin/env bash\n[[ $* == 'build {arguments}' ]]\n");
         let stub = folder.join("stubs/cargo");
         fs::write(&stub, cargo).expect("a new file");
-        Self { folder, script: String::new(), count }
+        Self { folder, script: String::new(), count, debian: PathBuf::new() }
     }
 
     fn types(&mut self, lines: &str) {
@@ -153,6 +157,7 @@ all_linked() {
             .arg("run")
             .arg(&self.folder)
             .env("MACHINES", self.count.to_string())
+            .env("DEBIAN", &self.debian)
             .stdin(Stdio::null())
             .output()
             .expect("bash runs");

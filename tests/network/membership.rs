@@ -23,7 +23,7 @@ touch links
 impl Machines {
     /// Runs each block of `docs/operate.md` on the machines that it names, as in `on=2,3`, and
     /// pastes the newest join link.
-    fn types_manual(&mut self) {
+    pub(super) fn types_manual(&mut self) {
         let text = fs::read_to_string(repository().join("docs/operate.md")).expect("it is there");
         for block in code_blocks(&text).iter().filter(|block| block.language() == "sh") {
             let on = block.attribute("on").unwrap_or_else(|| panic!("who types this? {block:?}"));
@@ -79,6 +79,28 @@ ssh root@10.0.0.2 chatty-server join <links 2>&1
     let out = machines.run();
     assert!(out.contains("warning: the cluster cannot reach this server"), "{out}");
     assert!(out.contains("open UDP port 7400") && out.contains("s2 has joined"), "{out}");
+}
+
+#[test]
+fn removed_server_that_cannot_reach_every_member_deletes_its_keys() {
+    let steps = r#"
+on 3 "nft 'add table inet nat; add chain inet nat input { type filter hook input priority 0; iif eth0 ct state new drop; }'"
+on 1 chatty-server new 10.0.0.1 >links
+echo '=== result'
+{ on 2 chatty-server new 10.0.0.1 || on 2 chatty-server new s2.example.org || on 1 chatty-server set-address s1 s2.example.org || true; } 2>&1 |
+  grep -o 'another server already answers\|does not resolve'
+for i in 2 3; do on $i chatty-server join <links >&2; done
+on 2 chatty-server stop >&2
+on 1 chatty-server remove s2 >&2
+# The mapping that s3's own packets created has expired.
+on 3 nft insert rule inet nat input ip saddr 10.0.0.2 drop
+on 2 systemctl start chatty
+eventually on 2 test ! -e /var/lib/chatty/data/token.key
+"#;
+    assert_eq!(
+        https::result(&https::run(&[steps])),
+        ["another server already answers", "does not resolve", "does not resolve"]
+    );
 }
 
 /// One server. Two released clients know only its address: one sends 200 messages a second, and one
@@ -143,7 +165,7 @@ step 'Five.'
 
 # One leaves by itself while another is down. That one is removed while it is dead.
 kill_server 2
-eventually has_logged 1 'link to s2'
+eventually has_logged 1 'link to s2\|link closed.*peer=s2'
 on 1 chatty-server remove s1
 on 4 chatty-server remove s2
 step 'Three again.'

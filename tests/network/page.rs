@@ -53,7 +53,7 @@ does() { # DEED, as JSON
 answers() { # DEED, and a TEXT as it stands in JSON: waits for that
   local until=$((SECONDS + 60))
   until does "$1" && [[ $answer == *"$2"* ]]; do
-    ((SECONDS < until)) || { echo "$1 gives no $2: $answer" >&2; return 1; }
+    ((SECONDS < until)) || { echo "$1 gives no $2: $answer" >&2; does '["look",0]'; echo "$answer" >&2; return 1; }
     sleep 0.02
   done
 }
@@ -191,6 +191,11 @@ trust=$(key_of fullchain.pem),$(key_of $vouches) addresses='"10.0.0.2","10.0.0.3
 says 'By nginx.'
 shows 'ann By nginx.\n'
 is_at 2
+chatty() { target/release/chatty --cluster cluster --nick bob --json "$@"; }
+chatty join files
+head -c 5000000 /dev/zero >large.bin
+curl -skf --noproxy '*' --resolve chat.example.org:443:10.0.0.2 -F file=@large.bin \
+  -H "Authorization: Bearer $(chatty token create bot | jq -r .token)" https://chat.example.org/api/v1/rooms/files/files
 nginx -c "$PWD/whole.conf" -s stop
 says 'By Caddy.'
 shows 'ann By Caddy.\n'

@@ -1,5 +1,6 @@
 //! Invitations that end while the network is partitioned.
 
+use chatty_core::chat::features::account::password::ChangePassword;
 use chatty_core::chat::features::invite::{InvitationIs, Invite, RevokeInvitations, UseInvitation};
 use chatty_core::chat::features::{LegacyRequest as _, Role, Tell as _};
 use chatty_core::event::Rank;
@@ -8,6 +9,7 @@ use chatty_core::session::{Item, Mode};
 use chatty_core::types::secret::Secret;
 
 use super::context::ScenarioContext;
+use super::names::register;
 use super::visitors::Guest;
 use super::{ScenarioResult, ScenarioStop};
 
@@ -93,4 +95,23 @@ fn admits_nobody(
         }
     }
     Ok(())
+}
+
+/// A user changes their password during a partition. Afterwards their earlier link works on neither side.
+pub(super) fn a_link_ends_with_its_login(context: &mut ScenarioContext<'_>) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let creator = context.guest(a)?;
+    let (room, _) = context.create_room(&creator)?;
+    let registration = register(&creator.nick);
+    context.perform(creator.id, &registration)?;
+    let secret = create(context, &creator, room)?;
+    context.wait_for_sync(&[a, b])?;
+    context.cut_off(b);
+    let changed = context.perform(
+        creator.id,
+        &ChangePassword { old: registration.password, new: Secret::new("another horse") },
+    )?;
+    context.heal();
+    context.wait_for_events(b, changed)?;
+    admits_nobody(context, [a, b], &secret, "a link from before a password change")
 }

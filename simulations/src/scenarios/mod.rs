@@ -150,6 +150,8 @@ scenes! {
     EndedLink = "ended-link": invitations::an_ended_link_stays_ended,
     /// All of a user's invitations are revoked at a server that has not received one of them.
     RevokedUnseen = "revoked-unseen": invitations::revoking_all_covers_unseen_links,
+    /// The creator of a link changes their password during a partition.
+    LinkOfOldLogin = "link-of-old-login": invitations::a_link_ends_with_its_login,
     /// A password reset link is used on both sides of a partition.
     ResetAcrossCut = "reset-across-cut": password_reset::a_link_is_used_on_both_sides,
     /// An account is deleted while it is used on the other side of a partition.

@@ -372,3 +372,24 @@ fn search_filters_and_pages() {
         assert_eq!(search(arguments), wanted, "{arguments:?}");
     }
 }
+
+#[test]
+fn moderator_clears_a_reaction() {
+    let cluster = TestCluster::up(1);
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    ann.ok(&["join", "tea"]);
+    let id = mid(&ann.send("tea", "hello"));
+    ["👍", "🎉", "🍵"].into_iter().for_each(|emoji| drop(bob.ok(&["react", "tea", &id, emoji])));
+    bob.refused(&["react", "tea", &id, "👍", "--clear"]);
+    ann.ok(&["react", "tea", &id, "👍", "--clear"]);
+    let screen = chatty_tests::Terminal::start(&ann);
+
+    screen.wait_for_text("hello");
+    screen.send("/unreact all 🎉");
+    eventually("one reaction is left", LONG, || {
+        let history = json!(bob.ok(&["history", "tea"])).to_string();
+        (["👍", "🎉", "🍵"].map(|it| history.contains(it)) == [false, false, true])
+            .then_some(())
+            .ok_or(history)
+    });
+}

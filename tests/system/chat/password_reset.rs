@@ -40,6 +40,14 @@ fn reset_link_works_once_while_server_is_down_and_names_issuer() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = owner_and_user(&cluster);
     assert!(bob.refused(&["reset-password", "ann"]).contains("only the owner"));
+    let revoked = ann.ok(&["reset-password", "bob"]).remove(0);
+    assert_eq!(ann.ok(&["reset-password", "--list"])[0]["nick"], "bob");
+    ann.ok(&["reset-password", "bob", "--revoke"]);
+    assert!(ann.ok(&["reset-password", "--list"]).is_empty());
+    cluster.wait_converged();
+    assert!(
+        !accept(&bob, revoked["links"][0].as_str().unwrap(), "battery staple").status.success()
+    );
     let created = ann.ok(&["reset-password", "bob"]);
     assert_eq!((&created[0]["type"], &created[0]["nick"]), (&"reset-link".into(), &"bob".into()));
     let link = created[0]["links"][0].as_str().expect("a link");

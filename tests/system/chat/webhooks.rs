@@ -199,3 +199,34 @@ fn a_private_rooms_webhook_reveals_nothing_and_posts_nowhere_else() {
     ann.ok(&["delete-message", "ops", message["mid"].as_str().expect("an ID")]);
     assert_eq!(ann.history("ops"), ["I will look"]);
 }
+
+#[test]
+fn webhooks_and_departed_users_can_be_named_as_authors() {
+    let cluster = TestCluster::up_with_irc(1);
+    cluster.owner("ann");
+    let (ann, created) = webhook(&cluster);
+    post_text(urls(&created)[0], "from alerts");
+    let mut bob = cluster.irc("s1", "bob");
+    bob.command("JOIN #ops\r\nPRIVMSG #ops :from bob");
+    let alert = ann.ok(&["search", "--from", "alerts"]).remove(0);
+    ann.ok(&["send", "ops", "seen", "--reply-to", alert["mid"].as_str().unwrap()]);
+    assert!(bob.expect("PRIVMSG").text().starts_with("alerts"));
+    bob.send("QUIT");
+    bob.read_to_end();
+    // Only the history has the visitor's name now.
+    cluster.ok(&["kill", "s1"]);
+    cluster.start_all();
+    let screen = chatty_tests::Terminal::start(&ann);
+
+    for name in ["alerts", "bob"] {
+        let text = format!("from {name}");
+        assert_eq!(texts(&ann.ok(&["search", "--from", name])), [&text]);
+        screen.wait_for_text(&text);
+        screen.send(&format!("/block {name}"));
+        screen.wait_for_absence(&text);
+        ann.ok(&["delete-account", name, "--messages", "--yes"]);
+    }
+    assert_eq!(ann.history("ops"), ["seen"]);
+    assert_ne!(post_text(urls(&created)[0], "again"), "200 ok");
+    assert!(ann.refused(&["search", "--from", "nobody"]).contains("no user is named"));
+}

@@ -212,3 +212,31 @@ mod long {
         }
     }
 }
+
+#[test]
+fn form_upload_stores_only_its_file() {
+    let cluster = TestCluster::up(1);
+    let ann = cluster.user("ann");
+    ann.ok(&["join", "tea"]);
+    let api = Api::of(&cluster, &ann);
+    let form = api.with("Content-Type: multipart/form-data; boundary=\"edge\"");
+    let head =
+        "--edge\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a b.txt\"\r\n\r\n";
+    let piece = chatty_core::types::file::PIECE_BYTES;
+    for size in [0, 5, piece - 3, piece, piece + 1, 2 * piece] {
+        let file = String::from_iter("\r\n--edg".chars().cycle().take(size));
+        let receipt = form
+            .request("POST /rooms/tea/files", format!("{head}{file}\r\n--edge--\r\n").as_bytes())
+            .ok();
+        let stored =
+            api.call(&format!("GET /rooms/tea/messages/{}/file", receipt["mid"].as_str().unwrap()));
+        assert!(stored.text() == file, "{size}: {}", stored.status);
+    }
+    for end in [format!("\r\n{head}two\r\n--edge--"), String::new()] {
+        assert_eq!(
+            form.request("POST /rooms/tea/files", format!("{head}one{end}").as_bytes()).status,
+            400
+        );
+    }
+    assert_eq!(ann.history("tea").iter().filter(|it| it.contains("a b.txt")).count(), 6);
+}

@@ -165,3 +165,18 @@ mod long {
         assert_eq!(numbers(&connect(&cluster, "s2", "laptop", "").1), Vec::from_iter(5..15));
     }
 }
+
+#[test]
+fn replayed_messages_are_in_a_history_batch_and_live_ones_are_not() {
+    let cluster = TestCluster::up_with_irc(1);
+    let (_, mut bob) = ann_and_bob(&cluster, "s1");
+    quit(connect(&cluster, "s1", "bot", "batch").0);
+    bob.command("PRIVMSG #tea :!deploy");
+    let mut bot = IrcClient::connect(cluster.irc_address("s1"));
+    bot.log_in("ann@bot", PASSWORD, "server-time batch");
+    let batch = bot.expect("BATCH");
+    assert_eq!(batch.params[1..], ["chathistory", "#tea"]);
+    assert_eq!(bot.expect("PRIVMSG").tag("batch"), batch.params[0].strip_prefix('+'));
+    bob.command("PRIVMSG #tea :!status");
+    assert_eq!(bot.expect("PRIVMSG").tag("batch"), None);
+}

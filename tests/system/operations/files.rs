@@ -235,10 +235,12 @@ fn files_move_to_a_new_server_before_the_only_old_one_is_removed() {
 fn nearly_full_disk_refuses_files_while_chat_goes_on_and_fetches_them_later() {
     let (cluster, [volume]) = up_without_file_space(["s3"]);
     let (ann, port) = (cluster.user("ann").on("s3"), cluster.base_port() + 2);
-    let refused = ann.refused(&["upload", ROOM, path(&random_file(cluster.folder(), "no", SIZE))]);
-    assert!(refused.contains("disk is nearly full"), "{refused}");
+    let original = random_file(cluster.folder(), "deck.bin", SIZE);
 
-    let upload = Upload::new(&cluster, "deck.bin", SIZE);
+    // The upload moves to a server with space.
+    let ran = ann.run(&["upload", ROOM, path(&original)]);
+    assert!(ran.status.success() && ran.errors.contains("disk is nearly full"), "{ran:?}");
+    let upload = Upload { mid: ran.objects[0]["mid"].as_str().unwrap().to_owned(), original };
 
     assert_eq!(ann.send(ROOM, "still here")["server"], "s3");
     wait_for_count(&cluster, "s3", "to_fetch", 1);
@@ -253,6 +255,37 @@ fn nearly_full_disk_refuses_files_while_chat_goes_on_and_fetches_them_later() {
 
     volume.empty().expect("it was filled");
     upload.wait_on(&cluster, "s3");
+    cluster.ok(&["down"]);
+}
+
+#[test]
+fn upload_is_refused_if_no_server_has_space() {
+    let (cluster, _volumes) = up_without_file_space(["s1", "s2", "s3"]);
+    let refused = cluster.user("ann").refused(&[
+        "upload",
+        ROOM,
+        path(&random_file(cluster.folder(), "no", SIZE)),
+    ]);
+    assert!(refused.contains("disk is nearly full"), "{refused}");
+    cluster.ok(&["down"]);
+}
+
+#[test]
+fn removal_that_waits_for_a_full_disk_says_so() {
+    let (cluster, _volumes) = up_without_file_space(["s2"]);
+    Upload::new(&cluster, "deck.bin", SIZE);
+    let log = cluster.folder().join("progress");
+    let mut removal = std::process::Command::new(chatty_tests::programs().join("chatty-server"))
+        .args(["remove", "s3", "--config", path(&cluster.server("s1").config())])
+        .stderr(File::create(&log).unwrap())
+        .spawn()
+        .unwrap();
+    eventually("the progress names the cause", LONG, || {
+        let progress = fs::read_to_string(&log).unwrap();
+        progress.contains("space").then_some(()).ok_or(progress)
+    });
+    removal.kill().unwrap();
+    removal.wait().unwrap();
     cluster.ok(&["down"]);
 }
 

@@ -102,6 +102,7 @@ fn server_without_a_web_app_has_a_monitoring_listener_for_allowed_networks() {
         [status(allowed, "/metrics"), status(allowed, "/"), status(other, "/metrics")],
         [200, 404, 403]
     );
+    assert_eq!([status(allowed, "/ready"), status(other, "/ready")], [200, 200]);
     let (_, public) = http_get(other, "/health", &[]).expect("a response");
     assert_eq!(serde_json::from_str::<Value>(&public).expect("JSON"), json!({"healthy": true}));
 }

@@ -282,3 +282,43 @@ fn links_and_the_web_gateway_follow_the_roster() {
     assert!(link.contains(&format!("chatty://{second},{third},{fourth}/#")), "{link}");
     assert!(link.contains(&format!("http://{second}/#own/")), "{link}");
 }
+
+#[test]
+fn commands_follow_the_roster_from_the_first_url_or_a_servers_folder() {
+    let cluster = Cluster::of(1, &[]);
+    let ann = cluster.user(1, "ann");
+    (2..=3).for_each(|n| drop(ok(cluster.join(n, &cluster.links, &[]))));
+    assert_eq!(ann.on("s3").send("lobby", "hello")["server"], "s3");
+    let on_server = ann.at(&cluster.server(2).home().to_string_lossy());
+    for user in [&ann, &on_server] {
+        assert_eq!(
+            Vec::from_iter(user.ok(&["status"]).iter().map(|it| it["server"].clone())),
+            ["s1", "s2", "s3"]
+        );
+    }
+    assert!(ok(cluster.run(3, &["down"])).contains("chatty-server stop"));
+    assert!(ok(cluster.run(3, &["status"])).contains("s3 is running"));
+    ok(cluster.run(3, &["stop"]));
+    refused(cluster.run(3, &["status"]), "s3 is not running");
+    refused(ann.run_with_input(&["verify"], b""), "no answer from s3");
+    ok(cluster.run(3, &["start"]));
+    cluster.kill(1);
+    eventually("the others report s1", LONG, || {
+        let health = printed(&ann.run_with_input(&["health"], b""));
+        health.contains("s1 is unreachable").then_some(()).ok_or(health)
+    });
+}
+
+#[test]
+fn wrong_addresses_and_names_change_nothing_and_removal_reports_on_the_keys() {
+    let cluster = Cluster::of(3, &[]);
+    let url = ok(cluster.run(1, &["url"]));
+    refused(cluster.run(1, &["set-address", "s2", &cluster.address(3)]), "is the address of s3");
+    refused(cluster.join(4, &cluster.invite(1), &["--replace", "s9"]), "no server s9 to replace");
+    assert_eq!(ok(cluster.run(1, &["url"])), url);
+    cluster.kill(3);
+    assert!(ok(cluster.run(1, &["remove", "s3"])).contains("s3 may still have its keys"));
+    assert!(ok(cluster.run(1, &["remove", "s2"])).contains("s2 has stopped"));
+    cluster.wait_for_exit(2);
+    refused(cluster.run(2, &["status"]), "has deleted its keys");
+}

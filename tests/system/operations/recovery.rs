@@ -40,6 +40,8 @@ fn assert_password_works(cluster: &TestCluster, url: &str, room: &str, message: 
     let ann = cluster.user("ann").at(url);
     let login = ann.run_with_input(&["login", "ann"], b"correct horse\n");
     assert!(login.status.success(), "{login:?}");
+    assert!(ann.ok(&["token", "list"]).is_empty());
+    assert_eq!(ann.ok(&["devices"]).len(), 1);
     assert!(ann.history(room).iter().any(|text| text == message), "{:?}", ann.history(room));
     assert_eq!(ann.send(room, "with new keys")["level"], "replicated");
     let last = ann.ok(&["history", room, "--last", "1"]);
@@ -51,6 +53,7 @@ fn register_ann(cluster: &TestCluster) {
     ann.send(ROOM, "before");
     let done = ann.run_with_input(&["register"], b"correct horse\n");
     assert!(done.status.success(), "{done:?}");
+    ann.ok(&["token", "create", "bot"]);
     cluster.wait_converged();
 }
 

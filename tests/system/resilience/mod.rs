@@ -1,6 +1,7 @@
 //! The cluster under faults: crashes, bad disks, wrong clocks and overload.
 
 mod catch_up;
+mod changes;
 mod clocks;
 mod disk_identity;
 mod disks;

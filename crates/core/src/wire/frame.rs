@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::types::disk_health::Standing;
 use crate::types::event::{Event, Retention, first_eight};
 use crate::types::file::FileKey;
+use crate::types::id::ServerId;
 use crate::types::id::{AccountId, EventId, Log, Origin, RoomId, Slot};
 use crate::types::roster::SignedRoster;
 use crate::types::server::ServerState;
@@ -455,20 +456,20 @@ mod tests {
         };
         let mut body = postcard::to_allocvec(&hello).unwrap();
         assert_eq!(Hello::decode(&body), Ok(hello.clone()));
-        let cut = Hello::decode(&body[..body.len() - 3]);
+        let cut = Hello::decode(&body[..body.len() - 4]);
         assert_eq!(cut, Err(DecodeError::Malformed(0)));
         body.push(1);
         assert_eq!(Hello::decode(&body), Ok(hello.clone()), "a newer one goes on");
 
         // Earlier versions had fewer fields.
         hello.admits_guests = None;
-        assert_eq!(Hello::decode(&body[..body.len() - 3]), Ok(hello.clone()));
+        assert_eq!(Hello::decode(&body[..body.len() - 4]), Ok(hello.clone()));
         hello.minor = ROSTERS_FROM - 1;
         let body = postcard::to_allocvec(&hello).unwrap();
-        assert_eq!(Hello::decode(&body[..body.len() - 2]), Ok(hello.clone()));
+        assert_eq!(Hello::decode(&body[..body.len() - 3]), Ok(hello.clone()));
         (hello.minor, hello.common) = (0, None);
         let mut body = postcard::to_allocvec(&hello).unwrap();
-        body.truncate(body.len() - 3);
+        body.truncate(body.len() - 4);
         assert_eq!(Hello::decode(&body), Ok(hello.clone()));
         body.push(1);
         assert_eq!(Hello::decode(&body), Ok(hello));

@@ -90,7 +90,7 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "open_by_name": string } | "next_unread"
   | { "leave": ConversationId }
   | { "mute": ConversationId }
-  | { "unmute": ConversationId } | "load_push_key"
+  | { "unmute": ConversationId } | "load_push_key" | "test_push"
   | { "subscribe_push": [string, string, string] }
   | { "unsubscribe_push": string }
   | { "mark_read": EntryId } | "load_older" | "load_first_unread"
@@ -448,6 +448,8 @@ key: string | null,
 account: string | null,
 /** Whether the servers have the subscription, or why they refused it or the request for the key. */
 status: RequestStatus,
+/** Whether the push service has accepted the latest [`Action::TestPush`](super::Action::TestPush). */
+test: RequestStatus,
 };
 
 export type Quote = {

@@ -10,11 +10,11 @@ use rustls::pki_types::pem::PemObject as _;
 use super::{Address, Outcome, service};
 use crate::config::{self, Config, Https};
 use crate::control::{self, ControlError, RosterCommand};
-use crate::gateway::web::is_public_host;
 use crate::identity::{authority, owner_link};
 use crate::store::roster_file;
 use crate::system::console::{print_err, print_out};
 use crate::system::files;
+use crate::system::hosts::is_public_host;
 
 /// The fingerprint of a server's authority.
 pub(super) fn fingerprint(config: &Config) -> Outcome<Fingerprint> {

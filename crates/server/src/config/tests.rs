@@ -102,6 +102,7 @@ fn each_error_is_one_line_with_file_line_key_and_fix() {
             "web.trusted_proxies: \"10.0.0.0/33\" is not an IP address or a network",
         ),
         ("# guests = \"yes\"", "guests = \"maybe\"", "use \"yes\" or \"no\""),
+        ("# guests = \"yes\"", "guests = false", "use \"no\""),
         ("# trusted_proxies = []", "key = \"a\"", "web.key: a key needs its certificate"),
         (
             "# trusted_proxies = []",

@@ -29,8 +29,8 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 
 use crate::config::{self, Config};
-use crate::gateway::web::is_public_host;
 use crate::runtime::inbox::InboxSender;
+use crate::system::hosts::is_public_host;
 use encrypt::EncryptError;
 use http::Client;
 pub(crate) use rejections::Rejections;
@@ -158,8 +158,8 @@ impl Inner {
             })?;
         let authorization = self.vapid.authorization(&endpoint.authority, SystemTime::now());
         let mut request = Request::post(&endpoint.path);
-        if !push.subscription.is_at_google() {
-            request = request.header("topic", payload::topic(push));
+        if let Some(topic) = payload::topic(&push.subscription, push.message.room) {
+            request = request.header("topic", topic);
         }
         request
             .header(HOST, endpoint.authority.to_string())

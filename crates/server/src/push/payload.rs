@@ -3,7 +3,8 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chatty_core::event::Identity;
-use chatty_core::types::push::Push;
+use chatty_core::id::RoomId;
+use chatty_core::types::push::{Push, Subscription};
 
 /// The maximum number of characters of a message that a notification shows.
 const BODY_CHARS_MAX: usize = 200;
@@ -35,8 +36,30 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
 
 /// The topic under which the push service keeps only a conversation's latest push. It differs for
 /// each subscription, so that the service can't tell who shares a room.
-pub(super) fn topic(push: &Push) -> String {
+pub(super) fn topic(subscription: &Subscription, room: RoomId) -> Option<String> {
     let mut hasher = blake3::Hasher::new_derive_key("chatty push topic");
-    hasher.update(&push.subscription.auth).update(&push.message.room.to_bytes());
-    URL_SAFE_NO_PAD.encode(&hasher.finalize().as_bytes()[..TOPIC_BYTES])
+    hasher.update(&subscription.auth).update(&room.to_bytes());
+    // Google throttles pushes that have a topic.
+    (!subscription.is_at_google())
+        .then(|| URL_SAFE_NO_PAD.encode(&hasher.finalize().as_bytes()[..TOPIC_BYTES]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn google_gets_no_topic() {
+        let has_topic = |host| {
+            topic(
+                &Subscription::new(format!("https://{host}/1"), vec![4; 65], vec![0; 16]),
+                RoomId::public("tea"),
+            )
+            .is_some()
+        };
+        assert_eq!(
+            ["fcm.googleapis.com", "jmt17.google.com", "web.push.apple.com"].map(has_topic),
+            [false, false, true]
+        );
+    }
 }

@@ -108,3 +108,16 @@ fn push_replaces_an_open_tabs_notification_and_stops_after_logout() {
     }
     assert_eq!(test.requests_to("/accept/laptop").len(), 1);
 }
+
+#[test]
+fn test_notification_reaches_the_browser_and_shows_its_outcome() {
+    let Some(browser) = Browser::start() else { return };
+    let Some(test) = PushTest::start(1, "") else { return };
+    let page = open(&test, &browser, "phone");
+    page.join_as_guest("ann");
+    wait_until_subscribed(&page);
+    page.click("Send a test notification");
+    page.wait_for_text("The push service accepted it.");
+    browser.deliver_push("phone", &test.wait_for("/accept/phone", 1)["payload"]);
+    only_notification(&browser, "phone", "This is a test notification.");
+}

@@ -499,8 +499,12 @@ pub enum Answers {
 }
 
 impl Args {
-    pub async fn cluster(&self) -> Result<Cluster, Trouble> {
-        let mut cluster = self.cluster.as_deref().map_or_else(Cluster::usual, Cluster::open)?;
+    pub fn cluster(&self) -> Result<Cluster, Trouble> {
+        Ok(self.cluster.as_deref().map_or_else(Cluster::usual, Cluster::open)?)
+    }
+
+    /// Asks the cluster for its servers, if `--server` names one that is not known yet.
+    pub async fn with_named_server(&self, mut cluster: Cluster) -> Result<Cluster, Trouble> {
         if let Some(server) = self.server.as_ref().filter(|it| cluster.address_of(it).is_err()) {
             cluster = cluster.discover().await;
             cluster.address_of(server)?;

@@ -77,8 +77,9 @@ async fn run(args: Args) -> Result<(), Trouble> {
     // A link includes its cluster's address.
     let (cluster, secret) = match commands::links::from_args(&args)? {
         Some((cluster, secret)) => (cluster, secret),
-        None => (args.cluster().await?, Secret::default()),
+        None => (args.cluster()?, Secret::default()),
     };
+    let cluster = args.with_named_server(cluster).await?;
     let context = CommandContext::new(args, cluster);
     match &context.args.command {
         Some(Command::Accept { from, .. }) if commands::password_reset::target(&secret).is_ok() => {

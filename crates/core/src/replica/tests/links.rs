@@ -81,6 +81,7 @@ fn protocol_violation_closes_link() {
         common: None,
         roster: None,
         admits_guests: None,
+        roster_holders: Vec::new(),
     };
     assert_eq!(cut(Frame::Hello(hello)), "closed the link to s2: it sent a second Hello");
     let want = crate::wire::frame::Want {

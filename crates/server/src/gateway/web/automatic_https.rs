@@ -28,6 +28,7 @@ use crate::config::{Acme, Config, Https};
 use crate::links::{Announced, Announcements, Topic};
 use crate::runtime::cluster_state::ClusterWatch;
 use crate::system::files;
+use crate::system::hosts::is_private;
 use crate::system::state_file::StateFile;
 use crate::system::wall_clock::unix_ms;
 
@@ -371,7 +372,7 @@ impl AutomaticHttps {
             // Any other name would make devices with an earlier root reject the whole certificate.
             let site = self.site.borrow().clone();
             let own = bare(&site.host);
-            if private_root::is_private(&own) {
+            if is_private(&own) {
                 hosts.extend(Some(own).filter(|it| *it != self.host));
             } else if site.direct.is_some() {
                 direct = Some(own);

@@ -74,7 +74,6 @@ pub(crate) use automatic_https::root_fingerprint;
 pub(crate) use listen::bind;
 pub(super) use listen::{limit_send_buffer, tune};
 pub(crate) use monitoring::serve_monitoring;
-pub(crate) use private_root::is_public_host;
 pub(crate) use tls::Certificates;
 pub(crate) use trust::trust_problem;
 

@@ -3,12 +3,10 @@
 //! People install this root on their phones, so it is not the cluster's authority and has name
 //! constraints: it is valid only for private networks and for the servers' own names.
 
-use std::net::IpAddr;
 use std::time::{Duration, SystemTime};
 
 use chatty_core::types::strings::hex;
 use chatty_net::Fingerprint;
-use ipnet::IpNet;
 use rcgen::{
     BasicConstraints, CertificateParams, CidrSubnet, DistinguishedName, DnType,
     ExtendedKeyUsagePurpose, GeneralSubtree, IsCa, Issuer, KeyPair, KeyUsagePurpose,
@@ -17,26 +15,9 @@ use rcgen::{
 use rustls::pki_types::CertificateDer;
 
 use super::credential::Credential;
+use crate::system::hosts::{PRIVATE, is_private, is_within, network};
 use crate::system::wall_clock::unix_ms;
 
-/// Networks and domains that don't exist on the internet. A server there can join without a new
-/// root.
-const PRIVATE: [&str; 14] = [
-    "10.0.0.0/8",
-    "100.64.0.0/10",
-    "127.0.0.0/8",
-    "169.254.0.0/16",
-    "172.16.0.0/12",
-    "192.168.0.0/16",
-    "::1/128",
-    "fc00::/7",
-    "fe80::/10",
-    "home.arpa",
-    "internal",
-    "lan",
-    "local",
-    "localhost",
-];
 /// The maximum number of other names in a root.
 const NAMES_MAX: usize = 256;
 /// The lifetime of a browser certificate. Apple's devices refuse long ones.
@@ -66,26 +47,6 @@ pub(super) fn extend(root: &Credential, host: &str) -> Result<Credential, String
 /// Whether the root may certify this host.
 pub(super) fn covers(root: &Credential, host: &str) -> bool {
     is_private(host) || root.names.iter().any(|name| is_within(host, name))
-}
-
-/// Whether every root may certify this host.
-pub(super) fn is_private(host: &str) -> bool {
-    PRIVATE.iter().any(|subtree| is_within(host, subtree))
-}
-
-fn is_within(host: &str, subtree: &str) -> bool {
-    match (host.parse::<IpAddr>(), network(subtree)) {
-        (Ok(address), Some(network)) => network.contains(&address),
-        (Err(_), None) => {
-            host.strip_suffix(subtree).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
-        }
-        _ => false,
-    }
-}
-
-/// Parses a network or a single address.
-fn network(text: &str) -> Option<IpNet> {
-    text.parse().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from))
 }
 
 fn sign_root(
@@ -157,11 +118,6 @@ pub(super) fn fingerprint(certificate: &CertificateDer<'_>) -> String {
     let digits = Fingerprint::of(certificate).to_string().to_uppercase();
     let pairs: Vec<_> = digits.as_bytes().chunks(2).map(String::from_utf8_lossy).collect();
     pairs.join(":")
-}
-
-/// Whether a name or IP address can exist on the internet.
-pub(crate) fn is_public_host(host: &str) -> bool {
-    host.contains(['.', ':']) && !is_private(host.trim_matches(['[', ']']))
 }
 
 #[cfg(test)]

@@ -15,12 +15,12 @@ use tokio::sync::watch;
 use super::assets::policy;
 use super::known_origins::KnownOrigins;
 use super::origin::{Origins, host_of};
-use super::private_root::is_public_host;
 use crate::config::{Config, Https, Web, loopback_origin};
 use crate::identity::owner_link;
 use crate::links::{Announcements, Topic};
 use crate::runtime::cluster_state::{ClusterState, ClusterWatch};
 use crate::runtime::inbox::{InboxEvent, InboxSender};
+use crate::system::hosts::is_public_host;
 use crate::system::state_file::StateFile;
 use crate::system::wall_clock::unix_ms;
 

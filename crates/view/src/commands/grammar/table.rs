@@ -98,7 +98,7 @@ pub const COMMANDS: &[Command] = &[
     row(MESSAGES, "/reply [@NICK] TEXT", "reply to the last message", "/reply @bob yes", &[]),
     row(
         MESSAGES,
-        "/react EMOJI [TEXT], /unreact [all] EMOJI",
+        "/react EMOJI [TEXT], /unreact EMOJI",
         "react to the last one with TEXT",
         "/react :tada: at five",
         &[],

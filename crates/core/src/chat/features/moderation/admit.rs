@@ -16,7 +16,7 @@ use crate::wire::session::Why;
 
 /// The feature number of its registers, which are keyed by account.
 pub(crate) const FEATURE_ID: u16 = INVITED;
-/// The maximum number of accounts ever admitted to a room.
+/// The maximum number of accounts that are invited to a room at a time.
 pub const ADMITTED_STORED_MAX: usize = 100_000;
 
 /// Admits a user. They are notified if they are online and do not ignore the requester.

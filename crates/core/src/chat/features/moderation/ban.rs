@@ -23,7 +23,7 @@ use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
 
 /// The feature number of its registers, which are keyed by account.
 pub(crate) const FEATURE_ID: u16 = BANS;
-/// The maximum number of accounts ever banned from a room. Ended bans stay stored.
+/// The maximum number of accounts that are banned from a room at a time.
 pub const BANS_STORED_MAX: usize = 10_000;
 
 /// Bans a user from a room, or lifts the ban.

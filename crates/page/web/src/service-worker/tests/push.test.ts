@@ -1,5 +1,7 @@
 import { beforeAll, beforeEach, expect, test, vi } from "vitest";
 
+import { take_target } from "../notification-data.js";
+
 const [PAGE, LIVE] = ["https://chat.example/", "https://chat.example/live"];
 
 interface Shown {
@@ -9,6 +11,7 @@ interface Shown {
   data: unknown;
   renotify?: boolean;
   silent?: boolean | null;
+  close: () => void;
 }
 const listeners = new Map<string, (event: object) => void>();
 /** The URLs of the open tabs. `done` records what the worker does with them. */
@@ -32,7 +35,8 @@ const clients = {
 };
 const registration = {
   getNotifications: ({ tag }: Shown) => Promise.resolve(shown.filter((one) => one.tag === tag).slice(-1)),
-  showNotification: (title: string, options: Shown) => Promise.resolve(shown.push({ ...options, title })),
+  showNotification: (title: string, options: Shown) =>
+    Promise.resolve(shown.push({ ...options, title, close: vi.fn() })),
 };
 
 beforeAll(async () => {
@@ -73,7 +77,7 @@ test("a click on a push opens its message in an existing or new tab", async () =
   await push("soup", 1);
   expect(shown).toMatchObject([{ title: "cook in tea", body: "soup", tag: "#7" }]);
   const target = { go: { room: "7" }, message: "message/soup" };
-  expect(await click([LIVE, PAGE])).toEqual(["close", [PAGE, target], `focus ${PAGE}`]);
+  expect(await click([LIVE, PAGE])).toEqual(["close", `focus ${PAGE}`, [PAGE, target]]);
   expect(await click([LIVE])).toEqual(["close", "open /#message/soup"]);
   await push("tea", 1, "@8");
   expect(await click([PAGE])).toContainEqual([PAGE, { go: { person: "8" }, message: "message/tea" }]);
@@ -81,7 +85,7 @@ test("a click on a push opens its message in an existing or new tab", async () =
 
 test("a click on a tab's notification opens its conversation in an existing or new tab", async () => {
   const data = { go: { room: "7" }, link: `${PAGE}#tea` };
-  expect(await click([LIVE, PAGE], data)).toEqual(["close", [PAGE, { go: data.go }], `focus ${PAGE}`]);
+  expect(await click([LIVE, PAGE], data)).toEqual(["close", `focus ${PAGE}`, [PAGE, { go: data.go }]]);
   expect(await click([LIVE], data)).toEqual(["close", `open ${data.link}`]);
 });
 
@@ -140,4 +144,24 @@ test("an open tab renews an ended subscription, or else the user is asked to ope
   vi.stubGlobal("Notification", { permission: "denied" });
   await dispatch("pushsubscriptionchange");
   expect(shown).toMatchObject([{ body: "Open chatty to keep receiving notifications." }]);
+});
+
+test("a notification closes the one that it replaces, and asks for a sound", async () => {
+  await push("first", 1);
+  await push("second", 2);
+  expect(shown[0]?.close).toHaveBeenCalledOnce();
+  expect(shown[1]?.silent).toBe(false);
+});
+
+test("a tab that is still starting finds the target of a click, once", async () => {
+  let stored: Response | undefined;
+  vi.stubGlobal("caches", {
+    open: () => ({ put: (_: string, response: Response) => (stored = response) }),
+    match: () => stored,
+    delete: () => (stored = undefined),
+  });
+  await push("soup", 1);
+  await click([PAGE]);
+  expect(await take_target()).toMatchObject({ message: "message/soup" });
+  expect(await take_target()).toBeUndefined();
 });

@@ -107,9 +107,13 @@ pub(super) async fn join(mut call: Call, _: NoQuery, (): ()) -> Result<Level, Ap
 
 pub(super) async fn leave(mut call: Call, _: NoQuery, (): ()) -> Result<Level, ApiError> {
     let room = room(&mut call).await?;
-    match call.request(|request| Close { request, room, mode: CloseMode::Leave }.into()).await {
+    let mid = call.new_mid()?;
+    match call
+        .request(|request| Close { request, room, mode: CloseMode::Leave }.with_mid(request, mid))
+        .await
+    {
         Err(rejection) if rejection.cause != Why::NotIn => Err(rejection.into()),
-        _ => Ok(()),
+        items => Ok(call.level_after(items.unwrap_or_default()).await),
     }
 }
 

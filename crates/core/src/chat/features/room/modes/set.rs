@@ -23,8 +23,7 @@ use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
-/// The maximum number of masks ever listed in a room, and of voiced users in it. Removed ones
-/// stay stored.
+/// The maximum number of masks in a room, and of voiced users in it.
 const STORED_MAX: usize = 10_000;
 
 impl FeatureHandler for SetRoomMode {
@@ -219,7 +218,7 @@ fn set_voice(
     if modes::is_voiced(context.rooms(), room, account) == on && context.is_caught_up() {
         return Ok(());
     }
-    let full = format!("this room has reached the limit of {STORED_MAX} users ever voiced");
+    let full = format!("this room has reached the limit of {STORED_MAX} voiced users");
     context.require_capacity(VOICED, room, account.bits(), STORED_MAX, full)?;
     context.change(VOICED, room, account.bits(), Merge::Last, &on)
 }

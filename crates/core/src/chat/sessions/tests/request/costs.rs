@@ -32,22 +32,22 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
     let costs = by(&all_tries(), |handler| handler.cost());
     let changes = [
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 60,
-        62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107,
+        62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107, 112,
     ];
     let expected = [
-        (1, BTreeSet::from([26, 27, 33, 43, 48, 54, 56, 67, 74, 75, 76, 93, 95, 102])),
+        (1, BTreeSet::from([26, 27, 33, 43, 48, 54, 56, 67, 74, 75, 76, 93, 95, 102, 110])),
         (5, BTreeSet::from([109])),
         (
             10,
             BTreeSet::from([
                 2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 65, 69, 73,
-                77, 78, 80, 81, 83, 84, 86, 94, 97, 105, 106, 108,
+                77, 78, 80, 81, 83, 84, 86, 94, 97, 105, 106, 108, 111, 113, 114, 116,
             ]),
         ),
         (20, BTreeSet::from(changes)),
         (40, BTreeSet::from([7, 10, 15])),
         (80, BTreeSet::from([13, 22, 41])),
-        (100, BTreeSet::from([98])),
+        (100, BTreeSet::from([98, 115])),
     ];
     assert_eq!(costs, BTreeMap::from(expected));
 }
@@ -59,7 +59,7 @@ fn long_responses_are_declared() {
         long[&true],
         BTreeSet::from([
             2, 3, 4, 16, 20, 24, 29, 30, 44, 49, 51, 65, 69, 73, 77, 83, 84, 86, 97, 98, 105, 106,
-            108
+            108, 111, 114, 116
         ])
     );
 }
@@ -89,11 +89,11 @@ fn every_text_field_has_a_length_limit() {
     });
     texts.remove("");
     let expected = [
-        ("emoji", BTreeSet::from([47])),
+        ("emoji", BTreeSet::from([47, 113])),
         ("name, text", BTreeSet::from([48, 94])),
         ("name, text, list of tags", BTreeSet::from([93])),
         ("name, text, name, name", BTreeSet::from([53])),
-        ("push endpoint", BTreeSet::from([57, 58])),
+        ("push endpoint", BTreeSet::from([57, 58, 115])),
         ("query", BTreeSet::from([51])),
         ("query, name", BTreeSet::from([51])),
         ("text", BTreeSet::from([45])),
@@ -104,7 +104,7 @@ fn every_text_field_has_a_length_limit() {
             "name",
             BTreeSet::from([
                 8, 10, 12, 23, 26, 27, 32, 42, 64, 66, 77, 80, 83, 96, 101, 102, 105, 106, 107,
-                108, 109,
+                108, 109, 114,
             ]),
         ),
         ("name, key", BTreeSet::from([82, 84])),

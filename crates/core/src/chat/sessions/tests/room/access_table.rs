@@ -1,33 +1,52 @@
-//! Crosses each role in a private room with each way of losing access, and each way of reading or
-//! posting. A feature that adds one of these adds a row here.
+//! Crosses each role in a private room and each credential with each way of losing access, and each
+//! way of reading or posting. A feature that adds one of these adds a row here or in `credentials.rs`.
+
+mod credentials;
+
+use std::sync::Arc;
 
 use crate::chat::features::account::delete::DeleteAccount;
+use crate::chat::features::account::devices::RevokeDevice;
+use crate::chat::features::account::password::ChangePassword;
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::transfer::TransferRoom;
+use crate::chat::features::room::export::{ExportStep, NextExportStep};
 use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::naming::DeleteRoom;
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use crate::chat::features::timeline::files::GetFileTickets;
 use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::search::Search;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Feature, History, Kick, Open, Role, Topic, Who};
+use crate::chat::features::{Feature, History, Kick, Open, Role, Tell, Topic, Who};
 use crate::chat::sessions::tests::admin::owner::{pass, submit};
+use crate::chat::sessions::tests::connect::accounts::{
+    PASSWORD, attach_logged_in, log_in, register,
+};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
+use crate::io::Input;
 use crate::types::event::{Identity, Rank};
 use crate::types::id::{Mid, RequestId, RoomId, SessionId};
+use crate::types::secret::Secret;
+use crate::types::token::TokenKey;
 use crate::wire::session::{Item, Level, Mode, Request, Send};
 
 /// Ann's private room, in which bob is the user under test.
 struct Club {
     world: World,
     ann: SessionId,
+    /// Bob's laptop.
     bob: SessionId,
+    /// Their other device, which creates the credentials.
+    phone: SessionId,
+    /// The session in which they try to read and post.
+    user: SessionId,
     /// A message by bob.
     message: Identity,
 }
@@ -51,7 +70,10 @@ impl Club {
         [ann, bob].into_iter().for_each(|id| drop(world.open(id, "club", Mode::Join)));
         let message =
             Identity { room: club(), account: welcome.account, mid: Mid::at(WALL_MS, 1001) };
-        let mut this = Self { world, ann, bob, message };
+        world.exchange(bob, register("bob"));
+        let login = log_in(&mut world, 1, "bob", PASSWORD).unwrap();
+        attach_logged_in(&mut world, &login);
+        let mut this = Self { world, ann, bob, phone: login.0, user: bob, message };
         assert!(this.post(bob, 1001) && this.call(ann, &make_private(club())));
         assert!(this.call(
             ann,
@@ -67,6 +89,7 @@ impl Club {
         by: SessionId,
         make: impl FnOnce(RequestId) -> R,
     ) -> bool {
+        self.world.pass_ms(100);
         self.world.take(by);
         let request = self.world.request();
         self.world.submit(by, make(request).into());
@@ -76,13 +99,24 @@ impl Club {
                 Item::Refused(_) => false,
                 Item::Page(page) => !page.lines.is_empty(),
                 Item::RoomOpened(opened) => !opened.lines.is_empty(),
-                Item::Participants(who) => !who.people.is_empty(),
+                Item::Participants(who) => who.people.iter().any(|it| it.nick == "ann"),
                 _ => true,
             })
     }
 
     fn call(&mut self, by: SessionId, feature: &impl Feature) -> bool {
         self.request(by, |request| numbered_request(request.0, feature))
+    }
+
+    /// The update of one type in the response to a request.
+    fn query<U: Tell>(&mut self, by: SessionId, feature: &impl Feature) -> Option<U> {
+        self.world.pass_ms(100);
+        let request = self.world.request();
+        self.world.submit(by, numbered_request(request.0, feature));
+        self.world
+            .take(by)
+            .iter()
+            .find_map(|item| if let Item::Fact(update) = &**item { U::read(update) } else { None })
     }
 
     fn post(&mut self, by: SessionId, id: u128) -> bool {
@@ -93,7 +127,7 @@ impl Club {
     }
 
     fn open(&mut self, mode: Mode) -> bool {
-        self.request(self.bob, |request| Open { request, room: "club".into(), last: 9, mode })
+        self.request(self.user, |request| Open { request, room: "club".into(), last: 9, mode })
     }
 
     fn leave(&mut self, by: SessionId) -> bool {
@@ -160,6 +194,28 @@ const LOSSES: &[Row] = &[
     ("room deletion", |it| {
         [it.ann, it.bob].into_iter().any(|by| it.call(by, &DeleteRoom { room: club() }))
     }),
+    ("device revocation", |it| {
+        let device = it.world.replica.chat.rooms.device_named(it.message.account, "phone").unwrap();
+        it.call(it.bob, &RevokeDevice { device })
+    }),
+    ("password change", |it| {
+        it.call(
+            it.bob,
+            &ChangePassword { old: Secret::new(PASSWORD), new: Secret::new("another horse") },
+        )
+    }),
+    ("new keys", |it| {
+        it.world.pass_ms(100);
+        let now = it.world.now;
+        Arc::make_mut(&mut it.world.replica.node.config).token_key = TokenKey::new([9; 32]);
+        // The server restarts. The laptop's session stays, as if it had logged in again.
+        if it.user != it.bob {
+            it.world.input(Input::SessionDown(it.user));
+        }
+        it.world.replica.record_new_keys(now, now.wall_ms);
+        it.world.run_until_idle();
+        it.world.replica.record_new_keys(now, now.wall_ms)
+    }),
 ];
 
 /// The losses that a role protects against.
@@ -174,50 +230,84 @@ const REFUSED: &[(&str, &str)] = &[
 
 const USES: &[Row] = &[
     ("receive", |it| {
-        it.post(it.ann, 1002) && it.world.transcript(it.bob).concat().contains("secret 1002")
+        it.post(it.ann, 1002) && it.world.transcript(it.user).concat().contains("secret 1002")
     }),
     ("history", |it| {
-        it.request(it.bob, |request| History { request, of: room("club"), before: None, limit: 9 })
+        it.request(it.user, |request| History { request, of: room("club"), before: None, limit: 9 })
     }),
     ("read by ID", |it| {
-        it.call(it.bob, &ReadMessages::new(club(), Selection::These(vec![it.message.into()])))
+        it.call(it.user, &ReadMessages::new(club(), Selection::These(vec![it.message.into()])))
     }),
     ("search", |it| {
-        it.call(it.bob, &Search { within: Some(room("club")), ..Search::new("secret".into()) })
+        it.call(it.user, &Search { within: Some(room("club")), ..Search::new("secret".into()) })
     }),
-    ("pins", |it| it.call(it.bob, &ListPins { room: club() })),
-    ("members", |it| it.request(it.bob, |request| Who { request, room: "club".into() })),
+    ("pins", |it| it.call(it.user, &ListPins { room: club() })),
+    ("files", |it| it.call(it.user, &GetFileTickets::new(club(), vec![it.message.into()]))),
+    ("export", |it| {
+        it.query(it.user, &NextExportStep::new(None))
+            .is_some_and(|step: ExportStep| step.room.is_some())
+    }),
+    ("members", |it| it.request(it.user, |request| Who { request, room: "club".into() })),
     ("read the topic", |it| {
-        it.request(it.bob, |request| Topic { request, room: "club".into(), text: None })
+        it.request(it.user, |request| Topic { request, room: "club".into(), text: None })
     }),
     ("set the topic", |it| {
-        it.request(it.bob, |request| Topic { request, room: "club".into(), text: Some("x".into()) })
+        it.request(it.user, |request| Topic {
+            request,
+            room: "club".into(),
+            text: Some("x".into()),
+        })
     }),
-    ("post", |it| it.post(it.bob, 1003)),
-    ("edit", |it| it.call(it.bob, &EditMessage::new(it.message, "x".into()))),
-    ("react", |it| it.call(it.bob, &React::new(it.message, "👍".into(), true))),
-    ("delete", |it| it.call(it.bob, &DeleteMessage::new(it.message))),
+    ("post", |it| it.post(it.user, 1003)),
+    ("edit", |it| it.call(it.user, &EditMessage::new(it.message, "x".into()))),
+    ("react", |it| it.call(it.user, &React::new(it.message, "👍".into(), true))),
+    ("delete", |it| it.call(it.user, &DeleteMessage::new(it.message))),
     ("watch", |it| it.open(Mode::Watch)),
     ("join", |it| it.open(Mode::Join)),
 ];
 
 #[test]
-fn no_role_keeps_any_use_of_a_private_room_after_losing_access() {
+fn nothing_of_a_private_room_outlasts_the_loss_of_access() {
+    let mut wrong = Vec::new();
+    let nothing: Row = ("nothing", |_| true);
     for (role, grant) in ROLES {
-        let mut unchanged = Club::new();
-        assert!(grant(&mut unchanged), "{role}");
-        for (name, attempt) in USES {
-            assert!(attempt(&mut unchanged), "{role}: {name}");
-        }
-        for (loss, lose) in LOSSES {
-            let (mut club, is_refused) = (Club::new(), REFUSED.contains(&(role, loss)));
-            grant(&mut club);
-            assert_eq!(lose(&mut club), !is_refused, "{role}: {loss}");
-            for (name, attempt) in USES {
-                assert_eq!(attempt(&mut club), is_refused, "{role} after {loss}: {name}");
+        for (loss, lose) in LOSSES.iter().chain([&nothing]) {
+            let is_refused = REFUSED.contains(&(role, loss));
+            let has_access = is_refused || *loss == "nothing";
+            for (credential, create, lacks) in credentials::TOKENS {
+                // An open session must end, and so must the credential.
+                for reconnects in [false, true] {
+                    let mut club = Club::new();
+                    assert!(grant(&mut club), "{role}");
+                    let token = create(&mut club);
+                    club.attach(&token);
+                    assert_eq!(lose(&mut club), !is_refused, "{role}: {loss}");
+                    if reconnects {
+                        club.attach(&token);
+                    }
+                    for (name, attempt) in USES {
+                        if attempt(&mut club) != (has_access && !lacks.contains(name)) {
+                            wrong.push(format!("{role} with {credential} after {loss}: {name}"));
+                        }
+                    }
+                }
+            }
+            for secret in credentials::SECRETS.iter().filter(|it| it.roles.contains(role)) {
+                let mut club = Club::new();
+                grant(&mut club);
+                let created = (secret.create)(&mut club);
+                lose(&mut club);
+                let (works, name) = (has_access || secret.survives.contains(loss), secret.name);
+                if (secret.is_listed)(&mut club) == Some(!works) {
+                    wrong.push(format!("{role} after {loss}: list of {name}"));
+                }
+                if (secret.works)(&mut club, created) != works {
+                    wrong.push(format!("{role} after {loss}: {name}"));
+                }
             }
         }
     }
+    assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 #[test]

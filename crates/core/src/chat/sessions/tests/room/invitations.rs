@@ -20,6 +20,7 @@ use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
 use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, link};
+use crate::types::time::Hlc;
 use crate::types::time::Key;
 use crate::wire::session::{CloseMode, Item, Mode, Request};
 
@@ -301,7 +302,8 @@ fn link_does_not_readmit_user_who_joined_without_it_and_left() {
 /// Fills a room with this many registers of a feature.
 fn fill(world: &mut World, feature: u16, room: RoomId, by: AccountId, payload: &[u8], many: u128) {
     for about in 0..many {
-        let (key, merge, value) = (Key::MIN, Merge::Last, payload.to_vec());
+        let (key, merge, value) =
+            (Key { hlc: Hlc::at_ms(WALL_MS), ..Key::MIN }, Merge::Last, payload.to_vec());
         let stored = Register::Feature { key, merge, value, by };
         let name = RegisterKey::Feature(feature, room, about);
         world.replica.chat.rooms.write_for_tests(name, stored);
@@ -328,6 +330,9 @@ fn stored_invitations_per_account_are_bounded() {
         response.starts_with("Forbidden: you have reached the limit of 10000 invitations"),
         "{response}"
     );
+    world.now.wall_ms += 31 * DAY_MS;
+    let later = Invite { until_ms: world.now.wall_ms + DAY_MS, ..invites(None) };
+    assert_eq!(submit(&mut world, ann, &later), "done");
 }
 
 #[test]

@@ -1,0 +1,84 @@
+//! The operator manual on Debian with real systemd, from the package to a restore.
+
+mod long {
+    use chatty_tests::run_script;
+
+    use super::super::https::result;
+    use super::super::*;
+
+    const INSTALL: &str = r#"
+on() { ssh "root@10.0.0.$1" "${@:2}"; }
+for i in 1 2 3 4 5; do
+  until [[ $(on $i systemctl is-system-running --wait) =~ running|degraded ]]; do sleep 0.2; done
+  for n in {1..5}; do echo "10.0.0.$n s$n.example.org"; done >"$work/10.0.0.$i/etc/hosts"
+  scp "$deb" install.sh root@10.0.0.$i:/root/
+  on $i 'cd /root && bash -e install.sh'
+done
+touch links
+"#;
+
+    const CHECKS: &str = r#"
+until on 1 chatty health; do sleep 0.2; done
+on 1 'chatty --nick ann send lobby kept && chatty --nick ann upload lobby /etc/hosts'
+on 1 'chatty-server export /tmp/export && chatty-server purge && chatty-server backup --out /root/backup'
+scp root@10.0.0.1:/root/backup backup
+echo '=== result'
+# The unit's exposure, on a scale to 100.
+on 1 'systemd-analyze security --threshold=30 chatty && systemd-analyze security --threshold=30 chatty-server@s1' >&2
+
+on 1 "sed -i '1i guests = false' /var/lib/chatty/server.toml; ! systemctl restart chatty"
+on 1 systemctl show --property=SubState,NRestarts chatty | sort | xargs
+on 1 'journalctl --sync && journalctl -u chatty -p err' | grep -o 'use "no"'
+on 1 'sed -i 1d /var/lib/chatty/server.toml && chatty-server start && systemctl reload chatty'
+
+# The packaged unit can use port 443 too.
+on 3 'systemctl disable --now chatty && cd /var/lib/chatty && install -d -o chatty s3 && mv data server.toml s3'
+on 3 systemctl enable --now chatty-server@s3
+until curl -skf --noproxy '*' https://10.0.0.3/ready; do sleep 0.2; done | xargs
+for i in 1 3 4; do on $i apt-get remove -y chatty-cluster >&2; done
+for i in 1 3; do on $i 'ls /etc/systemd/system/*.wants; cat /proc/*/comm' | grep -c chatty || true; done
+
+echo '10.0.0.5 s1.example.org' >"$work/10.0.0.5/etc/hosts"
+scp backup restore.sh root@10.0.0.5:/root/
+on 5 'cd /root && chmod 600 backup && bash -e restore.sh' >&2
+on 5 chatty history lobby | grep -o 'ann: kept'
+on 5 'chatty verify >&2 && systemctl is-enabled chatty'
+"#;
+
+    /// Writes the first block of a page that contains a text to a file.
+    fn write_block(machines: &mut Machines, page: &str, text: &str, file: &str) {
+        let blocks =
+            code_blocks(&fs::read_to_string(repository().join(page)).expect("the page exists"));
+        machines.writes(
+            file,
+            blocks.iter().find(|it| it.code.contains(text)).expect("the command is there"),
+        );
+    }
+
+    #[test]
+    fn manual_works_from_installing_the_package_to_restoring_a_backup() {
+        let packages = String::from_utf8(run_script("package", &[]).stdout).unwrap();
+        let mut machines = Machines::with(5);
+        machines.debian = std::env::var_os("CHATTY_DEBIAN")
+            .expect("scripts/release-check systemd sets it")
+            .into();
+        machines
+            .types(&format!("deb='{}'", packages.lines().find(|it| it.ends_with(".deb")).unwrap()));
+        write_block(&mut machines, "docs/install.md", "apt install", "install.sh");
+        write_block(&mut machines, "docs/operate.md", "--new-keys --from", "restore.sh");
+        machines.types(INSTALL);
+        machines.types_manual();
+        machines.types(CHECKS);
+        let expected = [
+            "NRestarts=0 SubState=failed",
+            "use \"no\"",
+            "s1 is running.",
+            "s3",
+            "0",
+            "0",
+            "ann: kept",
+            "enabled",
+        ];
+        assert_eq!(result(&machines.run()), expected);
+    }
+}
