@@ -214,6 +214,7 @@ ip netns exec home bash -euo pipefail "$work/home.sh" </dev/null || code=$?
 if ((code != 0)); then
   for address in "${addresses[@]}"; do
     echo "── $address" >&2
+    [[ -z ${DEBIAN-} ]] || { ssh "root@$address" journalctl -u 'chatty*' -n 20 >&2 || true; continue; }
     tail -n 20 "$work/$address"/var/log/* >&2 2>/dev/null || true
   done
 fi

@@ -172,8 +172,9 @@ impl IrcClient {
     /// The lines up to and including the first that matches.
     #[track_caller]
     pub fn read_until(&mut self, what: &str, matches: impl Fn(&IrcLine) -> bool) -> Vec<IrcLine> {
-        let start = self.transcript.len();
+        let (start, began) = (self.transcript.len(), std::time::Instant::now());
         while let Some(line) = self.read() {
+            assert!(began.elapsed() < 3 * crate::LONG, "no {what}, after:\n{}", self.last_lines());
             if matches(&line) {
                 return self.transcript[start..].to_vec();
             }

@@ -127,6 +127,8 @@ impl Descriptions<'_> {
                 then.iter().all(|then| now.iter().any(|now| is_same(now, then)))
                     && !added.any(|item| is_closed || item["required"] == true)
             }
+            // A parameter may become optional.
+            (Value::Bool(false), Value::Bool(true)) => is_request && path.ends_with("/required"),
             _ => now == then,
         };
         if is_compatible { Ok(()) } else { Err(format!("{path} was {then}, and is {now}")) }
@@ -152,6 +154,7 @@ fn comparison_of_descriptions_allows_only_additions() {
         (r#""parameters":[]"#, r#""parameters":[{"name":"new"}]"#, true),
         (r#""parameters":[]"#, r#""parameters":[{"name":"new","required":true}]"#, false),
         (r#""required":["text""#, r#""required":["new","text""#, false),
+        (r#""required":false"#, r#""required":true"#, false),
         (r#""/me""#, r#""/myself""#, false),
         (r#""nick":"#, r#""nickname":"#, false),
         (r#""boolean""#, r#""string""#, false),
