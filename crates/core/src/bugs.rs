@@ -274,6 +274,8 @@ mod chosen {
         EditByStamp = "edit-by-stamp",
         /// A copy of a deleted message that arrives after its tombstone is shown.
         ResendUndeletes = "resend-undeletes",
+    /// A stored cluster setting has no effect.
+    SettingsIgnored = "settings-ignored",
     /// An invitation survives the login that created it.
     InvitationOutlivesLogin = "invitation-outlives-login",
     /// A client does not resend a deletion that only its previous server had.

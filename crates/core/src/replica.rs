@@ -18,12 +18,13 @@ mod keys;
 mod monitoring;
 mod push;
 mod room_import;
+mod settings;
 
 use std::sync::Arc;
 
 use crate::chat::features::SINCE;
 use crate::chat::features::account::reset::ResetLink;
-use crate::chat::features::admin::health;
+use crate::chat::features::admin::{cluster_settings, health};
 use crate::chat::features::invite::LinkPreview;
 use crate::chat::salts::Salts;
 use crate::chat::sessions::auth::reset::operator_link;
@@ -83,8 +84,9 @@ impl DrainStatus {
 impl Replica {
     /// Starts a new run from the state on disk. `seed` is the only source of randomness.
     pub fn new(config: Config, loaded: &LoadedState, seed: u64, now: Now) -> Self {
-        let node = Node::new(config, loaded, SINCE, Rng::new(seed), now);
-        let chat = Chat::new(&node, loaded, node.time.at(now));
+        let mut node = Node::new(config, loaded, SINCE, Rng::new(seed), now);
+        let mut chat = Chat::new(&node, loaded, node.time.at(now));
+        cluster_settings::apply(&mut chat, &mut node);
         Self { node, chat }
     }
 
@@ -234,12 +236,12 @@ impl Replica {
 
     /// Records what another server has announced, in its `Hello` or to an earlier run.
     pub fn set_peer_settings(&mut self, server: Slot, settings: Settings) {
-        self.node.peer_settings.insert(server, settings);
+        self.node.settings.peers.insert(server, settings);
     }
 
     /// What the other servers last announced.
     pub const fn peer_settings(&self) -> &PeerSettings {
-        &self.node.peer_settings
+        &self.node.settings.peers
     }
 
     /// Takes the next step towards a change of the roster. Call it until it is done or refused.

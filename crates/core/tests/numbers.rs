@@ -128,6 +128,8 @@ const REQUESTS: Numbers = &[
     ("members::authors::FindAuthors", 114),
     ("account::push::TestPush", 115),
     ("admin::roster::GetRoster", 116),
+    ("admin::cluster_settings::ListClusterSettings", 117),
+    ("admin::cluster_settings::SetClusterSetting", 118),
 ];
 
 /// The updates.
@@ -181,6 +183,8 @@ const UPDATES: Numbers = &[
     ("durability::ChangeStatus", 62),
     ("account::reset::ResetLinkInfo", 63),
     ("admin::roster::ServerRoster", 64),
+    ("admin::cluster_settings::ClusterSettingList", 65),
+    ("admin::cluster_settings::ErasureWarning", 66),
 ];
 
 /// The values stored on disk.
@@ -223,6 +227,7 @@ const STORED: Numbers = &[
     ("VOICED", 40),
     ("DEVICE_CURSOR", 43),
     ("READ_TIME", 44),
+    ("CLUSTER_SETTING", 45),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

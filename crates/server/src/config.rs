@@ -9,6 +9,7 @@ mod reader;
 mod log_level;
 mod lookalikes;
 mod monitoring;
+mod overrides;
 mod proxies;
 mod push;
 mod search;
@@ -37,6 +38,7 @@ use crate::system::files::{self, FileError};
 
 pub use irc::Irc;
 pub use monitoring::Monitoring;
+pub(crate) use overrides::{FileKeys, GuestRule, GuestRules};
 pub use proxies::Proxies;
 pub use push::Push;
 use reader::{Section, Source, describe_value};

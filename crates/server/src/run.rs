@@ -18,7 +18,7 @@ use tokio::task::JoinSet;
 
 use crate::backup::Source;
 use crate::commands::check::{self, CheckError};
-use crate::config::{self, Config};
+use crate::config::{self, Config, GuestRules};
 use crate::control::Socket;
 use crate::data_dir::{self, DataDir};
 use crate::driver::{Clock, Disk, Driver, DriverError, DriverServices};
@@ -43,6 +43,7 @@ use crate::runtime::cluster_state::{ClusterState, ClusterWatch};
 use crate::runtime::inbox::{InboxEvent, InboxSender, inbox};
 use crate::runtime::salvage;
 use crate::runtime::signals::Signals;
+use crate::runtime::stored_settings;
 use crate::runtime::threads;
 use crate::runtime::watchdog::{self, Heartbeat, Watchdog};
 use crate::search::{IndexSettings, SearchIndex};
@@ -287,25 +288,26 @@ impl RunningServer {
         sources.spawn(dial_all(endpoint.clone(), greeter.clone(), rng));
         sources.spawn(peer_retention::restore(&config.data, &mut replica, inbox_sender.clone()));
         sources.spawn(new_keys::record(config.data.clone(), inbox_sender.clone()));
+        sources.spawn(stored_settings::follow(config.clone(), cluster.clone()));
+        let guests = GuestRules::of(&config);
+        replica.describe_configuration(&config.setting_values(), guests.note());
         let sessions_max = config.limits.sessions;
         let sessions = Sessions::new(
             inbox_sender.clone(),
             sessions_max,
             config.address_sessions,
-            config.guests,
+            guests,
+            cluster.clone(),
         );
         let ownership = OwnerLinks::of(&config, &credentials);
         let search = SearchIndex::start(index_settings(&config), store.reader())?;
         let monitor = Monitor::new(&config, inbox_sender.clone(), search.clone());
         let irc = config.irc.as_ref();
-        let web_address = web::own_origin(&config, &cluster.borrow());
         let irc = irc.map(|irc| {
-            IrcGateway::new(
-                irc,
-                sessions.clone(),
-                monitor.irc_connections(),
-                web_address.as_deref(),
-            )
+            let (config, cluster) = (config.clone(), cluster.clone());
+            IrcGateway::new(irc, sessions.clone(), monitor.irc_connections(), move || {
+                web::own_origin(&config, &cluster.borrow())
+            })
         });
         let web = web::WebGateway::new(
             &config,

@@ -22,6 +22,9 @@ use chatty_core::chat::features::account::reset::{MakeResetLink, ResetPassword};
 use chatty_core::chat::features::admin::appoint::Appoint;
 use chatty_core::chat::features::admin::census::{CensusPage, GetCensus};
 use chatty_core::chat::features::admin::chat_name::SetChatName;
+use chatty_core::chat::features::admin::cluster_settings::{
+    ClusterSettingList, ErasureWarning, ListClusterSettings, SetClusterSetting,
+};
 use chatty_core::chat::features::admin::free_name::FreeName;
 use chatty_core::chat::features::admin::health::HealthReport;
 use chatty_core::chat::features::admin::identities::{AssignIdentity, IdentityList};
@@ -60,6 +63,7 @@ pub(crate) enum Refresh {
     Credentials(Option<RoomId>),
     Identities,
     Restrictions(RoomId),
+    Settings,
 }
 
 /// The conversation ID for requests that belong to no conversation.
@@ -245,6 +249,17 @@ impl Account {
                     &GetReadOnly { room, account },
                 );
             }
+            AccountAction::LoadSettings => {
+                self.send_request(&ListClusterSettings {}, Refresh::Nothing, session)
+            }
+            AccountAction::ChangeSetting { key, value, is_confirmed } => {
+                self.state.setting_warning = None;
+                self.send_request(
+                    &SetClusterSetting::new(key, value, is_confirmed),
+                    Refresh::Settings,
+                    session,
+                );
+            }
             AccountAction::LoadDirectory => self.load_directory(session),
             AccountAction::LoadAccount => refresh(Refresh::Account, conversations, session),
             AccountAction::LoadUsers => refresh(Refresh::People, conversations, session),
@@ -337,6 +352,10 @@ impl Account {
             state.devices = devices.into_iter().map(Into::into).collect();
         } else if let Some(chunk) = IdentityList::read(update) {
             self.store_identities(chunk, session);
+        } else if let Some(list) = ClusterSettingList::read(update) {
+            state.settings = list.settings.into_iter().map(Into::into).collect();
+        } else if let Some(warning) = ErasureWarning::read(update) {
+            state.setting_warning = Some(warning.text);
         } else if let Some(modes) = RoomModes::read(update) {
             state.restrictions = Some(modes.into());
         } else if let Some(report) = HealthReport::read(update) {
@@ -364,6 +383,13 @@ impl Account {
 fn refresh(what: Refresh, conversations: &Conversations, session: &mut Session) {
     match what {
         Refresh::Nothing => {}
+        Refresh::Settings => {
+            session.request_feature(
+                NO_CONVERSATION,
+                RequestPurpose::Background,
+                &ListClusterSettings {},
+            );
+        }
         Refresh::Credentials(room) => credentials::load(room, RequestPurpose::Background, session),
         Refresh::Restrictions(room) => {
             restrictions::load(room, RequestPurpose::Background, conversations, session)

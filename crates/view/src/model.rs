@@ -22,6 +22,7 @@ mod push;
 mod request;
 mod restrictions;
 mod search;
+mod setting;
 mod snapshot;
 
 pub use account::{
@@ -47,4 +48,5 @@ pub use push::PushState;
 pub use request::Request;
 pub use restrictions::{RestrictionKind, RoomRestrictions};
 pub use search::{SearchMatch, SearchState};
+pub use setting::ChatSetting;
 pub use snapshot::{ConnectionState, Notification, ServerProblem, ServerStatus, Snapshot};

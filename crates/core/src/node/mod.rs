@@ -16,6 +16,7 @@ mod catch_up;
 mod cluster_time;
 mod date;
 pub mod observation;
+pub mod setting_table;
 pub mod settings;
 pub(crate) mod settle;
 mod startup;
@@ -77,7 +78,7 @@ pub(crate) struct Node {
     pub(crate) catch_up: CatchUp,
     /// Whether the last disk write failed.
     pub(crate) disk_failing: bool,
-    pub(crate) peer_settings: settings::PeerSettings,
+    pub(crate) settings: settings::ClusterSettings,
     /// Whether the disk has space for client writes.
     has_disk_space: bool,
     lifecycle: Lifecycle,
@@ -134,7 +135,7 @@ impl Node {
             start,
             catch_up: CatchUp::new(now.time),
             disk_failing: false,
-            peer_settings: settings::PeerSettings::new(),
+            settings: settings::ClusterSettings::new(&config),
             has_disk_space: true,
             lifecycle: Lifecycle::Serving,
             drained: Vector::new(),

@@ -124,7 +124,7 @@ impl Node {
             stage,
             link,
             round_trip: Duration::from_micros(micros),
-            settings: linked.and(self.peer_settings.get(&server.name)).copied(),
+            settings: linked.and(self.settings.peers.get(&server.name)).copied(),
             minor: self.broadcast.last_minor_version(&server.name),
         }
     }

@@ -1,9 +1,12 @@
-//! The settings that should be equal on all servers, as each of the others last announced them.
+//! The settings that apply to all servers. A stored value wins. Without one, each server's file applies.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::Node;
+use super::setting_table::{GUESTS, SettingValues};
 use crate::bugs::bug;
+use crate::config::{Config, Limits};
 use crate::types::event::Retention;
 use crate::types::id::Slot;
 
@@ -19,15 +22,68 @@ pub struct Settings {
 /// The settings of the other members.
 pub type PeerSettings = BTreeMap<Slot, Settings>;
 
+impl Settings {
+    /// What applies on that server, given the stored values.
+    #[must_use]
+    pub fn overridden_by(self, stored: &SettingValues) -> Self {
+        Self {
+            retention: stored.retention(self.retention),
+            admits_guests: stored.switch(GUESTS).or(self.admits_guests),
+        }
+    }
+}
+
+/// The settings from all sources.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct ClusterSettings {
+    /// The replicated values.
+    pub stored: SettingValues,
+    /// The values of this server's file, or else the defaults.
+    pub configured: SettingValues,
+    /// Names the listeners that refuse guests whatever is stored, if there are any.
+    pub guests_note: Option<String>,
+    configured_limits: Limits,
+    pub(crate) peers: PeerSettings,
+}
+
+impl ClusterSettings {
+    pub(super) fn new(config: &Config) -> Self {
+        Self {
+            stored: SettingValues::default(),
+            configured: SettingValues::of(&config.limits, config.retention),
+            guests_note: None,
+            configured_limits: config.limits.clone(),
+            peers: PeerSettings::new(),
+        }
+    }
+
+    /// The values that apply.
+    pub fn effective(&self) -> SettingValues {
+        self.stored.over(&self.configured)
+    }
+}
+
 impl Node {
-    /// The retention of rooms without a policy: the most lenient that any member has. A member whose
-    /// setting is unknown keeps everything.
+    /// Puts the stored values into effect.
+    pub(crate) fn apply_settings(&mut self, stored: SettingValues) {
+        let limits = &mut Arc::make_mut(&mut self.config).limits;
+        limits.clone_from(&self.settings.configured_limits);
+        stored.apply_to(limits);
+        self.settings.stored = stored;
+    }
+
+    /// The retention of rooms without a policy.
     pub(crate) fn default_retention(&self) -> Retention {
+        self.settings.stored.retention(self.configured_retention())
+    }
+
+    /// The most lenient retention in any member's file. A member whose file is unknown keeps everything.
+    pub(crate) fn configured_retention(&self) -> Retention {
         let laxer = |a: u64, b: u64| if a == 0 || b == 0 { 0 } else { a.max(b) };
         let others = self.members().others().filter(|_| !bug!(OwnRetentionDecides));
         others.fold(self.config.retention, |all, server| {
             let Retention { age_ms, messages } =
-                self.peer_settings.get(&server.name).copied().unwrap_or_default().retention;
+                self.settings.peers.get(&server.name).copied().unwrap_or_default().retention;
             Retention { age_ms: laxer(all.age_ms, age_ms), messages: laxer(all.messages, messages) }
         })
     }

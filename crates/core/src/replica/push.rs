@@ -11,6 +11,11 @@ impl Replica {
         self.chat.pushes.settings = Some(settings);
     }
 
+    /// Turns them off.
+    pub fn disable_push(&mut self) {
+        self.chat.pushes.settings = None;
+    }
+
     /// Returns the next push to send. Its result must be reported to [`Self::on_push_sent`], which
     /// bounds how many are sent at once.
     pub fn poll_push(&mut self) -> Option<Push> {

@@ -54,6 +54,9 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
             Rows::Waiting(waiting, cut)
         }
         Query::Scrub { at, within, rooms } => Rows::Scrubbed(scrub::step(view, at, within, rooms)?),
+        Query::Expiring { rooms, before_ms } => {
+            Rows::Expiring(super::expiring::count(view, rooms, *before_ms)?)
+        }
         Query::Count { room, count } => Rows::Counted(count::advance(view, *room, count.clone())?),
         Query::Message(identity) => Rows::Message(AnnotationReader::new(view).find(identity)?),
     })

@@ -16,6 +16,7 @@ pub mod salvage;
 pub mod scrub;
 pub mod search;
 mod execute_query;
+pub mod expiring;
 mod count;
 mod plan;
 mod query;

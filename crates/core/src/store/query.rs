@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::expiring::Expiring;
 use super::search::{Found, SearchQuery};
 use super::{Entry, RetentionCount, Selection, scrub};
 use crate::types::event::Identity;
@@ -24,6 +25,13 @@ pub enum Query {
         to: u64,
         /// Stop after this many bytes.
         bytes_max: usize,
+    },
+    /// Counts what a retention would erase.
+    Expiring {
+        /// The rooms, each with the number of its messages above the limit.
+        rooms: Vec<(RoomId, u64)>,
+        /// Messages from before this Unix millisecond expire too.
+        before_ms: u64,
     },
     /// A page of a timeline.
     Page {
@@ -118,6 +126,8 @@ pub enum Rows {
     Message(Option<Line>),
     /// The progress after a [`Query::Count`].
     Counted(RetentionCount),
+    /// The result of [`Query::Expiring`].
+    Expiring(Expiring),
     /// The result of [`Query::Scrub`].
     Scrubbed(scrub::ScrubStep),
     /// The result of [`Query::Search`].

@@ -7,6 +7,7 @@ pub mod file;
 pub mod file_ticket;
 pub mod id;
 pub mod secret_link;
+pub mod setting_kind;
 pub mod mask;
 pub mod message;
 pub mod message_style;

@@ -44,7 +44,14 @@ kind: RestrictionKind,
 /** The key, number, nickname or mask, as the user entered it. */
 value: string,
 /** Whether to add it. */
-on: boolean, } };
+on: boolean, } } | "load_settings"
+  | { "change_setting": {
+/** Its key. */
+key: string,
+/** The new value, or `None` for the default. */
+value: string | null,
+/** Whether the user has accepted [`AccountState::setting_warning`]. */
+is_confirmed: boolean, } };
 
 export type AccountState = {
 /** The status of the latest request. */
@@ -81,6 +88,10 @@ credentials: CredentialList | null,
 new_credential: NewCredential | null,
 /** The imported identities, sorted by id. Only the owner can load them. */
 identities: Array<IdentitySummary>,
+/** The chat's settings. Only the owner can load them. */
+settings: Array<ChatSetting>,
+/** What the latest [`AccountAction::ChangeSetting`] would erase, if it must be confirmed first. */
+setting_warning: string | null,
 };
 
 export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
@@ -194,6 +205,21 @@ author: string,
 text: string,
 /** The message's time in unix milliseconds. A push for the same message has the same time. */
 time_ms: number,
+};
+
+export type ChatSetting = {
+/** What to change it by. */
+key: string,
+/** Its title. */
+label: string,
+/** What it does. */
+description: string,
+/** Whether its values are `yes` and `no`. */
+is_switch: boolean,
+/** Its value, if someone has set it. */
+value: string | null,
+/** What applies otherwise. */
+default: string,
 };
 
 export type ChatSummary = {

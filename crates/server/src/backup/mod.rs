@@ -188,6 +188,11 @@ pub enum BackupError {
         /// The server's name.
         name: Slot,
     },
+    /// The server has a fixed list.
+    #[error(
+        "this server does not have the authority's key; run `chatty-server adopt` once, or keep a copy of the cluster's folder"
+    )]
+    NoKeys,
     /// The data folder is not empty.
     #[error("{}: the data folder is not empty ({what}); restore into an empty one", data.display())]
     NotEmpty {

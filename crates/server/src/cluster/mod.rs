@@ -21,11 +21,15 @@ pub(crate) mod recover;
 pub(crate) mod refound;
 mod service;
 
+use std::io::{self, IsTerminal as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::str::FromStr;
 
 use chatty_core::id::Slot;
+use chatty_core::types::setting_kind::public_name;
 use chatty_net::is_address;
+
+use crate::system::console::print_err;
 
 /// The UDP port of a server, unless its address names another.
 const DEFAULT_PORT: u16 = 7400;
@@ -118,14 +122,19 @@ pub(crate) fn server_name(text: &str) -> Result<Slot, &'static str> {
     Slot::new(text).map_err(|_| "a server's name has 1 to 32 of a-z, 0-9 and '-', as in s2")
 }
 
-/// Parses a cluster's public name on the command line.
-pub(crate) fn public_name(text: &str) -> Result<String, &'static str> {
-    let name = text.trim().trim_end_matches('.').to_ascii_lowercase();
-    let is_label = |label: &str| {
-        !label.is_empty() && label.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-')
-    };
-    let is_name = name.len() <= 253 && name.split('.').all(is_label);
-    is_name.then_some(name).ok_or("use a DNS name alone, as in chat.example.org")
+/// Says what will happen, and asks whether to go on if there is a terminal.
+pub(crate) fn confirm(effect: &str) -> Outcome {
+    print_err(effect);
+    if !io::stdin().is_terminal() || matches!(prompt("Go on? [y/N]")?.as_str(), "y" | "yes") {
+        return Ok(());
+    }
+    Err("nothing was changed".into())
+}
+
+fn prompt(question: &str) -> Outcome<String> {
+    print_err(question);
+    let answer = io::stdin().lines().next().ok_or("nothing was changed")??;
+    Ok(answer.trim().to_lowercase())
 }
 
 #[cfg(test)]

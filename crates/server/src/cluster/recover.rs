@@ -12,7 +12,7 @@ use super::home::{Home, NO_SERVER};
 use super::lifecycle::DRAIN_LIMIT;
 use super::new::{self, New};
 use super::refound::Refounding;
-use super::{Address, Outcome, public_name, server_name, service};
+use super::{Address, Outcome, confirm, prompt, public_name, server_name, service};
 use crate::config::{self, Config};
 use crate::control::{self, ControlError, OnTimeout, RosterCommand};
 use crate::identity::credentials::token_key_text;
@@ -97,7 +97,7 @@ pub(crate) fn from_folder(configs: &[PathBuf], recover: &Recover) -> Outcome {
         let data = config.data.display();
         return Err(format!("{data} holds no data; name a backup with --from").into());
     };
-    confirm()?;
+    confirm(NEW_KEYS_EFFECT)?;
     replace_keys(&config, cluster, recover, || Ok(()))?;
     // As in DIR/servers/s1/server.toml.
     if let Some(dir) = config.file.ancestors().nth(3).filter(|it| Layout::of(it).client().exists())
@@ -134,7 +134,7 @@ pub(crate) fn from_backup(from: &Path, dir: Option<&Path>, recover: &Recover) ->
         return Err(format!("set data = \"data\" in {}", file.display()).into());
     }
     let new = if configured.is_some() { None } else { Some(new_options(recover)?) };
-    confirm()?;
+    confirm(NEW_KEYS_EFFECT)?;
     service::prepare(&home)?;
     if let Some(new) = new {
         new.address.check_free()?;
@@ -219,19 +219,4 @@ fn start(file: &Path) -> Outcome {
     let config = service::start(&home)?;
     control::roster(&config, RosterCommand::AwaitReady, |line| print_err(line))?;
     new::print_links(&home, &config)
-}
-
-/// Says what new keys mean, and asks whether to go on if there is a terminal.
-fn confirm() -> Outcome {
-    print_err(NEW_KEYS_EFFECT);
-    if !io::stdin().is_terminal() || matches!(prompt("Go on? [y/N]")?.as_str(), "y" | "yes") {
-        return Ok(());
-    }
-    Err("nothing was changed".into())
-}
-
-fn prompt(question: &str) -> Outcome<String> {
-    print_err(question);
-    let answer = io::stdin().lines().next().ok_or("nothing was changed")??;
-    Ok(answer.trim().to_lowercase())
 }

@@ -7,11 +7,12 @@ use std::time::SystemTime;
 use chatty_net::endpoint::{BindError, can_reach};
 use chatty_net::{CredentialsError, Endpoint, ServerEndpointConfig, check_validity};
 
-use crate::config::{self, Config, ConfigError, GuestPolicy};
+use crate::config::{self, Config, ConfigError, GuestPolicy, GuestRules};
 use crate::control;
 use crate::data_dir::{self, DataDirError};
 use crate::gateway::web;
 use crate::identity::credentials::{self, LoadCredentialsError, ServerCredentials};
+use crate::runtime::stored_settings;
 
 /// Why a server would not start.
 #[derive(Debug, thiserror::Error)]
@@ -95,7 +96,7 @@ pub fn web_problems(config: &Config) -> Vec<String> {
 pub fn irc_problems(config: &Config) -> Vec<String> {
     let Some(irc) = &config.irc else { return Vec::new() };
     let mut problems = listen_problems(config, &irc.listen);
-    if irc.guests == GuestPolicy::Refused {
+    if GuestRules::of(config).irc.policy(&stored_settings::read(config)) == GuestPolicy::Refused {
         let reason = "only people with a password can connect; set guests = \"yes\" in [irc] to let anyone connect";
         problems.push(reason.to_owned());
     }
@@ -122,7 +123,9 @@ fn root_notice(config: &Config) -> Option<String> {
 /// Returns a notice if the web app refuses guests, which is the default when it is publicly
 /// reachable.
 fn guest_notice(config: &Config) -> Option<String> {
-    let is_closed = !config.web.listen.is_empty() && config.web.guests == GuestPolicy::Refused;
+    let is_closed = !config.web.listen.is_empty()
+        && GuestRules::of(config).web.policy(&stored_settings::read(config))
+            == GuestPolicy::Refused;
     let reason = "only people with an account or an invitation can join; set guests = \"yes\" in [web] to let \
      anyone join";
     is_closed.then(|| reason.to_owned())

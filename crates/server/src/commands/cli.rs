@@ -12,10 +12,12 @@ use clap::{Args, Parser, Subcommand};
 use crate::backup::Destination;
 use crate::cluster::{self, Address, adopt, home::NO_SERVER, members, recover, server_name};
 use crate::commands::locate::{AnyServer, OneServer};
+use crate::commands::settings;
 use crate::control::OnTimeout;
 use crate::identity::certificate::NEVER_EXPIRES_DAYS;
 use crate::init::{self, Cluster, ClusterSpec, InitError};
 use crate::run::{self, RunError};
+use crate::runtime::stored_settings;
 use crate::system::console::{print_err, print_out};
 use crate::system::systemd;
 use crate::system::wall_clock::unix_ms;
@@ -64,6 +66,9 @@ enum Command {
         #[command(flatten)]
         server: OneServer,
     },
+    /// Show or change the settings of the whole cluster. A change reaches all servers without a restart.
+    #[command(subcommand)]
+    Config(settings::ConfigCommand),
     /// Print a join link for one more server. It is valid for an hour.
     Invite {
         /// Make all join links invalid instead.
@@ -404,6 +409,7 @@ fn execute(command: Command) -> CommandResult {
             None if options.new_keys => recover::from_folder(&server.configs(), &options),
             None => recover::without_lost(&server.first()?, &options),
         },
+        Command::Config(command) => settings::run(command),
         Command::Init(args) => init(args),
         Command::Reissue { dir, name } => reissue(&dir, &name),
         Command::Renew { dir, validity, names } => renew(&dir, &names, validity.span()),
@@ -485,6 +491,9 @@ fn check(config: &Path) -> CommandResult {
             days => format!("is valid for {days} more days"),
         };
     print_out(format!("{}: good; its certificate {validity}", config.name))?;
+    for line in config::FileKeys::read(&config).overridden(&stored_settings::read(&config)) {
+        print_out(format!("{}: {line}", config.name))?;
+    }
     for web_problem in check::web_problems(&config) {
         print_out(format!("{}: web app: {web_problem}", config.name))?;
     }

@@ -3,4 +3,5 @@
 pub mod check;
 pub mod cli;
 mod locate;
+mod settings;
 pub(crate) mod reset_clock;

@@ -1,6 +1,7 @@
 //! The `[push]` section.
 
 use chatty_core::types::push::Authority;
+use chatty_core::types::setting_kind::contact_url;
 
 use super::ConfigError;
 use super::reader::Section;
@@ -41,18 +42,6 @@ pub(super) fn push(top: &mut Section<'_>) -> Result<Push, ConfigError> {
         extra_hosts: hosts.collect::<Result<_, _>>()?,
         includes_text: given.boolean("include_text", true)?,
     })
-}
-
-fn contact_url(text: &str) -> Option<String> {
-    if !text.bytes().all(|byte| byte.is_ascii_graphic()) {
-        return None;
-    }
-    if let Some(rest) = text.strip_prefix("https://") {
-        return (!rest.is_empty()).then(|| text.to_owned());
-    }
-    let address = text.strip_prefix("mailto:").unwrap_or(text);
-    let (user, domain) = address.split_once('@')?;
-    (!user.is_empty() && domain.contains('.')).then(|| format!("mailto:{address}"))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Reads sizes as people write them, such as `"100 MB"` or `"1.5 GiB"`.
 
 use chatty_core::types::file::format_size;
+use chatty_core::types::setting_kind::parse_size as parse;
 use toml::de::DeValue;
 
 use super::ConfigError;
@@ -34,28 +35,6 @@ pub(super) fn size(
 /// Reads a size on the command line.
 pub(crate) fn parse_size(text: &str) -> Result<u64, &'static str> {
     parse(text).ok_or("use a number and a unit, such as 500MB or 20GiB")
-}
-
-fn parse(text: &str) -> Option<u64> {
-    let text = text.trim().to_ascii_lowercase();
-    let number = text.trim_end_matches(|it: char| it.is_ascii_alphabetic());
-    let unit: u128 = match text.strip_prefix(number)? {
-        "" | "b" => 1,
-        "k" | "kb" => 1000,
-        "m" | "mb" => 1_000_000,
-        "g" | "gb" => 1_000_000_000,
-        "t" | "tb" => 1_000_000_000_000,
-        "kib" => 1 << 10,
-        "mib" => 1 << 20,
-        "gib" => 1 << 30,
-        "tib" => 1 << 40,
-        _ => return None,
-    };
-    let number = number.trim_end();
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    let digits: u128 = format!("{whole}{fraction}").parse().ok()?;
-    let scale = 10_u128.checked_pow(fraction.len().try_into().ok()?)?;
-    (digits.checked_mul(unit)? / scale).try_into().ok()
 }
 
 #[cfg(test)]

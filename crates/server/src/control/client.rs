@@ -6,7 +6,7 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use super::{Command, ExportQuery, OnTimeout, Reply, RosterCommand, socket};
+use super::{Command, ExportQuery, OnTimeout, Reply, RosterCommand, SettingsCommand, socket};
 use crate::config::Config;
 use crate::data_dir::{self, DataDirError};
 
@@ -172,6 +172,11 @@ pub(crate) fn roster(
     report: impl FnMut(&str),
 ) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::Roster { command })?.finish(report)
+}
+
+/// Has a running server execute a command about the cluster settings.
+pub(crate) fn settings(config: &Config, command: SettingsCommand) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Settings { command })?.finish(|_| {})
 }
 
 /// Returns the listening address of the server that uses the data folder, or `None` if it does not

@@ -18,7 +18,7 @@ use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 pub use client::{
     ControlError, backup, confirm_date, drain, live_link, owner_link, purge, reload, reset_link,
 };
-pub(crate) use client::{export, import, listen_address, roster};
+pub(crate) use client::{export, import, listen_address, roster, settings};
 pub(crate) use socket::Socket;
 
 /// What precedes the browser's version of an owner link in a progress message.
@@ -67,6 +67,11 @@ pub(crate) enum Command {
         /// What to do.
         command: RosterCommand,
     },
+    /// Read or change the cluster settings.
+    Settings {
+        /// What to do.
+        command: SettingsCommand,
+    },
 }
 
 /// What an export asks for. The responses are defined in `export.rs`.
@@ -95,6 +100,34 @@ pub(crate) enum RosterCommand {
     Recover { lost: Vec<Slot> },
     /// Wait until this server is a full member that accepts clients.
     AwaitReady,
+}
+
+/// A command about the cluster settings.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum SettingsCommand {
+    /// Reply with all [`SettingRow`]s in JSON.
+    List,
+    /// Reply with what a change would erase, or with nothing if it needs no confirmation.
+    Preview(SettingChange),
+    /// Make a change.
+    Change(SettingChange),
+}
+
+/// A setting's new value, or its removal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SettingChange {
+    pub(crate) key: String,
+    pub(crate) value: Option<String>,
+}
+
+/// A setting's value on one server, and where it comes from.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct SettingRow {
+    pub(crate) key: String,
+    pub(crate) value: String,
+    pub(crate) source: String,
+    pub(crate) description: String,
 }
 
 /// What a server does when a drain times out.

@@ -17,6 +17,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 
 use super::address_limit::{AddressLimiter, AddressPermit};
+use crate::config::{GuestRule, GuestRules};
+use crate::runtime::cluster_state::ClusterWatch;
 use crate::runtime::inbox::{InboxClosed, InboxEvent, InboxSender};
 use crate::transport::close::{DONE, FULL, PROTOCOL};
 use crate::transport::encode::encode;
@@ -46,8 +48,8 @@ pub(crate) struct Sessions {
     /// Permits for sending a large attach.
     long: Arc<Semaphore>,
     addresses: AddressLimiter,
-    /// Whether people without an account may join with a native client.
-    guests: GuestPolicy,
+    guests: GuestRules,
+    cluster: ClusterWatch,
 }
 
 /// A client's share of the server's capacity, released on drop.
@@ -102,7 +104,8 @@ impl Sessions {
         inbox: InboxSender,
         sessions: usize,
         address_sessions: usize,
-        guests: GuestPolicy,
+        guests: GuestRules,
+        cluster: ClusterWatch,
     ) -> Self {
         let room = sessions.saturating_add(SPARE).min(Semaphore::MAX_PERMITS);
         Self {
@@ -112,6 +115,7 @@ impl Sessions {
             long: Arc::new(Semaphore::new(LONG_ATTACHES_MAX)),
             addresses: AddressLimiter::new(address_sessions),
             guests,
+            cluster,
         }
     }
 
@@ -134,8 +138,25 @@ impl Sessions {
     }
 
     /// Describes a native client connecting from this address.
-    pub(super) const fn native_source(&self, from: Option<IpAddr>) -> ClientSource {
-        ClientSource { guests: self.guests, from }
+    pub(super) fn native_source(&self, from: Option<IpAddr>) -> ClientSource {
+        ClientSource { guests: self.guest_policy(|it| it.native), from }
+    }
+
+    /// Whether a listener admits guests now.
+    pub(super) fn guest_policy(&self, listener: fn(GuestRules) -> GuestRule) -> GuestPolicy {
+        listener(self.guests).policy(&self.cluster.borrow().settings)
+    }
+
+    #[cfg(test)]
+    pub(super) fn for_tests(inbox: InboxSender, sessions: usize) -> Self {
+        let members = chatty_core::config::Members::fixed(
+            chatty_core::id::Slot::new("s1").unwrap(),
+            Vec::new(),
+        );
+        let (_, cluster) = tokio::sync::watch::channel(
+            crate::runtime::cluster_state::ClusterState::among(members),
+        );
+        Self::new(inbox, sessions, sessions, GuestRules::default(), cluster)
     }
 
     /// Registers a new client with the replica. Returns `None` if the server is stopping.
@@ -293,7 +314,7 @@ mod tests {
     #[tokio::test]
     async fn large_attach_beyond_the_limit_is_refused() {
         let (sender, _inbox) = inbox();
-        let sessions = Sessions::new(sender, 1000, 1000, GuestPolicy::Allowed);
+        let sessions = Sessions::for_tests(sender, 1000);
         let options = SessionOptions::default();
         let length = u32::try_from(ATTACH_BYTES_MAX).unwrap().to_be_bytes();
         let (mut clients, mut reads) = (Vec::new(), JoinSet::new());

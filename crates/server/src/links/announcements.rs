@@ -25,10 +25,12 @@ pub(crate) enum Topic {
     WebOrigins = 128,
     WebCertificate = 129,
     Purge = 130,
+    PreviousWebCertificate = 131,
 }
 
 impl Topic {
-    const ALL: [Self; 3] = [Self::WebOrigins, Self::WebCertificate, Self::Purge];
+    const ALL: [Self; 4] =
+        [Self::WebOrigins, Self::WebCertificate, Self::Purge, Self::PreviousWebCertificate];
 }
 
 /// The documents of this server and of the linked ones. Clones share them.

@@ -216,10 +216,7 @@ mod tests {
     use super::*;
     use chatty_core::config::Members;
     use chatty_core::id::ClusterId;
-    use chatty_core::io::Standing;
-    use chatty_core::node::membership::MemberStatus;
     use chatty_core::session::ServerAddr;
-    use chatty_core::types::roster::Stage;
 
     #[test]
     fn simultaneous_dials_keep_the_smaller_servers_connection() {
@@ -247,13 +244,7 @@ mod tests {
             server: ServerId::new(server),
         };
         let all = ["s1", "s2"].map(|name| ServerAddr { name: slot(name), addr: String::new() });
-        let cluster = ClusterState {
-            roster_holders: Vec::new(),
-            members: Members::fixed(slot("s1"), all.into()),
-            roster: None,
-            status: MemberStatus::Member(Stage::Full),
-            disk_health: Standing::Sound,
-        };
+        let cluster = ClusterState::among(Members::fixed(slot("s1"), all.into()));
         let is_allowed =
             |name, server| may_link(&cluster, &identity("s1", 1), &identity(name, server));
         assert_eq!(is_allowed("s2", 2), Ok(()));

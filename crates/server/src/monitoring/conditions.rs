@@ -183,7 +183,7 @@ impl Search<'_> {
             let limit = format_size(limit);
             let summary =
                 format!("The files on {me} take over 90% of the cluster's limit of {limit}.");
-            let action = "Delete files, shorten the rooms' retention, or raise `cluster_files_size` on all servers.";
+            let action = "Delete files, shorten the rooms' retention, or raise the setting `limits.cluster_files_size`.";
             self.add(Code::FileLimitNear, summary, action);
         }
     }
@@ -192,7 +192,7 @@ impl Search<'_> {
         if host.are_pushes_rejected {
             let summary =
                 format!("A push service keeps rejecting the notifications of {}.", self.me);
-            let action = "Its log has the reason. Check its clock, and set `contact` under `[push]` to a real email address.";
+            let action = "Its log has the reason. Check its clock, and set `push.contact` to a real email address.";
             self.add(Code::PushRejected, summary, action);
         }
     }
@@ -354,8 +354,7 @@ impl Search<'_> {
             (true, true) => "`[retention]` and `guests`",
         };
         let summary = format!("{me} differs from other servers in {what}.");
-        let action =
-            "Use the same values in every server.toml, and restart the servers that you changed.";
+        let action = "Set it once for all servers with `chatty-server config set`.";
         self.add(Code::SettingsDiffer, summary, action);
     }
 

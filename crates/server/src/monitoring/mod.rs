@@ -94,16 +94,21 @@ impl Monitor {
         loop {
             let (data, reserve) = (self.data.clone(), self.disk_reserve);
             let disk = tokio::task::spawn_blocking(move || DiskSpace::of(&data, reserve)).await;
+            let observed = self
+                .inbox
+                .request(|replica, now| (replica.observe(now), replica.settings().stored.clone()));
+            let Some((mut server, stored)) = observed.await else { return };
+            for peer in &mut server.peers {
+                peer.settings = peer.settings.map(|it| it.overridden_by(&stored));
+            }
             let host = Host {
                 disk: disk.ok().flatten(),
                 web_certificate: web_certificate(),
-                settings: self.settings,
+                settings: self.settings.overridden_by(&stored),
                 search_index_lag: self.search.lag(),
                 are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
             };
-            let Some(server) = self.inbox.request(|replica, now| replica.observe(now)).await else {
-                return;
-            };
+
             let problems = tracker.update(server.uptime, conditions::find(&server, &host));
             let check = Check { host, problems: problems.clone() };
             let before = std::mem::replace(&mut *self.last_check(), check).problems;

@@ -4,6 +4,7 @@
 mod confirm_date;
 mod drain;
 mod roster;
+mod settings;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -142,6 +143,10 @@ async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std
         }
         Command::Roster { command } => {
             let done = roster::execute(command, context, &mut link.stream).await;
+            link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
+        }
+        Command::Settings { command } => {
+            let done = settings::execute(command, context, &mut link.stream).await;
             link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
         }
         Command::Owner => send_owner_link(link, context).await,

@@ -19,6 +19,7 @@ use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
+use chatty_core::node::setting_table::SettingValues;
 use chatty_core::replica::Replica;
 use chatty_core::token::TokenKey;
 use chatty_core::types::push::{Authority, Endpoint, Push, PushOutcome, PushSettings, Urgency};
@@ -49,11 +50,14 @@ const NO_CONTACT: &str = "mailto:chatty@example.org";
 /// The number of attempts, by result.
 pub(crate) type PushCounts = Family<[(&'static str, &'static str); 1], Counter>;
 
-/// Sends a server's pushes. Clones share its state.
-#[derive(Clone)]
+/// Sends a server's pushes.
 pub(crate) struct PushSender(Arc<Inner>);
 
 struct Inner {
+    config: Config,
+    token_key: TokenKey,
+    /// The cluster settings that it was made with.
+    stored: SettingValues,
     settings: config::Push,
     vapid: Vapid,
     client: Client,
@@ -76,8 +80,13 @@ impl PushSender {
         counts: PushCounts,
         rejections: Rejections,
     ) -> io::Result<Self> {
-        let settings = config.push.clone();
-        let vapid = Vapid::new(token_key, contact(config))?;
+        let stored = replica.settings().stored.clone();
+        let settings = config.push.clone().overridden_by(&stored);
+        let vapid = Vapid::new(
+            token_key,
+            settings.contact.clone().unwrap_or_else(|| default_contact(config)),
+        )?;
+        replica.disable_push();
         if settings.is_enabled {
             replica
                 .enable_push(PushSettings::new(vapid.public_key(), settings.extra_hosts.clone()));
@@ -87,6 +96,9 @@ impl PushSender {
         }
         let (client, last_warning) = (Client::default(), Mutex::default());
         Ok(Self(Arc::new(Inner {
+            config: config.clone(),
+            token_key: token_key.clone(),
+            stored,
             settings,
             vapid,
             client,
@@ -98,19 +110,33 @@ impl PushSender {
     }
 
     /// Starts sending the replica's new pushes.
-    pub(crate) fn send_pending(&self, replica: &mut Replica) {
+    pub(crate) fn send_pending(&mut self, replica: &mut Replica) {
+        let Inner { config, token_key, stored, inbox, counts, rejections, .. } = &*self.0;
+        // This can't fail, since it has succeeded with the same key.
+        if *stored != replica.settings().stored
+            && let Ok(new) = Self::new(
+                config,
+                token_key,
+                replica,
+                inbox.clone(),
+                counts.clone(),
+                rejections.clone(),
+            )
+        {
+            *self = new;
+        }
         while let Some(push) = replica.poll_push() {
             tokio::spawn(self.0.clone().send(push));
         }
     }
 }
 
-/// The configured contact, or else the server's own address. Apple rejects tokens without one, and
+/// The server's own address. Apple rejects tokens without one, and
 /// those with a private name.
-fn contact(config: &Config) -> String {
+fn default_contact(config: &Config) -> String {
     let own = [config.web.address.clone(), Some(format!("https://{}", config.address()))];
-    let public = || own.into_iter().flatten().find(|url| has_public_name(url));
-    config.push.contact.clone().or_else(public).unwrap_or_else(|| NO_CONTACT.into())
+    let public = own.into_iter().flatten().find(|url| has_public_name(url));
+    public.unwrap_or_else(|| NO_CONTACT.into())
 }
 
 fn has_public_name(url: &str) -> bool {

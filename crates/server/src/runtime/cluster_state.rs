@@ -4,6 +4,7 @@ use chatty_core::config::Members;
 use chatty_core::id::ServerId;
 use chatty_core::io::Standing;
 use chatty_core::node::membership::MemberStatus;
+use chatty_core::node::setting_table::SettingValues;
 use chatty_core::replica::Replica;
 use chatty_core::types::roster::SignedRoster;
 use tokio::sync::watch;
@@ -21,6 +22,8 @@ pub(crate) struct ClusterState {
     pub(crate) roster_holders: Vec<ServerId>,
     pub(crate) status: MemberStatus,
     pub(crate) disk_health: Standing,
+    /// The stored cluster settings.
+    pub(crate) settings: SettingValues,
 }
 
 impl ClusterState {
@@ -31,6 +34,21 @@ impl ClusterState {
             roster_holders: replica.membership().roster_holders().collect(),
             status: replica.membership().status(),
             disk_health: replica.broadcast().disk_health(),
+            settings: replica.settings().stored.clone(),
+        }
+    }
+
+    /// The state of a healthy server among these.
+    #[cfg(test)]
+    pub(crate) fn among(members: Members) -> Self {
+        let status = MemberStatus::Member(chatty_core::types::roster::Stage::Full);
+        Self {
+            members,
+            roster: None,
+            roster_holders: Vec::new(),
+            status,
+            disk_health: Standing::Sound,
+            settings: SettingValues::default(),
         }
     }
 
@@ -39,6 +57,7 @@ impl ClusterState {
         self.members == *replica.members()
             && self.roster.as_ref() == replica.membership().announced()
             && self.roster_holders.iter().copied().eq(replica.membership().roster_holders())
+            && self.settings == replica.settings().stored
             && self.status == replica.membership().status()
             && self.disk_health == replica.broadcast().disk_health()
     }

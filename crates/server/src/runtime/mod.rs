@@ -9,3 +9,4 @@ pub(crate) mod salvage;
 pub(crate) mod signals;
 pub(crate) mod threads;
 pub mod watchdog;
+pub(crate) mod stored_settings;

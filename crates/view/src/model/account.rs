@@ -9,8 +9,8 @@ use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ChatSummary, CredentialList, Directory, IdentitySummary, InvitationSummary, NewCredential,
-    Presence, RestrictionKind, Role, RoomRestrictions,
+    ChatSetting, ChatSummary, CredentialList, Directory, IdentitySummary, InvitationSummary,
+    NewCredential, Presence, RestrictionKind, Role, RoomRestrictions,
 };
 use crate::account::user_commands::PasswordChange;
 
@@ -129,6 +129,17 @@ pub enum AccountAction {
         /// Whether to add it.
         on: bool,
     },
+    /// Loads [`AccountState::settings`].
+    LoadSettings,
+    /// Changes one of [`AccountState::settings`].
+    ChangeSetting {
+        /// Its key.
+        key: String,
+        /// The new value, or `None` for the default.
+        value: Option<String>,
+        /// Whether the user has accepted [`AccountState::setting_warning`].
+        is_confirmed: bool,
+    },
 }
 
 /// The results of [`AccountAction`]s.
@@ -184,6 +195,10 @@ pub struct AccountState {
     pub new_credential: Option<NewCredential>,
     /// The imported identities, sorted by id. Only the owner can load them.
     pub identities: Vec<IdentitySummary>,
+    /// The chat's settings. Only the owner can load them.
+    pub settings: Vec<ChatSetting>,
+    /// What the latest [`AccountAction::ChangeSetting`] would erase, if it must be confirmed first.
+    pub setting_warning: Option<String>,
     /// The `/password` dialogue in progress.
     #[serde(skip)]
     pub(crate) password_change: PasswordChange,

@@ -241,6 +241,8 @@ features! {
     114 => members::authors::FindAuthors,
     115 => account::push::TestPush,
     116 => admin::roster::GetRoster,
+    117 => admin::cluster_settings::ListClusterSettings,
+    118 => admin::cluster_settings::SetClusterSetting,
 }
 
 macro_rules! updates {
@@ -303,6 +305,8 @@ updates! {
     62 => durability::ChangeStatus,
     63 => account::reset::ResetLinkInfo,
     64 => admin::roster::ServerRoster,
+    65 => admin::cluster_settings::ClusterSettingList,
+    66 => admin::cluster_settings::ErasureWarning,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
@@ -321,6 +325,7 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::OWNER => admin::owner::changed(context),
         kinds::USED => invite::used(context),
         kinds::SUSPENDED => admin::suspend::changed(context),
+        kinds::CLUSTER_SETTING => context.apply_settings(),
         kinds::CHAT_NAME => admin::chat_name::changed(context),
         kinds::DELETED_ACCOUNT | kinds::ERASED_ACCOUNT => account::delete::changed(context),
         kinds::IMPORTED_MEMBERS => admin::identities::members_imported(context),

@@ -163,6 +163,7 @@ impl Broadcast {
             | Rows::Waiting(..)
             | Rows::Message(_)
             | Rows::Counted(_)
+            | Rows::Expiring(_)
             | Rows::Searched(_)
             | Rows::Busy
             | Rows::Scrubbed(_) => Vec::new(),

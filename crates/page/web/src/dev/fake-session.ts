@@ -96,6 +96,8 @@ export class FakeSession implements ChatSession {
     devices: [],
     resets: [],
     reset_links: [],
+    settings: [],
+    setting_warning: null,
     is_guest: true,
     is_owner: false,
     links: [],

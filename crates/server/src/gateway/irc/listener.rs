@@ -40,7 +40,7 @@ pub(super) async fn run(
             break listener;
         }
         sleep(BIND_RETRY).await;
-        bound = web::bind(address, &gateway.0.listen).and_then(TcpListener::from_std);
+        bound = web::bind(address, &gateway.0.config.listen).and_then(TcpListener::from_std);
     };
     tracing::info!("serving IRC on {address} (TCP)");
     loop {
@@ -131,7 +131,7 @@ mod tests {
         let irc =
             Irc { listen: Vec::new(), guests, server_name: "a.b".into(), network: "c".into() };
         let gateway =
-            IrcGateway::new(&irc, Sessions::new(inbox().0, 1, 1, guests), <_>::default(), None);
+            IrcGateway::new(&irc, Sessions::for_tests(inbox().0, 1), <_>::default(), || None);
 
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();

@@ -8,7 +8,7 @@ mod host;
 mod listener;
 mod transport;
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use chatty_core::io::{ClientSource, GuestPolicy};
@@ -33,11 +33,9 @@ const REFUSALS_MAX: usize = 256;
 pub(crate) struct IrcGateway(Arc<Inner>);
 
 struct Inner {
-    listen: Vec<SocketAddr>,
-    guests: GuestPolicy,
+    config: Irc,
     sessions: Sessions,
-    /// The settings for connections without and with TLS.
-    settings: [Arc<Settings>; 2],
+    web_address: Box<dyn Fn() -> Option<String> + Send + Sync>,
     refusals: Semaphore,
     connections: Gauge,
 }
@@ -61,23 +59,12 @@ impl IrcGateway {
         config: &Irc,
         sessions: Sessions,
         connections: Gauge,
-        web_address: Option<&str>,
+        web_address: impl Fn() -> Option<String> + Send + Sync + 'static,
     ) -> Self {
-        let settings = |uses_tls| {
-            Arc::new(Settings {
-                server_name: config.server_name.clone(),
-                network: config.network.clone(),
-                version: env!("CARGO_PKG_VERSION"),
-                allows_guests: config.guests == GuestPolicy::Allowed,
-                uses_tls,
-                web_address: web_address.map(str::to_owned),
-            })
-        };
         Self(Arc::new(Inner {
-            listen: config.listen.clone(),
-            guests: config.guests,
+            config: config.clone(),
             sessions,
-            settings: [false, true].map(settings),
+            web_address: Box::new(web_address),
             refusals: Semaphore::new(REFUSALS_MAX),
             connections,
         }))
@@ -85,8 +72,8 @@ impl IrcGateway {
 
     /// Starts the TCP listeners.
     pub(super) fn start_listening(&self, certificates: &Certificates, tasks: &mut JoinSet<()>) {
-        for address in &self.0.listen {
-            let bound = super::web::bind(*address, &self.0.listen);
+        for address in &self.0.config.listen {
+            let bound = super::web::bind(*address, &self.0.config.listen);
             tasks.spawn(listener::run(self.clone(), certificates.clone(), *address, bound));
         }
     }
@@ -109,11 +96,18 @@ impl IrcGateway {
             };
             gateway.connections.inc();
             let source = ClientSource {
-                guests: gateway.guests,
+                guests: gateway.sessions.guest_policy(|it| it.irc),
                 from: (!peer.is_proxy).then_some(peer.address),
             };
             let mut host = IrcHost::new(transport, peer, &gateway.sessions, source, random_key);
-            let settings = gateway.settings[usize::from(peer.uses_tls)].clone();
+            let settings = Arc::new(Settings {
+                server_name: gateway.config.server_name.clone(),
+                network: gateway.config.network.clone(),
+                version: env!("CARGO_PKG_VERSION"),
+                allows_guests: source.guests == GuestPolicy::Allowed,
+                uses_tls: peer.uses_tls,
+                web_address: (gateway.web_address)(),
+            });
             chatty_irc::serve(&mut host, settings).await;
             Box::pin(host.close()).await;
             gateway.connections.dec();

@@ -23,7 +23,7 @@ use super::election::{self, Backoff, Candidate};
 use super::private_root;
 use super::renewal::RenewalAdvice;
 use super::site::{SiteWatch, origin_host};
-use super::tls::{Certificates, chain};
+use super::tls::{Certificates, Scope, chain};
 use crate::config::{Acme, Config, Https};
 use crate::links::{Announced, Announcements, Topic};
 use crate::runtime::cluster_state::ClusterWatch;
@@ -36,6 +36,8 @@ use crate::system::wall_clock::unix_ms;
 const ACME_FILE: &str = "web-certificate.key";
 /// The same for the direct origin.
 const DIRECT_FILE: &str = "web-direct-certificate.key";
+/// The same for the previous public name.
+const PREVIOUS_FILE: &str = "web-previous-certificate.key";
 /// The file of the private root.
 const ROOT_FILE: &str = "web-root.key";
 /// How often the clock is compared with the certificate.
@@ -60,15 +62,6 @@ struct Status {
     failures: u32,
     /// Why its last attempt failed.
     error: Option<String>,
-}
-
-/// Which origin a task certifies.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Scope {
-    /// The one that users open. With a private root, this task also certifies the direct one.
-    Main,
-    /// The direct origin, for which each server places its own orders.
-    Direct,
 }
 
 /// The task that keeps the certificate current.
@@ -119,7 +112,8 @@ impl AutomaticHttps {
         let (name, announcements, wait) = match (scope, &mode) {
             (Scope::Main, Https::Private) => (ROOT_FILE, announcements, STARTUP_WAIT),
             (Scope::Main, Https::Acme(_)) => (ACME_FILE, announcements, STARTUP_WAIT),
-            (Scope::Direct, Https::Private) => return None,
+            (Scope::Previous, Https::Acme(_)) => (PREVIOUS_FILE, announcements, STARTUP_WAIT),
+            (Scope::Direct | Scope::Previous, Https::Private) => return None,
             (Scope::Direct, Https::Acme(_)) => {
                 (DIRECT_FILE, Announcements::default(), Duration::ZERO)
             }
@@ -179,7 +173,12 @@ impl AutomaticHttps {
         if self.host.is_empty() {
             return self.certificates.set_https_error(None);
         }
-        let linked = self.announcements.read::<Status>(Topic::WebCertificate);
+        let topic = if self.scope == Scope::Previous {
+            Topic::PreviousWebCertificate
+        } else {
+            Topic::WebCertificate
+        };
+        let linked = self.announcements.read::<Status>(topic);
         let peers: Vec<(&Slot, &Status)> = linked
             .iter()
             .filter_map(|peer| Some((&peer.name, peer.document.as_ref()?)))
@@ -215,7 +214,7 @@ impl AutomaticHttps {
             failures: self.backoff.own_failures,
             error: self.error.clone(),
         };
-        self.announcements.publish(Topic::WebCertificate, &status);
+        self.announcements.publish(topic, &status);
     }
 
     fn is_renewal_advised(&mut self) -> bool {
@@ -227,10 +226,11 @@ impl AutomaticHttps {
     }
 
     fn acme_order(&self, authority: &Acme) -> AcmeOrder {
-        // The two tasks run at the same time, so they don't share a file.
+        // The tasks run at the same time, so they don't share a file.
         let account_file = match self.scope {
             Scope::Main => "acme-account.key",
             Scope::Direct => "acme-direct-account.key",
+            Scope::Previous => "acme-previous-account.key",
         };
         AcmeOrder {
             authority: authority.clone(),
@@ -244,17 +244,28 @@ impl AutomaticHttps {
     /// Starts over if the server needs a certificate for another name.
     fn follow_site(&mut self) {
         let site = self.site.borrow().clone();
-        let origin = if self.scope == Scope::Main { &site.origin } else { &site.direct };
+        let origin = match self.scope {
+            Scope::Main => &site.origin,
+            Scope::Direct => &site.direct,
+            Scope::Previous => &site.previous,
+        };
         self.host = bare(origin_host(origin.as_deref().unwrap_or_default()));
-        if self.scope == Scope::Direct {
-            self.certificates = self.certificates.direct(&self.host);
-        }
+        self.certificates = self.certificates.of(self.scope, &self.host);
         let subject = match &self.mode {
             Https::Acme(acme) => format!("{} {} {}", self.authority, self.host, acme.directory),
             Https::Private => root_subject(self.authority),
         };
         if subject != self.subject {
-            self.credential.take_if(|credential| credential.subject != subject);
+            // When the public name changes, its certificate moves from one task to the other.
+            let stored = [ACME_FILE, PREVIOUS_FILE]
+                .into_iter()
+                .filter_map(|file| StateFile::open(&self.data, file).1);
+            self.credential = self
+                .credential
+                .take()
+                .into_iter()
+                .chain(stored)
+                .find(|it| it.subject == subject && it.is_intact());
             (self.order, self.challenge) = (JoinSet::new(), None);
             (self.backoff, self.error, self.subject) = (Backoff::default(), None, subject);
         }
@@ -367,7 +378,7 @@ impl AutomaticHttps {
         let mut hosts = vec![self.host.clone()];
         let now = SystemTime::now();
         let is_root = self.mode == Https::Private;
-        let mut direct = None;
+        let mut others = Vec::new();
         if is_root {
             // Any other name would make devices with an earlier root reject the whole certificate.
             let site = self.site.borrow().clone();
@@ -375,9 +386,12 @@ impl AutomaticHttps {
             if is_private(&own) {
                 hosts.extend(Some(own).filter(|it| *it != self.host));
             } else if site.direct.is_some() {
-                direct = Some(own);
+                others.push((Scope::Direct, own));
             }
-            for host in direct.iter().chain([&self.host]) {
+            others.extend(
+                site.previous.as_deref().map(|it| (Scope::Previous, bare(origin_host(it)))),
+            );
+            for host in others.iter().map(|(_, host)| host).chain([&self.host]) {
                 if !private_root::covers(credential, host) {
                     *credential = private_root::extend(credential, host)?;
                     tracing::warn!("devices must install the root certificate again to use {host}");
@@ -386,15 +400,20 @@ impl AutomaticHttps {
         }
         let is_outdated = |it| is_due(it, now) || now < it.not_before();
         let needs_reissue = is_root && self.certificates.validity().is_none_or(is_outdated);
-        let source = (credential.chain.clone(), [&hosts, direct.as_slice()].concat());
+        let source = (
+            credential.chain.clone(),
+            hosts.iter().chain(others.iter().map(|(_, host)| host)).cloned().collect(),
+        );
         if self.installed.as_ref() == Some(&source) && !needs_reissue {
             return Ok(());
         }
         if is_root {
-            if let Some(host) = &direct {
-                let (leaf, key) = private_root::issue(credential, direct.as_slice(), now)
+            // It may have been dropped.
+            self.certificates.of(Scope::Previous, "");
+            for (scope, host) in &others {
+                let (leaf, key) = private_root::issue(credential, std::slice::from_ref(host), now)
                     .map_err(|error| error.to_string())?;
-                self.certificates.direct(host).set_for_browsers(&leaf, &key, None)?;
+                self.certificates.of(*scope, host).set_for_browsers(&leaf, &key, None)?;
             }
             let issued = private_root::issue(credential, &hosts, now);
             let (leaf, key) = issued.map_err(|error| error.to_string())?;

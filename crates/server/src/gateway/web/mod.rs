@@ -62,13 +62,13 @@ use crate::monitoring::Monitor;
 use crate::runtime::cluster_state::ClusterWatch;
 use crate::runtime::inbox::InboxSender;
 use assets::Assets;
-use automatic_https::{AutomaticHttps, Scope};
+use automatic_https::AutomaticHttps;
 use dashboard::Dashboard;
 use dashboard_token::DashboardTokens;
 use files::RequestLimiter;
 pub(crate) use site::own_origin;
 use site::{Site, SiteUpdater, SiteWatch};
-use tls::TlsClient;
+use tls::{Scope, TlsClient};
 
 pub(crate) use automatic_https::root_fingerprint;
 pub(crate) use listen::bind;
@@ -166,7 +166,7 @@ impl WebGateway {
         let site = updater.watch();
         tasks.spawn(updater.run(announcements.clone()));
         let certificates = Certificates::new(config.web.certificate.clone(), credentials);
-        for scope in [Scope::Main, Scope::Direct] {
+        for scope in [Scope::Main, Scope::Direct, Scope::Previous] {
             let https = authority.and_then(|authority| {
                 let (cluster, site, certificates) =
                     (cluster.clone(), site.clone(), certificates.clone());
@@ -306,7 +306,10 @@ impl WebGateway {
 
     /// Returns the options for a session from this address that starts now.
     fn session_options(&self, from: IpAddr) -> SessionOptions {
-        let source = ClientSource { guests: self.0.web.guests, from: self.client_address(from) };
+        let source = ClientSource {
+            guests: self.0.sessions.guest_policy(|it| it.web),
+            from: self.client_address(from),
+        };
         SessionOptions { deadline: Some(Instant::now() + ATTACH_LIMIT), source }
     }
 

@@ -201,8 +201,12 @@ impl WebGateway {
             }
             "/ready" => self.ready().await.unwrap_or_else(|refused| refused),
             "/cluster.json" => {
-                let cluster =
-                    Cluster::of(self.0.name.as_str(), &site.pages, self.0.web.guests, host);
+                let cluster = Cluster::of(
+                    self.0.name.as_str(),
+                    &site.pages,
+                    self.0.sessions.guest_policy(|it| it.web),
+                    host,
+                );
                 json(
                     serde_json::to_vec(&Cluster { direct: &site.direct_pages, ..cluster })
                         .unwrap_or_default(),

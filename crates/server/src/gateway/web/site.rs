@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use chatty_core::id::{ServerId, Slot};
 use chatty_core::io::Input;
+use chatty_core::node::setting_table::PREVIOUS_NAME;
 use chatty_core::session::ServerAddr;
 use chatty_core::types::roster::Roster;
 use chatty_net::Fingerprint;
@@ -49,6 +50,8 @@ pub(super) struct Site {
     pub(super) direct: Option<String>,
     /// Those of all serving servers.
     pub(super) direct_pages: Vec<String>,
+    /// The origin of the previous public name, where browsers still have their logins.
+    pub(super) previous: Option<String>,
     /// Whether other servers share this one's host name. It is assumed if fewer origins are known
     /// than servers.
     pub(super) shares_name: bool,
@@ -98,9 +101,16 @@ impl Site {
 
         let address = own_address(config, cluster);
         let public = public_name(cluster).map(|name| https_origin(&config.web, name));
-        let own = || [&origin, &config.web.address, &public].into_iter().flatten();
+        let previous =
+            cluster.settings.get(PREVIOUS_NAME).map(|name| https_origin(&config.web, name));
+        let previous = previous.filter(|it| Some(it) != origin.as_ref());
+        // With automatic HTTPS, `address` may still have a public name that was dropped.
+        let configured =
+            config.web.address.clone().filter(|_| public.is_none() || config.web.https.is_none());
+        let own = || [&origin, &configured, &public, &previous].into_iter().flatten();
         let hosts = own().map(|origin| origin_host(origin)).chain([host_of(address)]);
-        let origins = pages.iter().chain(&public).map(String::as_str).chain(known.all());
+        let origins =
+            pages.iter().chain(&public).chain(&previous).map(String::as_str).chain(known.all());
         let allowed = Origins::new(config.name.clone(), hosts, origins);
         Self {
             host: host_of(address).to_ascii_lowercase(),
@@ -108,6 +118,7 @@ impl Site {
             allowed,
             policy: policy(&[&pages[..], &direct_pages].concat()),
             direct: direct_origin(config, cluster),
+            previous,
             direct_pages,
             cluster_url: authority.map(|authority| match &cluster.roster {
                 Some(signed) => owner_link::cluster_url(&signed.view, authority),
@@ -154,7 +165,8 @@ fn configured_origin(config: &Config, server: &Slot) -> Option<String> {
 pub(crate) fn own_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
     let (web, public) = (&config.web, public_name(cluster));
     if web.https.is_none() {
-        let has_tls = web.certificate.is_some() && !web.listen.is_empty();
+        let has_tls = (web.certificate.is_some() || !web.trusted_proxies.is_empty())
+            && !web.listen.is_empty();
         let public = public.filter(|_| has_tls && web.address.is_none());
         let public = public.map(|name| https_origin(web, name));
         return public.or_else(|| configured_origin(config, &config.name));
@@ -186,6 +198,13 @@ fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
 fn https_origin(web: &Web, host: &str) -> String {
     let port = match &web.address {
         Some(address) => address.rsplit_once(':').and_then(|(_, port)| port.parse().ok()),
+        // A proxy has the usual port.
+        None if web.https.is_none()
+            && web.certificate.is_none()
+            && !web.trusted_proxies.is_empty() =>
+        {
+            None
+        }
         None => web.listen.first().map(SocketAddr::port),
     };
     let port = port.filter(|port| *port != 443).map(|port| format!(":{port}"));
@@ -269,8 +288,7 @@ pub(super) mod tests {
     use std::path::Path;
 
     use chatty_core::config::Members;
-    use chatty_core::io::Standing;
-    use chatty_core::node::membership::MemberStatus;
+
     use chatty_core::types::roster::{
         Address, ClusterView, Member, RosterKey, SignedRoster, Stage,
     };
@@ -292,14 +310,7 @@ pub(super) mod tests {
     }
 
     fn state(members: Members, roster: Option<SignedRoster>) -> ClusterState {
-        let status = MemberStatus::Member(Stage::Full);
-        ClusterState {
-            members,
-            roster,
-            roster_holders: Vec::new(),
-            status,
-            disk_health: Standing::Sound,
-        }
+        ClusterState { roster, ..ClusterState::among(members) }
     }
 
     /// The site of [`config`] with its fixed list.

@@ -17,8 +17,8 @@ use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::version::{TLS12, TLS13};
 use rustls::{Error, InconsistentKeys, ServerConfig};
 use tokio::net::TcpStream;
+use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
-use tokio_rustls::{LazyConfigAcceptor, TlsAcceptor};
 
 use super::client_certificate::AnyCertificate;
 use crate::config::Certificate;
@@ -34,6 +34,17 @@ const ALPN_HTTP: &[u8] = b"http/1.1";
 /// The ALPN protocol of an ACME authority that validates a challenge (RFC 8737).
 const ALPN_ACME: &[u8] = b"acme-tls/1";
 
+/// Which origin a certificate is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Scope {
+    /// The one that users open. With a private root, its task also certifies the others.
+    Main,
+    /// The direct origin, for which each server places its own orders.
+    Direct,
+    /// The previous public name.
+    Previous,
+}
+
 /// The current certificates. Clones share them.
 #[derive(Clone)]
 pub(crate) struct Certificates(Arc<Inner>);
@@ -41,8 +52,8 @@ pub(crate) struct Certificates(Arc<Inner>);
 struct Inner {
     files: Option<Certificate>,
     configs: RwLock<TlsConfigs>,
-    /// The certificates of this server's direct origin.
-    direct: Option<Certificates>,
+    /// The certificates of this server's other origins.
+    others: Vec<(Scope, Certificates)>,
 }
 
 #[derive(Clone, Default)]
@@ -56,7 +67,7 @@ struct TlsConfigs {
     /// The private root that signed the certificate for browsers.
     root: Option<Arc<CertificateDer<'static>>>,
     https_error: Option<String>,
-    /// The host of the direct origin, in its certificates.
+    /// The host of another origin, in its certificates.
     host: String,
 }
 
@@ -84,10 +95,12 @@ impl Certificates {
     /// Loads the certificates at startup. If the web certificate is unusable, the error is logged
     /// and the server runs without it.
     pub(crate) fn new(files: Option<Certificate>, credentials: &ServerCredentials) -> Self {
-        let direct =
-            Self(Arc::new(Inner { files: None, configs: RwLock::default(), direct: None }));
-        let this =
-            Self(Arc::new(Inner { files, configs: RwLock::default(), direct: Some(direct) }));
+        let with =
+            |files, others| Self(Arc::new(Inner { files, configs: RwLock::default(), others }));
+        let this = with(
+            files,
+            [Scope::Direct, Scope::Previous].map(|scope| (scope, with(None, Vec::new()))).into(),
+        );
         this.set_cluster_certificate(credentials);
         if let Err(error) = this.reload() {
             tracing::error!("{error}");
@@ -149,15 +162,28 @@ impl Certificates {
     /// Returns why the last attempt to get or renew that certificate failed, here or on a linked
     /// server that shares it. It is cleared once there is a fresh certificate.
     pub(crate) fn https_error(&self) -> Option<String> {
-        self.configs().https_error.or_else(|| self.0.direct.as_ref()?.https_error())
+        self.configs()
+            .https_error
+            .or_else(|| self.0.others.iter().find_map(|(_, it)| it.https_error()))
     }
 
-    /// The certificates for this server's direct origin, which has this host. They are separate, so that a
+    /// The certificates for another origin of this server, which has this host. They are separate, so that a
     /// failure to get or to trust them does not affect the public name.
-    pub(super) fn direct(&self, host: &str) -> Self {
-        let direct = self.0.direct.as_ref().unwrap_or(self).clone();
-        direct.change(|shown| host.clone_into(&mut shown.host));
-        direct
+    pub(super) fn of(&self, scope: Scope, host: &str) -> Self {
+        let other = self.0.others.iter().find(|(it, _)| *it == scope).map_or(self, |(_, it)| it);
+        other.change(|shown| host.clone_into(&mut shown.host));
+        other.clone()
+    }
+
+    /// What to present in a handshake with this server name.
+    fn configs_for(&self, name: Option<&str>) -> TlsConfigs {
+        let mut shown = self.configs();
+        if let Some(other) =
+            self.0.others.iter().map(|(_, it)| it.configs()).find(|it| is_for_host(name, &it.host))
+        {
+            (shown.web, shown.challenge) = (other.web.or(shown.web), other.challenge);
+        }
+        shown
     }
 
     pub(super) fn set_https_error(&self, error: Option<String>) {
@@ -215,12 +241,7 @@ impl Certificates {
         let offers = |wanted: &[u8]| {
             hello.client_hello().alpn().is_some_and(|mut all| all.any(|offered| offered == wanted))
         };
-        let mut shown = self.configs();
-        if let Some(direct) = self.0.direct.as_ref().map(Self::configs)
-            && is_for_host(hello.client_hello().server_name(), &direct.host)
-        {
-            (shown.web, shown.challenge) = (direct.web.or(shown.web), direct.challenge);
-        }
+        let shown = self.configs_for(hello.client_hello().server_name());
         let (config, client): (_, fn(_) -> TlsClient) = if offers(ALPN_NATIVE) {
             (shown.native, TlsClient::Native)
         } else if offers(ALPN_TRANSFER) {
@@ -240,9 +261,11 @@ impl Certificates {
         &self,
         stream: TcpStream,
     ) -> io::Result<TlsStream<TcpStream>> {
-        let web =
-            self.configs().web.ok_or_else(|| io::Error::other("the web app has no certificate"))?;
-        TlsAcceptor::from(web.irc).accept(stream).await
+        let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
+        // Some IRC clients send no name, although they expect the public one.
+        let shown = self.configs_for(Some(hello.client_hello().server_name().unwrap_or("*")));
+        let web = shown.web.ok_or_else(|| io::Error::other("the web app has no certificate"))?;
+        hello.into_stream(web.irc).await
     }
 }
 

@@ -3,6 +3,7 @@
 pub mod appoint;
 pub mod census;
 pub mod chat_name;
+pub mod cluster_settings;
 pub mod file_status;
 pub mod free_name;
 pub mod health;

@@ -20,6 +20,7 @@ use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal}
 use crate::chat::sessions::request::write::Author;
 use crate::io::{ClientSource, GuestPolicy};
 use crate::node::Node;
+use crate::node::setting_table::GUESTS;
 use crate::store::register::FeatureKey;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId, SessionId};
@@ -106,7 +107,10 @@ impl Chat {
         attach: &Attach,
     ) -> Result<(), RequestRejection> {
         let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
-        if !attach.token.is_empty() || session.client.admission.guests == GuestPolicy::Allowed {
+        // The setting may have changed since the client connected.
+        let is_open = session.client.admission.guests == GuestPolicy::Allowed
+            && node.settings.stored.switch(GUESTS) != Some(false);
+        if !attach.token.is_empty() || is_open {
             session.client.admission.presented_link = None;
             return Ok(());
         }

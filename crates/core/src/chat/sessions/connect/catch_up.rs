@@ -111,6 +111,7 @@ impl Chat {
             | Rows::Page(..)
             | Rows::Message(_)
             | Rows::Counted(_)
+            | Rows::Expiring(_)
             | Rows::Searched(_)
             | Rows::Busy
             | Rows::Scrubbed(_) => {}

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use super::refuse::{SESSION, refusal};
 use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::features::admin::cluster_settings;
 use crate::chat::features::{self, Refusal};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::gateway::{GatewayContext, replay};
@@ -63,6 +64,11 @@ impl<What> CommitContext<'_, What> {
     /// The cluster's clock, in Unix milliseconds.
     pub(crate) fn clock_ms(&self) -> u64 {
         self.node.clock.client_time_ms(self.now)
+    }
+
+    /// Puts the cluster settings into effect.
+    pub(crate) fn apply_settings(&mut self) {
+        cluster_settings::apply(self.chat, self.node);
     }
 
     /// Marks the room as changed for all its members.

@@ -9,7 +9,8 @@ use super::refuse::{BUSY_MS, busy, refusal};
 use super::search::PendingSearch;
 use super::verify::Verifying;
 use crate::chat::Chat;
-use crate::chat::features::{Open, feature};
+use crate::chat::features::admin::cluster_settings::ErasureWarning;
+use crate::chat::features::{Open, Tell as _, feature};
 use crate::chat::sessions::Sessions;
 use crate::chat::sessions::auth::login::PendingLogin;
 use crate::chat::sessions::delivery::pages::entries_in;
@@ -20,7 +21,7 @@ use crate::store::{Query, Rows};
 use crate::types::id::{Mid, ReadToken, RequestId, RoomId, SessionId};
 use crate::types::message::Extras;
 use crate::types::time::{Key, Now};
-use crate::wire::session::{self, Line, Request, Why};
+use crate::wire::session::{self, Item, Line, Plain, Request, Why};
 
 /// Why a session reads the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -38,6 +39,8 @@ pub(crate) enum ReadPurpose {
     },
     /// The latest message of each conversation.
     Latest(RequestId),
+    /// To count what a shorter retention would erase.
+    Expiring(RequestId),
     /// A search.
     Search(Box<PendingSearch>),
     /// To check whether a message is a duplicate.
@@ -248,6 +251,14 @@ impl Chat {
                     self.run_feature(node, now, id, *request, &*handler, sought);
                 }
             }
+            (ReadPurpose::Expiring(request), Rows::Expiring(expiring)) => {
+                self.answer(
+                    node,
+                    id,
+                    Item::Fact(ErasureWarning { text: expiring.to_string() }.to_fact()),
+                );
+                self.answer(node, id, Item::Done(Plain { request }));
+            }
             (reading, rows) => self.read_failed(node, id, &reading, rows),
         }
         self.pump(node, now, id);
@@ -257,7 +268,9 @@ impl Chat {
         let request = match reading {
             ReadPurpose::Missed => RequestId(0),
             ReadPurpose::Open(pending) => pending.open.request,
-            ReadPurpose::Page { request, .. } | ReadPurpose::Latest(request) => *request,
+            ReadPurpose::Page { request, .. }
+            | ReadPurpose::Expiring(request)
+            | ReadPurpose::Latest(request) => *request,
             ReadPurpose::Search(search) => search.request,
             ReadPurpose::Message(send, _) => send.request,
             ReadPurpose::Change(request)

@@ -147,6 +147,16 @@ impl RateLimits {
 }
 
 impl Sessions {
+    /// Starts all buckets afresh with new rates.
+    pub(crate) fn reset_rates(&mut self, limits: &Limits) {
+        let old = std::mem::replace(&mut self.rates, RateLimits::new(limits));
+        self.rates.login_throttle = old.login_throttle;
+        self.rates.conversations_started = old.conversations_started;
+        self.all
+            .values_mut()
+            .for_each(|session| session.requests.rate = TokenBucket::new(limits.session_rate));
+    }
+
     /// The bucket for a session's requests. All sessions of an account share one, so reconnecting
     /// does not refill it.
     fn bucket(&mut self, now: Time, id: SessionId) -> Option<&mut TokenBucket> {

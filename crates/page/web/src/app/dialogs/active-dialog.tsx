@@ -13,6 +13,7 @@ import { InviteDialog } from "./invite";
 import { NewGroupDialog } from "./new-group";
 import { ShortcutsDialog } from "./shortcuts-help";
 import { AdminDialog } from "../settings/admin";
+import { ChatSettingsDialog } from "../settings/chat-settings";
 import { TokensDialog, WebhooksDialog } from "../settings/credentials";
 import { RestrictionsDialog } from "../settings/restrictions";
 import { Dialog } from "../components/dialog";
@@ -81,6 +82,7 @@ export function ActiveDialog(props: Props) {
   if (open.kind === "group") return <NewGroupDialog {...{ snapshot, send, onClose }} />;
   if (open.kind === "admin")
     return <AdminDialog {...{ session, now, onClose }} invite={() => setOpen({ kind: "invite" })} />;
+  if (open.kind === "settings") return <ChatSettingsDialog {...{ session, onClose }} />;
   if (open.kind === "tokens") return <TokensDialog {...{ session, now, onClose }} />;
   if (open.kind === "invite_to_room" || open.kind === "invite")
     return <InviteDialog {...{ session, snapshot, onClose }} toRoom={open.kind === "invite_to_room"} />;

@@ -60,7 +60,10 @@ export function ProfileMenu(props: ProfileMenuProps) {
         </button>
         <button onClick={() => open("account")}>My account</button>
         {session.accountState().is_owner && (
-          <button onClick={() => open("admin")}>Manage people and rooms</button>
+          <>
+            <button onClick={() => open("admin")}>Manage people and rooms</button>
+            <button onClick={() => open("settings")}>Chat settings</button>
+          </>
         )}
         <NotificationSetting {...{ session, push }} explainHomeScreen={() => open("home_screen")} />
         <Switch

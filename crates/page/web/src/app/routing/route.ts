@@ -15,6 +15,7 @@ const DIALOGS = [
   "invite_to_room",
   "members",
   "restrictions",
+  "settings",
   "shortcuts",
   "switcher",
   "tokens",

@@ -32,7 +32,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
     let costs = by(&all_tries(), |handler| handler.cost());
     let changes = [
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 60,
-        62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107, 112,
+        62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107, 112, 118,
     ];
     let expected = [
         (1, BTreeSet::from([26, 27, 33, 43, 48, 54, 56, 67, 74, 75, 76, 93, 95, 102, 110])),
@@ -41,7 +41,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
             10,
             BTreeSet::from([
                 2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 65, 69, 73,
-                77, 78, 80, 81, 83, 84, 86, 94, 97, 105, 106, 108, 111, 113, 114, 116,
+                77, 78, 80, 81, 83, 84, 86, 94, 97, 105, 106, 108, 111, 113, 114, 116, 117,
             ]),
         ),
         (20, BTreeSet::from(changes)),
@@ -108,7 +108,7 @@ fn every_text_field_has_a_length_limit() {
             ]),
         ),
         ("name, key", BTreeSet::from([82, 84])),
-        ("name, name", BTreeSet::from([22, 85, 104])),
+        ("name, name", BTreeSet::from([22, 85, 104, 118])),
         ("name, name, reason", BTreeSet::from([103])),
         ("name, password, device name", BTreeSet::from([13, 14])),
         ("name, reason", BTreeSet::from([7, 81])),

@@ -23,6 +23,8 @@ use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::features::admin::appoint::Appoint;
 use crate::chat::features::admin::census::GetCensus;
 use crate::chat::features::admin::chat_name::{GetChatInfo, SetChatName};
+use crate::chat::features::admin::cluster_settings::ListClusterSettings;
+use crate::chat::features::admin::cluster_settings::SetClusterSetting;
 use crate::chat::features::admin::free_name::FreeName;
 use crate::chat::features::admin::health::GetHealth;
 use crate::chat::features::admin::identities::{AssignIdentity, ListIdentities};
@@ -206,6 +208,8 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &SetNotifyAll::new(room, Switch::On)),
         numbered_request(n, &CreateApiToken::new("bot".into())),
         numbered_request(n, &ListApiTokens {}),
+        numbered_request(n, &SetClusterSetting::new(name(), None, false)),
+        numbered_request(n, &ListClusterSettings {}),
         numbered_request(n, &GetRoster),
         numbered_request(n, &TestPush(name())),
         numbered_request(n, &FindAuthors::all("nobody")),

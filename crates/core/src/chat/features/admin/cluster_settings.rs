@@ -1,0 +1,210 @@
+//! Cluster settings. Each is a register in which the last write wins.
+
+use serde::{Deserialize, Serialize};
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::chat::register_kinds::CLUSTER_SETTING;
+use crate::chat::sessions::request::disk_reads::ReadPurpose;
+use crate::node::Node;
+use crate::node::setting_table::{ALL, GUESTS, Setting, SettingValues};
+use crate::store::Query;
+use crate::store::register::FeatureKey;
+use crate::types::event::Merge;
+use crate::types::first_sixteen;
+use crate::types::id::RoomId;
+use crate::types::setting_kind::Kind;
+use crate::wire::session::{Item, Why};
+
+/// Asks for the [`ClusterSettingList`]. Only the owner can.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ListClusterSettings {}
+
+/// Changes a setting. Only the owner can.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SetClusterSetting {
+    /// The setting.
+    pub key: String,
+    /// The new value, or `None` to remove the stored one.
+    pub value: Option<String>,
+    /// Without this, a change that shortens retention only gets an [`ErasureWarning`].
+    pub is_confirmed: bool,
+}
+
+/// The settings that the owner can change.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ClusterSettingList {
+    /// In the order in which to show them.
+    pub settings: Vec<SettingInfo>,
+}
+
+/// A setting and its value.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SettingInfo {
+    /// Its key.
+    pub key: String,
+    /// Its title.
+    pub label: String,
+    /// What it does.
+    pub description: String,
+    /// Whether its values are `yes` and `no`.
+    pub is_switch: bool,
+    /// The stored value.
+    pub value: Option<String>,
+    /// What applies on this server without one.
+    pub default: String,
+}
+
+/// Says that a change was not made, because it needs to be confirmed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ErasureWarning {
+    /// How much it would erase.
+    pub text: String,
+}
+
+impl Feature for ListClusterSettings {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl Feature for SetClusterSetting {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl Tell for ClusterSettingList {}
+
+impl Tell for ErasureWarning {}
+
+impl SetClusterSetting {
+    /// A request with these fields.
+    pub const fn new(key: String, value: Option<String>, is_confirmed: bool) -> Self {
+        Self { key, value, is_confirmed }
+    }
+}
+
+pub(crate) fn register(setting: Setting) -> FeatureKey {
+    FeatureKey::new(
+        CLUSTER_SETTING,
+        RoomId::cluster(),
+        first_sixteen(&blake3::hash(setting.key.as_bytes())),
+    )
+}
+
+/// Puts the registers into effect.
+pub(crate) fn apply(chat: &mut Chat, node: &mut Node) {
+    let read = |setting: Setting| {
+        let FeatureKey { feature, room, about } = register(setting);
+        let value: Option<&str> =
+            postcard::from_bytes(chat.rooms.feature(feature, room, about)?.0).ok()?;
+        setting.kind.normalize(value?)
+    };
+    let mut stored = SettingValues::default();
+    ALL.iter().for_each(|setting| stored.set(*setting, read(*setting)));
+    if stored != node.settings.stored && !bug!(SettingsIgnored) {
+        node.apply_settings(stored);
+        chat.sessions.reset_rates(&node.config.limits);
+    }
+}
+
+/// The query that counts what a new value would erase, if it shortens retention.
+pub(crate) fn erasure_query(
+    chat: &Chat,
+    node: &Node,
+    now_ms: u64,
+    setting: Setting,
+    value: Option<String>,
+) -> Option<Query> {
+    let mut stored = node.settings.stored.clone();
+    stored.set(setting, value);
+    let (old, new) = (node.default_retention(), stored.retention(node.configured_retention()));
+    let is_shorter = |new: u64, old: u64| new != 0 && (old == 0 || new < old);
+    if !is_shorter(new.age_ms, old.age_ms) && !is_shorter(new.messages, old.messages) {
+        return None;
+    }
+    let excess = |count: u64, limit: u64| if limit == 0 { 0 } else { count.saturating_sub(limit) };
+    let rooms = chat
+        .rooms
+        .sums()
+        .filter(|(room, _)| chat.rooms.retention(*room).is_none() && !chat.rooms.is_deleted(*room));
+    Some(Query::Expiring {
+        rooms: rooms.map(|(room, sum)| (room, excess(sum.messages, new.messages))).collect(),
+        before_ms: excess(now_ms, new.age_ms),
+    })
+}
+
+impl FeatureHandler for ListClusterSettings {
+    fn cost(&self) -> u64 {
+        cost::PAGE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
+        let values = &context.node.settings;
+        let describe = |setting: &Setting| {
+            let note = values.guests_note.as_deref().filter(|_| *setting == GUESTS);
+            Some(SettingInfo {
+                key: setting.key.into(),
+                label: setting.label?.into(),
+                description: [&[setting.description], note.as_slice()].concat().join(" "),
+                is_switch: setting.kind == Kind::Switch,
+                value: values.stored.get(*setting).map(Into::into),
+                default: values.configured.get(*setting).unwrap_or_default().into(),
+            })
+        };
+        let list = ClusterSettingList { settings: ALL.iter().filter_map(describe).collect() };
+        context.answer(Item::Fact(list.to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for SetClusterSetting {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.key), TextField::name(self.value.as_deref().unwrap_or_default())]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
+        let invalid = |reason| (Why::Invalid, reason);
+        let setting = Setting::named(&self.key).map_err(invalid)?;
+        if setting.label.is_none() {
+            return Err((
+                Why::Forbidden,
+                format!("only an operator can set {}, with `chatty-server config`", setting.key),
+            ));
+        }
+        let value =
+            self.value.as_deref().map(|it| setting.parse(it)).transpose().map_err(invalid)?;
+        if !self.is_confirmed
+            && let Some(query) = erasure_query(
+                context.chat,
+                context.node,
+                context.clock_ms(),
+                setting,
+                value.clone(),
+            )
+        {
+            context.chat.sessions.read(
+                context.node,
+                context.id,
+                ReadPurpose::Expiring(context.request),
+                query,
+            );
+            return Ok(());
+        }
+        let FeatureKey { feature, room, about } = register(setting);
+        context.change(feature, room, about, Merge::Last, &value)?;
+        context.done();
+        Ok(())
+    }
+}

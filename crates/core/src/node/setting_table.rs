@@ -1,0 +1,218 @@
+//! The table of cluster settings. `chatty-server config`, the owner's settings page and `docs/configuration.md` all
+//! come from it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::config::Limits;
+use crate::types::event::{KEEP_MESSAGES_MAX, Retention};
+use crate::types::file::FILE_BYTES_MAX;
+use crate::types::setting_kind::Kind::{self, Contact, Folder, Hosts, Name, Number, Size, Switch};
+use crate::types::setting_kind::{parse_size, parse_switch, size_text};
+
+const COUNT_MAX: u64 = 1_000_000_000;
+const COUNT: Kind = Number(1, COUNT_MAX);
+const DAY_MS: u64 = 86_400_000;
+
+/// A setting that applies to all servers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Setting {
+    /// Its name, which is also its path in `server.toml` if it can be there.
+    pub key: &'static str,
+    /// Its type.
+    pub kind: Kind,
+    /// The defaults of limits are in [`Limits`].
+    default: &'static str,
+    /// Its title on the owner's settings page. Without one, only an operator can see and set it.
+    pub label: Option<&'static str>,
+    /// What it does.
+    pub description: &'static str,
+}
+
+macro_rules! settings {
+    ($($name:ident = $key:literal, $kind:expr, $default:literal, $label:expr, $description:literal;)*) => {
+        $(
+            #[doc = $description]
+            pub const $name: Setting =
+                Setting { key: $key, kind: $kind, default: $default, label: $label, description: $description };
+        )*
+        /// Every setting.
+        pub const ALL: &[Setting] = &[$($name),*];
+    };
+}
+settings! {
+    GUESTS = "guests", Switch, "yes", Some("Anyone can join"),
+        "Whether people can join without an invitation.";
+    RETENTION_DAYS = "retention.days", Number(0, 36_500), "0", Some("Days to keep messages"),
+        "Older messages are erased, unless their room has its own limit. 0 means no limit.";
+    RETENTION_MESSAGES = "retention.messages", Number(0, KEEP_MESSAGES_MAX), "0", Some("Messages to keep per room"),
+        "The oldest beyond this number are erased, unless their room has its own limit. 0 means no limit.";
+    PUSH_INCLUDE_TEXT = "push.include_text", Switch, "yes", Some("Text in notifications"),
+        "Whether push notifications show the message, or only its author and room.";
+    FILE_SIZE = "limits.file_size", Size(FILE_BYTES_MAX), "", Some("Largest file"),
+        "The maximum size of one file. 0 turns files off.";
+    ACCOUNT_FILES_SIZE = "limits.account_files_size", Size(u64::MAX), "", Some("File storage per person"),
+        "The maximum size of all files of one account.";
+    CLUSTER_FILES_SIZE = "limits.cluster_files_size", Size(u64::MAX), "", Some("Total file storage"),
+        "The maximum size of all files. Every server stores all of them.";
+    PASSWORD_LENGTH = "limits.password_length", Number(1, 64), "", Some("Shortest password"),
+        "The minimum number of characters in a new password.";
+    ACCOUNTS = "limits.accounts", COUNT, "", Some("Accounts"),
+        "The maximum number of accounts.";
+    ROOMS = "limits.rooms", COUNT, "", Some("Rooms"),
+        "The maximum number of rooms.";
+    ROOMS_FOUNDED = "limits.rooms_founded", COUNT, "", Some("Rooms per person"),
+        "How many rooms one account can create.";
+    CONVERSATIONS = "limits.conversations", COUNT, "", Some("Direct conversations"),
+        "The maximum number of direct conversations.";
+    CONVERSATIONS_EACH = "limits.conversations_each", COUNT, "", Some("Direct conversations per person"),
+        "How many one account can start on a server between its restarts.";
+    SESSION_RATE = "limits.session_rate", Number(50, COUNT_MAX), "", Some("Message rate per person"),
+        "Messages per second from one account. Other requests count as several messages.";
+    ROOM_RATE = "limits.room_rate", COUNT, "", Some("Message rate per room"),
+        "Messages per second to one room through one server.";
+    GUEST_RATE = "limits.guest_rate", COUNT, "", Some("Rate of new accounts"),
+        "New accounts per second on one server.";
+    GUEST_BURST = "limits.guest_burst", COUNT, "", Some("Burst of new accounts"),
+        "How many accounts can be created at once on one server.";
+    LIST_RATE = "limits.list_rate", Number(1000, COUNT_MAX), "", Some("Rate of list entries"),
+        "Entries of room and member lists that one server scans per second.";
+    PUBLIC_NAME = "public_name", Name, "", None,
+        "One DNS name with the addresses of all servers.";
+    PREVIOUS_NAME = "previous_name", Name, "", None,
+        "An earlier public name that keeps working.";
+    PUSH_ENABLED = "push.enabled", Switch, "yes", None,
+        "Whether servers send push notifications.";
+    PUSH_CONTACT = "push.contact", Contact, "", None,
+        "Where push services can reach you. Without it, they get the web app's address.";
+    PUSH_EXTRA_HOSTS = "push.extra_hosts", Hosts, "", None,
+        "Further push services that users can subscribe with, even on a private network.";
+    BACKUP_FOLDER = "backup.folder", Folder, "", None,
+        "The folder in which each server saves scheduled backups.";
+    BACKUP_HOURS = "backup.hours", Number(1, 8760), "24", None,
+        "The hours between scheduled backups.";
+    BACKUP_KEEP = "backup.keep", Number(1, 1000), "7", None,
+        "How many scheduled backups each server keeps.";
+    BACKUP_WITH_KEYS = "backup.with_keys", Switch, "no", None,
+        "Whether scheduled backups contain the cluster's keys.";
+}
+
+impl Setting {
+    /// Finds a setting by its key.
+    ///
+    /// # Errors
+    /// There is none.
+    pub fn named(key: &str) -> Result<Self, String> {
+        ALL.iter().copied().find(|it| it.key == key).ok_or_else(|| {
+            format!("{key:?} is not a cluster setting; `chatty-server config list` shows them")
+        })
+    }
+
+    /// Checks a value, and returns it as it is stored.
+    ///
+    /// # Errors
+    /// What to write instead.
+    pub fn parse(self, text: &str) -> Result<String, String> {
+        self.kind.normalize(text).ok_or_else(|| {
+            format!("{}: {text:?} is not valid; use {}", self.key, self.kind.expected())
+        })
+    }
+}
+
+/// The values of some settings, as text. Cloning them and comparing clones is cheap.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct SettingValues(Arc<BTreeMap<&'static str, String>>);
+
+macro_rules! limits {
+    ($($setting:ident => $field:ident,)*) => {
+        impl SettingValues {
+            fn set_limits(&mut self, limits: &Limits) {
+                $(self.set_number($setting, limits.$field as u64);)*
+            }
+
+            /// Overrides the limits that have a value here.
+            pub(crate) fn apply_to(&self, limits: &mut Limits) {
+                $(limits.$field = self.number($setting).unwrap_or(limits.$field);)*
+            }
+        }
+    };
+}
+limits! {
+    FILE_SIZE => file_bytes,
+    ACCOUNT_FILES_SIZE => account_file_bytes,
+    CLUSTER_FILES_SIZE => cluster_file_bytes,
+    PASSWORD_LENGTH => password_chars,
+    ACCOUNTS => accounts,
+    ROOMS => rooms,
+    ROOMS_FOUNDED => rooms_founded,
+    CONVERSATIONS => conversations,
+    CONVERSATIONS_EACH => conversations_each,
+    SESSION_RATE => session_rate,
+    ROOM_RATE => room_rate,
+    GUEST_RATE => guest_rate,
+    GUEST_BURST => guest_burst,
+    LIST_RATE => list_rate,
+}
+
+impl SettingValues {
+    /// The defaults, with these limits and this retention.
+    pub fn of(limits: &Limits, retention: Retention) -> Self {
+        let defaults = ALL
+            .iter()
+            .filter(|it| !it.default.is_empty())
+            .map(|it| (it.key, it.default.to_owned()));
+        let mut values = Self(Arc::new(defaults.collect()));
+        values.set_limits(limits);
+        values.set_number(RETENTION_DAYS, retention.age_ms / DAY_MS);
+        values.set_number(RETENTION_MESSAGES, retention.messages);
+        values
+    }
+
+    /// Sets or removes a value.
+    pub fn set(&mut self, setting: Setting, value: Option<String>) {
+        let values = Arc::make_mut(&mut self.0);
+        values.remove(setting.key);
+        values.extend(value.map(|it| (setting.key, it)));
+    }
+
+    fn set_number(&mut self, setting: Setting, number: u64) {
+        self.set(
+            setting,
+            Some(if let Size(_) = setting.kind { size_text(number) } else { number.to_string() }),
+        );
+    }
+
+    /// A setting's value.
+    pub fn get(&self, setting: Setting) -> Option<&str> {
+        self.0.get(setting.key).map(String::as_str)
+    }
+
+    /// The value of a number or a size.
+    pub fn number<T: TryFrom<u64>>(&self, setting: Setting) -> Option<T> {
+        parse_size(self.get(setting)?)?.try_into().ok()
+    }
+
+    /// The value of a switch.
+    pub fn switch(&self, setting: Setting) -> Option<bool> {
+        parse_switch(self.get(setting)?)
+    }
+
+    /// These values, and those of `base` for the other settings.
+    #[must_use]
+    pub fn over(&self, base: &Self) -> Self {
+        Self(Arc::new(
+            base.0.iter().chain(self.0.iter()).map(|(key, value)| (*key, value.clone())).collect(),
+        ))
+    }
+
+    /// A retention, with the parts overridden that have a value here.
+    pub fn retention(&self, base: Retention) -> Retention {
+        Retention {
+            age_ms: self
+                .number(RETENTION_DAYS)
+                .map_or(base.age_ms, |days| DAY_MS.saturating_mul(days)),
+            messages: self.number(RETENTION_MESSAGES).unwrap_or(base.messages),
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! The types of settings, and how their values are written.
+
+use super::file::format_size;
+use super::push::Authority;
+
+/// The longest value, in bytes.
+const VALUE_BYTES_MAX: usize = 1024;
+
+/// The type of a setting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Kind {
+    /// `yes` or `no`.
+    Switch,
+    /// A whole number from the first to the second.
+    Number(u64, u64),
+    /// A size of at most this many bytes.
+    Size(u64),
+    /// An email address or a URL.
+    Contact,
+    /// Hosts with optional ports, separated by commas.
+    Hosts,
+    /// A DNS name.
+    Name,
+    /// An absolute path.
+    Folder,
+}
+
+impl Kind {
+    /// The value in the form that is stored and shown, if it is valid.
+    pub fn normalize(self, text: &str) -> Option<String> {
+        let text = Some(text.trim())
+            .filter(|it| it.len() <= VALUE_BYTES_MAX && !it.contains(char::is_control))?;
+        match self {
+            Self::Switch => parse_switch(text).map(switch_text),
+            Self::Number(min, max) => text
+                .parse()
+                .ok()
+                .filter(|it| (min..=max).contains(it))
+                .map(|it: u64| it.to_string()),
+            Self::Size(max) => parse_size(text).filter(|it| *it <= max).map(size_text),
+            Self::Contact => contact_url(text),
+            Self::Hosts => {
+                let hosts = text.split([',', ' ']).filter(|it| !it.is_empty());
+                Some(
+                    hosts
+                        .map(|it| Some(Authority::parse(it)?.to_string()))
+                        .collect::<Option<Vec<_>>>()?
+                        .join(","),
+                )
+            }
+            Self::Name => public_name(text).ok(),
+            Self::Folder => text.starts_with('/').then(|| text.to_owned()),
+        }
+    }
+
+    /// Describes the valid values.
+    pub fn expected(self) -> String {
+        match self {
+            Self::Switch => "yes or no".into(),
+            Self::Number(min, max) => format!("a whole number from {min} to {max}"),
+            Self::Size(u64::MAX) => "a size such as 500MB or 20GiB".into(),
+            Self::Size(max) => format!("a size such as 500MB, of at most {}", size_text(max)),
+            Self::Contact => "an email address or an https:// URL".into(),
+            Self::Hosts => "hosts separated by commas, as in push.example.org,10.0.0.9:8443".into(),
+            Self::Name => "a DNS name alone, as in chat.example.org".into(),
+            Self::Folder => "an absolute path, as in /var/backups/chatty".into(),
+        }
+    }
+}
+
+/// Parses `yes`, `no` and their usual synonyms.
+pub fn parse_switch(text: &str) -> Option<bool> {
+    match text.to_ascii_lowercase().as_str() {
+        "yes" | "true" | "on" | "1" => Some(true),
+        "no" | "false" | "off" | "0" => Some(false),
+        _ => None,
+    }
+}
+
+/// `yes` or `no`.
+pub fn switch_text(is_on: bool) -> String {
+    if is_on { "yes" } else { "no" }.into()
+}
+
+/// Writes a size without rounding it.
+pub fn size_text(bytes: u64) -> String {
+    let texts =
+        [format_size(bytes), format!("{} GiB", bytes >> 30), format!("{} MiB", bytes >> 20)];
+    texts
+        .into_iter()
+        .find(|it| parse_size(it) == Some(bytes))
+        .unwrap_or_else(|| format!("{bytes} B"))
+}
+
+/// Parses a size such as `100 MB` or `1.5 GiB` into bytes.
+pub fn parse_size(text: &str) -> Option<u64> {
+    let text = text.trim().to_ascii_lowercase();
+    let number = text.trim_end_matches(|it: char| it.is_ascii_alphabetic());
+    let unit: u128 = match text.strip_prefix(number)? {
+        "" | "b" => 1,
+        "k" | "kb" => 1000,
+        "m" | "mb" => 1_000_000,
+        "g" | "gb" => 1_000_000_000,
+        "t" | "tb" => 1_000_000_000_000,
+        "kib" => 1 << 10,
+        "mib" => 1 << 20,
+        "gib" => 1 << 30,
+        "tib" => 1 << 40,
+        _ => return None,
+    };
+    let number = number.trim_end();
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let digits: u128 = format!("{whole}{fraction}").parse().ok()?;
+    let scale = 10_u128.checked_pow(fraction.len().try_into().ok()?)?;
+    (digits.checked_mul(unit)? / scale).try_into().ok()
+}
+
+/// The `mailto:` or `https:` URL for a contact address.
+pub fn contact_url(text: &str) -> Option<String> {
+    if !text.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return None;
+    }
+    if let Some(rest) = text.strip_prefix("https://") {
+        return (!rest.is_empty()).then(|| text.to_owned());
+    }
+    let address = text.strip_prefix("mailto:").unwrap_or(text);
+    let (user, domain) = address.split_once('@')?;
+    (!user.is_empty() && domain.contains('.')).then(|| format!("mailto:{address}"))
+}
+
+/// Parses a cluster's public name.
+///
+/// # Errors
+/// What to write instead.
+pub fn public_name(text: &str) -> Result<String, &'static str> {
+    let name = text.trim().trim_end_matches('.').to_ascii_lowercase();
+    let is_label = |label: &str| {
+        !label.is_empty() && label.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-')
+    };
+    let is_name = name.len() <= 253 && name.split('.').all(is_label);
+    is_name.then_some(name).ok_or("use a DNS name alone, as in chat.example.org")
+}

@@ -1,0 +1,92 @@
+//! `chatty-server config`.
+
+use std::io::{self, IsTerminal as _};
+
+use chatty_core::node::setting_table::Setting;
+use clap::{Args, Subcommand};
+
+use super::locate::AnyServer;
+use crate::cluster::{Outcome, confirm};
+use crate::control::{self, SettingChange, SettingRow, SettingsCommand};
+use crate::system::console::print_out;
+
+#[derive(Debug, Subcommand)]
+pub(super) enum ConfigCommand {
+    /// List all settings with their values, and where those come from.
+    List {
+        /// Print one JSON object for each, with its description.
+        #[arg(long)]
+        json: bool,
+        #[command(flatten)]
+        server: AnyServer,
+    },
+    /// Print the value that applies.
+    Get {
+        /// The setting, such as guests.
+        key: String,
+        #[command(flatten)]
+        server: AnyServer,
+    },
+    /// Set a value for all servers. It overrides their server.toml.
+    Set {
+        #[command(flatten)]
+        target: Target,
+        /// The new value.
+        #[arg(allow_negative_numbers = true)]
+        value: String,
+    },
+    /// Remove a value, so that each server's file or the default applies again.
+    Unset(Target),
+}
+
+/// The setting to change.
+#[derive(Debug, Args)]
+pub(super) struct Target {
+    /// The setting, such as guests.
+    key: String,
+    /// Don't ask before shortening retention.
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    server: AnyServer,
+}
+
+pub(super) fn run(command: ConfigCommand) -> Outcome {
+    match command {
+        ConfigCommand::List { json, server } => {
+            let line = |row: &SettingRow| match json {
+                true => serde_json::to_string(row),
+                false => Ok(format!("{:27}{:13}{}", row.key, row.source, row.value)),
+            };
+            rows(&server)?.iter().try_for_each(|row| Ok(print_out(line(row)?.trim_end())?))
+        }
+        ConfigCommand::Get { key, server } => {
+            Setting::named(&key)?;
+            let row = rows(&server)?.into_iter().find(|row| row.key == key);
+            Ok(print_out(
+                row.ok_or("the running server is too old for that setting; restart it")?.value,
+            )?)
+        }
+        ConfigCommand::Set { target, value } => change(target, Some(value)),
+        ConfigCommand::Unset(target) => change(target, None),
+    }
+}
+
+fn rows(server: &AnyServer) -> Outcome<Vec<SettingRow>> {
+    Ok(serde_json::from_str(&control::settings(&server.first()?, SettingsCommand::List)?)?)
+}
+
+fn change(target: Target, value: Option<String>) -> Outcome {
+    let setting = Setting::named(&target.key)?;
+    let change =
+        SettingChange { key: target.key, value: value.map(|it| setting.parse(&it)).transpose()? };
+    let config = target.server.first()?;
+    let warning = control::settings(&config, SettingsCommand::Preview(change.clone()))?;
+    if !warning.is_empty() && !target.yes {
+        if !io::stdin().is_terminal() {
+            return Err(format!("{warning} Add --yes to go on; nothing was changed").into());
+        }
+        confirm(&warning)?;
+    }
+    Ok(print_out(control::settings(&config, SettingsCommand::Change(change))?)?)
+}

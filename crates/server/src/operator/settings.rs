@@ -1,0 +1,188 @@
+//! The server's side of `chatty-server config`.
+
+use std::time::{Duration, Instant};
+
+use chatty_core::node::membership::RosterChange;
+use chatty_core::node::setting_table::{
+    ALL, BACKUP_FOLDER, BACKUP_WITH_KEYS, GUESTS, PREVIOUS_NAME, PUBLIC_NAME, Setting,
+};
+use chatty_core::node::settings::ClusterSettings;
+use chatty_core::store::{Reader as _, Rows};
+use tokio::io::AsyncWrite;
+
+use super::OperatorContext;
+use crate::backup::BackupError;
+use crate::config::{FileKeys, Https};
+use crate::control::{SettingChange, SettingRow, SettingsCommand};
+use crate::enrolment::changes::{STOPPING, apply, stored_roster};
+use crate::identity::authority;
+use crate::system::hosts::is_private;
+
+/// How long a change has to reach the linked servers.
+const SPREAD_LIMIT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// Executes a command, and returns its final reply.
+pub(super) async fn execute(
+    command: SettingsCommand,
+    context: &OperatorContext,
+    caller: &mut (impl AsyncWrite + Unpin),
+) -> Result<String, String> {
+    let mut values =
+        context.inbox.request(|replica, _| replica.settings().clone()).await.ok_or(STOPPING)?;
+    // Servers need this one before they have any data, so it is in the roster.
+    values.stored.set(
+        PUBLIC_NAME,
+        stored_roster(&context.inbox).await.ok().and_then(|it| it.view.roster.public_name.clone()),
+    );
+    let (SettingsCommand::Preview(change) | SettingsCommand::Change(change)) = &command else {
+        return list(&values, context);
+    };
+    let SettingChange { key, value } = change;
+    let setting = Setting::named(key)?;
+    let value = value.as_deref().map(|it| setting.parse(it)).transpose()?;
+    if let SettingsCommand::Preview(_) = command {
+        return preview(setting, value, context).await;
+    }
+    let mut notes = vec![
+        match (&value, values.configured.get(setting).filter(|it| !it.is_empty())) {
+            (Some(value), _) => format!("{key} = {value}"),
+            (None, Some(value)) => format!(
+                "{key} is unset, so each server's file or the default applies. Here that is {value}."
+            ),
+            (None, None) => format!("{key} is unset."),
+        },
+    ];
+    match (setting, value.as_deref()) {
+        (PUBLIC_NAME, _) => {
+            notes.extend(rename(value, &values, context, caller).await?);
+            return Ok(notes.join("\n"));
+        }
+        (GUESTS, Some("yes")) => notes.extend(values.guests_note),
+        (BACKUP_FOLDER, Some(folder)) => {
+            let path = folder.to_owned();
+            if let Ok(Err(error)) =
+                tokio::task::spawn_blocking(|| tempfile::tempfile_in(path)).await
+            {
+                return Err(format!(
+                    "{key}: the server cannot write to {folder} ({}); create that folder for its user on every server",
+                    error.kind()
+                ));
+            }
+        }
+        (BACKUP_WITH_KEYS, Some("yes"))
+            if !authority::key_file(&context.reloader.config().data).exists() =>
+        {
+            return Err(format!("{key}: {}", BackupError::NoKeys));
+        }
+        (BACKUP_WITH_KEYS, Some("yes")) => {
+            notes.push("Anyone who gets such a backup can take over the whole cluster.".into())
+        }
+        _ => {}
+    }
+    notes.extend(store(setting, value, context).await?);
+    Ok(notes.join("\n"))
+}
+
+fn list(values: &ClusterSettings, context: &OperatorContext) -> Result<String, String> {
+    let (effective, file) = (values.effective(), FileKeys::read(&context.reloader.config()));
+    let row = |setting: &Setting| {
+        let source = match values.stored.get(*setting) {
+            Some(_) => "cluster",
+            None if file.has(setting.key) => "server.toml",
+            None => "default",
+        };
+        SettingRow {
+            key: setting.key.into(),
+            value: effective.get(*setting).unwrap_or_default().into(),
+            source: source.into(),
+            description: setting.description.into(),
+        }
+    };
+    serde_json::to_string(&Vec::from_iter(ALL.iter().map(row))).map_err(|error| error.to_string())
+}
+
+async fn preview(
+    setting: Setting,
+    value: Option<String>,
+    context: &OperatorContext,
+) -> Result<String, String> {
+    let query =
+        context.inbox.request(move |replica, now| replica.erasure_query(now, setting, value));
+    let Some(query) = query.await.ok_or(STOPPING)? else { return Ok(String::new()) };
+    let reader = context.reader.clone();
+    match tokio::task::spawn_blocking(move || reader.read(&query)).await {
+        Ok(Ok(Rows::Expiring(expiring))) => Ok(expiring.to_string()),
+        _ => Err("this server cannot read its messages; run the command on another one".into()),
+    }
+}
+
+/// Stores a value. Returns a warning if it is not replicated.
+async fn store(
+    setting: Setting,
+    value: Option<String>,
+    context: &OperatorContext,
+) -> Result<Option<String>, String> {
+    let (inbox, began) = (&context.inbox, Instant::now());
+    let event = inbox
+        .request(move |it, now| it.store_setting(now, setting, value.as_deref()))
+        .await
+        .ok_or(STOPPING)??;
+    while began.elapsed() < SPREAD_LIMIT
+        && !inbox.request(move |it, _| it.is_on_linked_disks(event)).await.ok_or(STOPPING)?
+    {
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    let levels = inbox.request(move |it, _| {
+        (it.durable().covers(event), it.broadcast().replicated_upto(event.log) >= event.seq)
+    });
+    match levels.await.ok_or(STOPPING)? {
+(false, _) => Err("this server's disk has not stored the change yet; see `chatty health`".into()),
+(true, false) => Ok(Some("warning: this is not on a majority of the servers yet. The others get it when they reconnect.".into())),
+(true, true) => Ok(None),
+}
+}
+
+/// Changes the public name and keeps the old one working. Returns what the operator should know.
+async fn rename(
+    name: Option<String>,
+    values: &ClusterSettings,
+    context: &OperatorContext,
+    caller: &mut (impl AsyncWrite + Unpin),
+) -> Result<Vec<String>, String> {
+    let (old, previous) = (values.stored.get(PUBLIC_NAME), values.stored.get(PREVIOUS_NAME));
+    let (config, mut notes) = (context.reloader.config(), Vec::new());
+    if let Some(name) = &name {
+        if tokio::net::lookup_host((name.as_str(), 0)).await.is_err() {
+            return Err(format!(
+                "public_name: {name} does not resolve; check its spelling, or add it to DNS first"
+            ));
+        }
+        match (&config.web.https, &config.web.address) {
+            (Some(Https::Private), _) if !is_private(name) => notes
+                .push(format!("Devices must install the root certificate again to use {name}.")),
+            (None, Some(address)) => notes.push(format!(
+                "Links use {address} until you remove `address` from [web] in server.toml."
+            )),
+            _ => {}
+        }
+    }
+    if let Some(old) = old.filter(|old| name.as_deref() != Some(old)) {
+        let drop_it = "`chatty-server config unset previous_name`";
+        if let Some(previous) = previous.filter(|it| *it != old && name.as_deref() != Some(it)) {
+            return Err(format!(
+                "public_name: the previous name {previous} is still in use; drop it first with {drop_it}"
+            ));
+        }
+        if context.inbox.request(|replica, now| replica.observe(now).has_quorum).await != Some(true)
+        {
+            return Err(
+                "public_name: changing it needs a majority of the servers; start the others".into(),
+            );
+        }
+        store(PREVIOUS_NAME, Some(old.to_owned()), context).await?;
+        notes.push(format!("{old} keeps working until you run {drop_it}."));
+    }
+    apply(&context.inbox, RosterChange::SetPublicName(name), caller).await?;
+    Ok(notes)
+}

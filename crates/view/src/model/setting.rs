@@ -1,0 +1,30 @@
+//! The settings that the owner can change.
+
+use chatty_core::chat::features::admin::cluster_settings::SettingInfo;
+use serde::Serialize;
+
+/// A setting of the whole chat.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct ChatSetting {
+    /// What to change it by.
+    pub key: String,
+    /// Its title.
+    pub label: String,
+    /// What it does.
+    pub description: String,
+    /// Whether its values are `yes` and `no`.
+    pub is_switch: bool,
+    /// Its value, if someone has set it.
+    pub value: Option<String>,
+    /// What applies otherwise.
+    pub default: String,
+}
+
+impl From<SettingInfo> for ChatSetting {
+    fn from(info: SettingInfo) -> Self {
+        let SettingInfo { key, label, description, is_switch, value, default, .. } = info;
+        Self { key, label, description, is_switch, value, default }
+    }
+}
