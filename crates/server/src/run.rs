@@ -16,7 +16,7 @@ use chatty_net::{Accepted, Endpoint, Identity};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::backup::Source;
+use crate::backup::{Source, schedule};
 use crate::commands::check::{self, CheckError};
 use crate::config::{self, Config, GuestRules};
 use crate::control::Socket;
@@ -370,7 +370,7 @@ impl RunningServer {
         let driver = tokio::spawn(driver.run());
         sources.spawn(web::serve_monitoring(config.monitoring.clone(), web.clone()));
         let certificates = web.certificates();
-        sources.spawn(monitor.run(move || web_certificate(&certificates)));
+        sources.spawn(monitor.clone().run(move || web_certificate(&certificates)));
         let (name, listen) = (config.name.clone(), config.listen);
         let reloader = CertificateReloader::new(
             config,
@@ -382,6 +382,13 @@ impl RunningServer {
         );
         let Identity { slot, server, .. } = credentials.identity;
         let source = Source { cluster: credentials.identity.cluster, slot, server };
+        sources.spawn(schedule::run(
+            Config::clone(&reloader.config()),
+            source.clone(),
+            inbox_sender.clone(),
+            cluster.clone(),
+            monitor.is_backup_overdue,
+        ));
         web.start_listening(sessions_max, &mut sources);
         let context = OperatorContext {
             inbox: inbox_sender.clone(),

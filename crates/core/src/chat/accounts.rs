@@ -180,6 +180,18 @@ impl Rooms {
         if bug!(TokenForEver) {
             return Ok(());
         }
+        // Such a password was lost, and so was whatever may have revoked the token.
+        let is_lost = |given: &LoginClaims| {
+            Some(given.set_at.ms()) < self.restored_ms
+                && self.password(account).is_none_or(|known| {
+                    known.event != given.password && known.set_at < given.set_at
+                })
+        };
+        if given.is_some_and(is_lost) {
+            return Err(
+                "the chat was restored from a backup that lacks this password; log in with the earlier one, or ask the owner for a reset link",
+            );
+        }
         // A guest, or an account whose password has not reached this server yet.
         let Some(password) = self.password(account) else { return Ok(()) };
         let Some(given) = given else {

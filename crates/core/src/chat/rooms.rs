@@ -94,6 +94,8 @@ pub struct Rooms {
     visitors: BTreeMap<AccountId, Visitor>,
     /// The last names of visitors who are gone.
     former_visitors: AccountCache<String>,
+    /// When the cluster was last restored from a backup, in Unix milliseconds.
+    pub(super) restored_ms: Option<u64>,
 }
 
 /// What an event changed besides its register.
@@ -108,7 +110,8 @@ pub struct Applied {
 impl Rooms {
     /// Builds the state from what was loaded from disk.
     pub fn load(loaded: &LoadedState) -> Self {
-        let mut rooms = Self::default();
+        let restored_ms = loaded.roster.as_ref().and_then(|it| it.view.roster.id.era.restored_ms());
+        let mut rooms = Self { restored_ms, ..Self::default() };
         for (room, sum) in &loaded.sums {
             rooms.set_sum(*room, *sum);
         }

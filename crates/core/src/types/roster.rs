@@ -21,10 +21,37 @@ pub const VOTERS_MAX: usize = 7;
 /// starts a new era.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Era {
-    /// The number of recoveries so far.
+    /// Each recovery adds one, and a restore takes it from the time.
     pub counter: u32,
     /// Random, to tell independent recoveries apart. 0 in the first era.
     pub id: u64,
+}
+
+impl Era {
+    /// A restore counts seconds from the start of 2020.
+    const EPOCH_MS: u64 = 1_577_836_800_000;
+    /// Recoveries alone never reach this counter.
+    const RESTORED_FROM: u32 = 1 << 20;
+
+    /// The era that a restore from this one starts. A backup doesn't know the later eras, and reusing one would split
+    /// the cluster silently.
+    #[must_use]
+    pub fn restored(self, now_ms: u64, id: u64) -> Self {
+        let seconds =
+            u32::try_from(now_ms.saturating_sub(Self::EPOCH_MS) / 1000).unwrap_or(u32::MAX);
+        Self { counter: self.counter.max(seconds).saturating_add(1), id }
+    }
+
+    /// When the cluster was last restored, in Unix milliseconds, or a few seconds later.
+    pub fn restored_ms(self) -> Option<u64> {
+        (self.counter >= Self::RESTORED_FROM)
+            .then(|| Self::EPOCH_MS + u64::from(self.counter) * 1000)
+    }
+
+    /// Each era has its own range of generations, above all those of earlier eras.
+    pub fn first_generation(self) -> Generation {
+        u64::from(self.counter) << 32
+    }
 }
 
 /// Identifies a roster.

@@ -10,7 +10,7 @@ use chatty_core::id::{Generation, Log, ServerId, Slot};
 use chatty_core::store::{ChainVerifier, Entry};
 use chatty_core::types::file::{Attachment, Part, PieceHashes};
 
-use super::{BackupError, MAGIC, MAGIC_CHANGES, MAGIC_FILES, Record, Source};
+use super::{BackupError, MAGIC, OLDER_MAGIC, Record, Setup, Source};
 use crate::system::files::FileError;
 
 /// The maximum size of a record: one piece plus one event, with room for the encoding.
@@ -53,8 +53,10 @@ impl<T: FnMut(Vec<u8>) -> bool> RecordWriter<T> {
 }
 
 /// A summary of a complete backup.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Summary {
+    /// Backups before format 4 have none.
+    pub(crate) setup: Option<Setup>,
     /// The server that was backed up.
     pub source: Source,
     /// When it was taken, unix milliseconds.
@@ -76,6 +78,10 @@ pub struct Summary {
 }
 
 impl Summary {
+    pub(crate) fn has_keys(&self) -> bool {
+        self.setup.as_ref().is_some_and(|it| it.keys.is_some())
+    }
+
     /// What it holds, as in `12 events of 3 logs and 2 files`.
     pub(crate) fn contents(&self) -> String {
         let files = match self.files {
@@ -138,6 +144,7 @@ fn scan_records<R: Read>(
     let mut servers: BTreeSet<ServerId> = holders.iter().map(|(_, server, _)| *server).collect();
     servers.insert(source.server);
     let mut heads: BTreeMap<Log, ChainVerifier> = BTreeMap::new();
+    let mut setup = None;
     let (mut count, mut files, mut missing_files) = (0_u64, 0, 0);
     loop {
         let before = *from.hasher.finalize().as_bytes();
@@ -179,6 +186,7 @@ fn scan_records<R: Read>(
                 }
                 let (logs, bytes) = (heads.len(), from.at);
                 return Ok(Summary {
+                    setup,
                     source,
                     taken_ms,
                     holders,
@@ -189,6 +197,12 @@ fn scan_records<R: Read>(
                     files,
                     missing_files,
                 });
+            }
+            Some(Record::Setup(json)) => {
+                setup = Some(
+                    serde_json::from_str(&json)
+                        .map_err(|_| from.damaged("the settings do not parse"))?,
+                )
             }
             Some(Record::Failed(reason)) => return Err(BackupError::Unfinished(reason)),
             Some(Record::Head { .. }) => return Err(from.damaged("duplicate header")),
@@ -243,7 +257,7 @@ impl<R: Read> RecordReader<R> {
             Self { file: file.to_owned(), from, hasher: blake3::Hasher::new(), at: 0 };
         let mut magic = [0; MAGIC.len()];
         if records.fill(&mut magic)? != magic.len()
-            || ![MAGIC, MAGIC_CHANGES, MAGIC_FILES].contains(&&magic)
+            || magic != *MAGIC && !OLDER_MAGIC.contains(&&magic)
         {
             return Err(BackupError::NotABackup { file: file.to_owned() });
         }

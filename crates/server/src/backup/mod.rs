@@ -2,9 +2,9 @@
 //! are independent of the database.
 //!
 //! ```text
-//! "chatty backup 1\n"
+//! "chatty backup 4\n"
 //! records: u32 length (big-endian), postcard of a Record:
-//!   Head, Piece of a log, …, File, FilePart and its bytes, …, End with the BLAKE3 of all bytes before it
+//!   Head, Setup, Piece of a log, …, File, FilePart and its bytes, …, End with the BLAKE3 of all bytes before it
 //! ```
 //!
 //! A restore rebuilds derived data (timelines, names, digests). A backup is a snapshot: it has
@@ -15,6 +15,8 @@ mod destination;
 mod format;
 mod restore;
 mod free_space;
+pub(crate) mod schedule;
+pub(crate) mod setup;
 
 use std::io::{self, Write as _};
 use std::path::PathBuf;
@@ -43,19 +45,18 @@ use crate::system::files::FileError;
 use crate::system::wall_clock::unix_ms;
 use format::RecordWriter;
 use free_space::ReserveGuard;
+use setup::Setup;
 
 pub use destination::Destination;
 pub use format::{Summary, verify, verify_from};
 pub use restore::restore;
-pub(crate) use restore::{verify_file, write_database};
+pub(crate) use restore::write_database;
 
 /// The first bytes of a backup.
-const MAGIC: &[u8; 16] = b"chatty backup 1\n";
-/// The magic bytes of a backup that contains feature changes. The first release would store these
-/// without applying them.
-const MAGIC_CHANGES: &[u8; 16] = b"chatty backup 2\n";
-/// The magic bytes of a backup that contains attachments.
-const MAGIC_FILES: &[u8; 16] = b"chatty backup 3\n";
+const MAGIC: &[u8; 16] = b"chatty backup 4\n";
+/// Those of the earlier formats, which have fewer kinds of record.
+const OLDER_MAGIC: [&[u8; 16]; 3] =
+    [b"chatty backup 1\n", b"chatty backup 2\n", b"chatty backup 3\n"];
 /// Bytes of events in a piece.
 const PIECE_BYTES: usize = 256 * 1024;
 /// Pieces to read ahead.
@@ -102,6 +103,8 @@ enum Record {
     FilePart,
     /// Stands for the attachment's remaining parts, which the server could not read.
     FileMissing,
+    /// The [`Setup`] in JSON.
+    Setup(String),
 }
 
 /// Why a backup or restore failed. Nothing was changed, unless the error says so.
@@ -182,7 +185,7 @@ pub enum BackupError {
     /// The server is in a roster, whose members get their data from each other.
     #[error(
         "{name} gets its data from the other servers, so it needs no backup: replace it with `chatty-server join \
-         --replace {name}`. If all servers are lost, run `chatty-server recover --new-keys --from BACKUP`"
+         --replace {name}`. If all servers are lost, run `chatty-server recover --new-keys --from BACKUP`, or without --new-keys if the backup has the keys"
     )]
     HasRoster {
         /// The server's name.
@@ -233,11 +236,12 @@ pub(crate) fn read(
     reader: FjallReader,
     folder: FileFolder,
     source: Source,
+    setup: Setup,
     held: DiskSnapshot,
 ) -> mpsc::Receiver<Vec<u8>> {
     let (to, pieces) = mpsc::channel(READ_AHEAD);
     tokio::task::spawn_blocking(move || {
-        produce(&reader, &folder, source, &held, |bytes| to.blocking_send(bytes).is_ok());
+        produce(&reader, &folder, source, setup, &held, |bytes| to.blocking_send(bytes).is_ok());
     });
     pieces
 }
@@ -247,18 +251,19 @@ fn produce(
     reader: &FjallReader,
     folder: &FileFolder,
     source: Source,
+    setup: Setup,
     held: &DiskSnapshot,
     take: impl FnMut(Vec<u8>) -> bool,
 ) {
     let files = reader.files_within(&held.vector).map_err(|error| error.to_string());
-    let magic = match &files {
-        Ok(files) if !files.is_empty() => MAGIC_FILES,
-        _ if held.uses_changes => MAGIC_CHANGES,
-        _ => MAGIC,
-    };
-    let mut to = RecordWriter::new(take, magic);
+
+    let mut to = RecordWriter::new(take, MAGIC);
     let holders = held.holders.iter().map(|h| (h.slot.clone(), h.server, h.generation)).collect();
     to.put(&Record::Head { source, taken_ms: unix_ms(SystemTime::now()), holders });
+    to.put(
+        &serde_json::to_string(&setup)
+            .map_or_else(|error| Record::Failed(error.to_string()), Record::Setup),
+    );
     if let Err(cause) = files.and_then(|files| contents(reader, folder, held, files, &mut to)) {
         tracing::error!("backup failed: {cause}");
         to.put(&Record::Failed(cause));
@@ -317,17 +322,21 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
 ///
 /// # Errors
 /// See [`BackupError`].
-pub fn backup(config: &Config, out: &Destination) -> Result<Summary, BackupError> {
-    match control::backup(config) {
+pub fn backup(config: &Config, out: &Destination, with_keys: bool) -> Result<Summary, BackupError> {
+    match control::backup(config, with_keys) {
         Ok(mut bytes) => {
             out.save(|to| io::copy(&mut bytes, &mut ReserveGuard::new(config, out, to)).map(drop))
         }
-        Err(ControlError::NotRunning { .. }) => backup_stopped(config, out),
+        Err(ControlError::NotRunning { .. }) => backup_stopped(config, out, with_keys),
         Err(error) => Err(error.into()),
     }
 }
 
-fn backup_stopped(config: &Config, out: &Destination) -> Result<Summary, BackupError> {
+fn backup_stopped(
+    config: &Config,
+    out: &Destination,
+    with_keys: bool,
+) -> Result<Summary, BackupError> {
     let credentials = credentials::load(config).map_err(CheckError::from)?;
     let broken = |source| BackupError::Store { data: config.data.clone(), source };
     // Check first, because opening would create the folder, and a restore would then find it not
@@ -339,9 +348,10 @@ fn backup_stopped(config: &Config, out: &Destination) -> Result<Summary, BackupE
     let loaded = store.load().map_err(broken)?;
     let held = DiskSnapshot {
         vector: Arc::new(loaded.logs.iter().map(|log| (log.log, log.upto)).collect()),
-        uses_changes: loaded.uses_changes(),
+
         holders: loaded.slots,
     };
+    let setup = Setup::of(config, with_keys)?;
     let source = Source {
         cluster: credentials.identity.cluster,
         slot: credentials.identity.slot,
@@ -351,7 +361,7 @@ fn backup_stopped(config: &Config, out: &Destination) -> Result<Summary, BackupE
         let mut to = ReserveGuard::new(config, out, to);
         let mut failed = Ok(());
         let folder = FileFolder::in_data_folder(&config.data);
-        produce(&store.reader(), &folder, source, &held, |bytes| {
+        produce(&store.reader(), &folder, source, setup, &held, |bytes| {
             failed = to.write_all(&bytes);
             failed.is_ok()
         });

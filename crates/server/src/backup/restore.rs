@@ -76,10 +76,7 @@ pub fn restore(
 }
 
 /// Verifies a backup that is going to be restored, and therefore read again.
-///
-/// # Errors
-/// See [`BackupError`].
-pub(crate) fn verify_file(from: &Path) -> Result<Summary, BackupError> {
+fn verify_file(from: &Path) -> Result<Summary, BackupError> {
     if fs::metadata(from).map_or(from == Path::new("-"), |found| !found.is_file()) {
         return Err(BackupError::NotAFile { file: from.to_owned() });
     }

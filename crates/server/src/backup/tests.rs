@@ -49,14 +49,14 @@ fn store(dir: &Path, count: u64) -> (FjallStore, DiskSnapshot) {
     }
     let loaded = store.load().unwrap();
     let vector = Arc::new(loaded.logs.iter().map(|log| (log.log, log.upto)).collect());
-    (store, DiskSnapshot { vector, holders: Vec::new(), uses_changes: false })
+    (store, DiskSnapshot { vector, holders: Vec::new() })
 }
 
 fn save(store: &FjallStore, held: &DiskSnapshot, out: &Path) -> Result<Summary, BackupError> {
     let files = FileFolder::in_data_folder(&out.with_file_name(""));
     Destination::open(out)?.save(|to| {
         let mut done = Ok(());
-        produce(&store.reader(), &files, source(), held, |bytes| {
+        produce(&store.reader(), &files, source(), Setup::default(), held, |bytes| {
             done = to.write_all(&bytes);
             done.is_ok()
         });
@@ -90,16 +90,14 @@ fn backup_contains_only_the_snapshot_at_its_start() {
 }
 
 #[test]
-fn backup_with_feature_changes_has_a_newer_magic() {
+fn backup_has_the_newest_magic_and_the_setup() {
     let dir = TempDir::new().unwrap();
     let (store, held) = store(&dir.path().join("db"), 3);
-    for (uses_changes, magic) in [(false, "chatty backup 1\n"), (true, "chatty backup 2\n")] {
-        let out = dir.path().join("backup");
-        let held = DiskSnapshot { vector: held.vector.clone(), holders: Vec::new(), uses_changes };
-        let saved = save(&store, &held, &out).unwrap();
-        assert!(std::fs::read(&out).unwrap().starts_with(magic.as_bytes()));
-        assert_eq!((format::verify(&out).unwrap(), saved.events), (saved.clone(), 6));
-    }
+    let out = dir.path().join("backup");
+    let saved = save(&store, &held, &out).unwrap();
+    assert!(std::fs::read(&out).unwrap().starts_with(b"chatty backup 4\n"));
+    assert_eq!(saved.setup, Some(Setup::default()));
+    assert_eq!((format::verify(&out).unwrap(), saved.events), (saved.clone(), 6));
 }
 
 #[test]
@@ -174,6 +172,7 @@ fn restore_with_another_clusters_folder_reissues_nothing() {
                 &store.reader(),
                 &FileFolder::in_data_folder(dir.path()),
                 source,
+                Setup::default(),
                 &held,
                 |bytes| to.write_all(&bytes).is_ok(),
             );
@@ -206,6 +205,7 @@ fn restore_under_the_old_identity_is_refused_and_keeps_the_high_water_mark() {
                 &store.reader(),
                 &FileFolder::in_data_folder(dir.path()),
                 source,
+                Setup::default(),
                 &held,
                 |bytes| to.write_all(&bytes).is_ok(),
             );

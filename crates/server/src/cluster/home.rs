@@ -29,7 +29,8 @@ impl Home {
     /// The given folder, or else the service's if root runs this on a machine with systemd, or else
     /// the user's.
     pub(crate) fn choose(dir: Option<&Path>) -> Outcome<Self> {
-        let is_service = dir.is_none() && Uid::effective().is_root() && has_systemd();
+        let is_service =
+            dir.is_none() && named_home().is_none() && Uid::effective().is_root() && has_systemd();
         let dir = match dir {
             Some(dir) => std::path::absolute(dir)?,
             None if is_service => SERVICE_HOME.into(),
@@ -72,12 +73,19 @@ fn has_systemd() -> bool {
 }
 
 fn user_home() -> Option<PathBuf> {
-    files::data_home().map(|data| data.join("chatty-server"))
+    named_home().or_else(|| files::data_home().map(|data| data.join("chatty-server")))
+}
+
+fn named_home() -> Option<PathBuf> {
+    std::path::absolute(std::env::var_os("CHATTY_DIR")?).ok()
 }
 
 /// The folders in which a server is set up unless `--dir` names another.
 pub(crate) fn usual_folders() -> Vec<PathBuf> {
-    [Some(SERVICE_HOME.into()), user_home()].into_iter().flatten().collect()
+    [named_home().is_none().then(|| SERVICE_HOME.into()), user_home()]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// The configuration files in a folder: its own, or those of the servers below it, as in a local

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use chatty_core::id::Slot;
 use chatty_core::io::Standing;
 use chatty_core::store::{Batch, Store as _};
 use chatty_core::types::roster::StoredRoster;
@@ -10,9 +11,10 @@ use toml::Value;
 
 use super::home::Home;
 use super::{Address, Outcome};
-use crate::config::{self, Sections};
+use crate::config::{self, Config, Sections};
 use crate::data_dir::DataDir;
 use crate::enrolment::Grant;
+use crate::enrolment::settings::Settings;
 use crate::identity::credentials::identity_of;
 use crate::store;
 use crate::system::console::print_err;
@@ -31,11 +33,12 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str) -> Outcome {
     let authority = Authority::load(&grant.authority_certificate, &grant.authority_key)?;
     let member = grant.view.roster.member(identity.server).ok_or("it is not in the roster")?;
     let address: Address = grant.view.address(member).parse()?;
-    let text =
-        config::member_template(&identity.slot, address.listen(), &sections(grant, &address));
-    // Check the settings before anything is written. A list stands in for the roster.
-    let list = format!("[[servers]]\nname = \"{}\"\naddr = \"{address}\"\n", identity.slot);
-    config::parse(&home.config_file(), &format!("{text}{list}"))?;
+    let text = config::member_template(
+        &identity.slot,
+        address.listen(),
+        &sections(grant.settings.clone(), grant.view.roster.public_name.as_ref(), &address),
+    );
+    check_config(home, &identity.slot, &address, &text)?;
     as_owner_of(&home.dir, || {
         let data = DataDir::reassign(&home.data(), &identity)?;
         let contents = [
@@ -54,26 +57,17 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str) -> Outcome {
         if let Ok(mut database) = store::open_to_read(&data.database()) {
             database.commit(&Batch { disk_health: Some(Standing::Sound), ..Batch::default() })?;
         }
-        if let Some(root) = &grant.settings.acme_authority {
-            files::write(&home.dir.join(ACME_AUTHORITY), root, Readable::ByAll)?;
-        }
-        let file = home.config_file();
-        if fs::read_to_string(&file).is_ok_and(|old| old != text) {
-            let old = file.with_extension("toml.old");
-            fs::copy(&file, &old).map_err(FileError::new(&old, "writing"))?;
-            print_err(format!("The previous configuration is now in {}.", old.display()));
-        }
-        Ok(files::write(&file, &text, Readable::ByAll)?)
+        write_config(home, &grant.settings, &text)
     })
 }
 
 /// The keys of `server.toml` that differ from the defaults.
-fn sections(grant: &Grant, address: &Address) -> Sections {
-    let settings = grant.settings.clone();
+fn sections(settings: Settings, public_name: Option<&String>, address: &Address) -> Sections {
     let mut web = settings.web;
+    web.extend(settings.own_web);
     if let Some(port) = settings.web_port {
         let listen = std::net::SocketAddr::new(address.listen().ip(), port);
-        let host = grant.view.roster.public_name.as_ref().unwrap_or(&address.host);
+        let host = public_name.unwrap_or(&address.host);
         let port = if port == HTTPS_PORT || settings.is_forwarded {
             String::new()
         } else {
@@ -95,4 +89,57 @@ fn sections(grant: &Grant, address: &Address) -> Sections {
         retention: settings.retention,
         push: settings.push,
     }
+}
+
+fn write_config(home: &Home, settings: &Settings, text: &str) -> Outcome {
+    if let Some(root) = &settings.acme_authority {
+        files::write(&home.dir.join(ACME_AUTHORITY), root, Readable::ByAll)?;
+    }
+    let file = home.config_file();
+    if fs::read_to_string(&file).is_ok_and(|old| old != text) {
+        let old = file.with_extension("toml.old");
+        fs::copy(&file, &old).map_err(FileError::new(&old, "writing"))?;
+        print_err(format!("The previous configuration is now in {}.", old.display()));
+    }
+    Ok(files::write(&file, text, Readable::ByAll)?)
+}
+
+/// Rewrites the `[web]` section of a stopped server if it differs from these settings.
+pub(super) fn change_hosting(
+    home: &Home,
+    config: &Config,
+    hosting: Settings,
+    public_name: Option<&String>,
+    address: &Address,
+) -> Outcome {
+    let mut settings = Settings::of(config).map_err(|error| error.to_string())?;
+    settings.replace_hosting(hosting);
+    let web = Value::Table(sections(settings.clone(), public_name, address).web);
+    let mut file: toml::Table = config::from_toml(&config.file, &files::read(&config.file)?)?;
+    if file.insert("web".into(), web.clone()) == Some(web) {
+        return Ok(());
+    }
+    check_config(home, &config.name, address, &file.to_string())?;
+    as_owner_of(&home.dir, || write_config(home, &settings, &file.to_string()))
+}
+
+/// Checks the settings of a new server, before anything is written.
+pub(super) fn check_settings(
+    home: &Home,
+    name: &Slot,
+    address: &Address,
+    settings: Settings,
+) -> Outcome {
+    check_config(
+        home,
+        name,
+        address,
+        &config::member_template(name, address.listen(), &sections(settings, None, address)),
+    )
+}
+
+fn check_config(home: &Home, name: &Slot, address: &Address, text: &str) -> Outcome {
+    // A list stands in for the roster.
+    let list = format!("[[servers]]\nname = \"{name}\"\naddr = \"{address}\"\n");
+    Ok(config::parse(&home.config_file(), &format!("{text}{list}")).map(drop)?)
 }

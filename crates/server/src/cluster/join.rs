@@ -5,7 +5,7 @@ use std::net::UdpSocket;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use chatty_core::id::Slot;
+use chatty_core::id::{ServerId, Slot};
 use chatty_core::session::ServerAddr;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::strings::encoding::decode_text;
@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::home::Home;
 use super::install::install;
+use super::options::{ClusterOptions, ProxyOptions};
 use super::{Address, DEFAULT_PORT, Outcome, any_ip, members, server_name, service};
 use crate::config::{self, Config};
 use crate::control::{self, RosterCommand};
@@ -54,6 +55,8 @@ pub(crate) struct Join {
     /// The web app's TCP port [default: as on the other servers].
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
     web_port: Option<u16>,
+    #[command(flatten)]
+    proxy: ProxyOptions,
     /// Set the server up in this folder and run it in the background, without a service [default: as for `new`].
     #[arg(long)]
     dir: Option<PathBuf>,
@@ -94,12 +97,43 @@ pub(crate) fn run(join: &Join) -> Outcome {
 
 /// Like `join --dir DIR --address ADDRESS --replace NAME` for this server, with this link. The name may be new.
 pub(crate) fn in_folder(dir: &Path, server: &ServerAddr, link: JoinLink) -> Outcome {
-    let (address, replace) = (Some(server.addr.parse()?), Some(server.name.clone()));
     join_with(
-        &Join { address, name: replace.clone(), replace, ..Join::default() },
+        &Join::at(
+            server.addr.parse()?,
+            Some(server.name.clone()),
+            true,
+            &ClusterOptions::default(),
+        ),
         Home::choose(Some(dir))?,
         Some(link),
     )
+}
+
+impl Join {
+    /// A join at this address that takes this name, from the member that has it if `replaces`.
+    pub(super) fn at(
+        address: Address,
+        name: Option<Slot>,
+        replaces: bool,
+        options: &ClusterOptions,
+    ) -> Self {
+        let replace = name.clone().filter(|_| replaces);
+        Self {
+            address: Some(address),
+            name,
+            replace,
+            web_port: options.web_port,
+            proxy: options.proxy.clone(),
+            ..Self::default()
+        }
+    }
+}
+
+/// The disk of a join that has begun in this folder.
+pub(super) fn pending_disk(home: &Home) -> Outcome<Option<ServerId>> {
+    let pending =
+        Pending::file(home).exists().then(|| Pending::load_or_create(home)).transpose()?;
+    Ok(pending.map(|it| enrolment::disk_of(&it.proof)))
 }
 
 fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
@@ -179,7 +213,7 @@ fn check_running(join: &Join, config: &Config, link: Option<&JoinLink>) -> Outco
 
 /// Asks the cluster for a place, and writes the server's files. Returns the new server's proof, or
 /// `None` if the folder's server is still a member.
-fn enrol(join: &Join, home: &Home, link: &JoinLink) -> Outcome<Option<Secret>> {
+pub(super) fn enrol(join: &Join, home: &Home, link: &JoinLink) -> Outcome<Option<Secret>> {
     let previous = config::load(&home.config_file()).ok();
     if let Some(old) = previous.as_ref().filter(|old| old.data != home.data()) {
         let (from, to) = (old.data.display(), home.data());
@@ -213,6 +247,16 @@ fn enrol(join: &Join, home: &Home, link: &JoinLink) -> Outcome<Option<Secret>> {
         JoinOutcome::Admitted(mut grant) => {
             let port = &mut grant.settings.web_port;
             *port = port.map(|usual| join.web_port.unwrap_or(usual));
+            let member = grant
+                .view
+                .roster
+                .member(enrolment::disk_of(&proof))
+                .ok_or("it is not in the roster")?;
+            let (address, has_public_name) =
+                (grant.view.address(member).parse()?, grant.view.roster.public_name.is_some());
+            if let Some(hosting) = join.proxy.settings(&address, join.web_port, has_public_name) {
+                grant.settings.replace_hosting(hosting);
+            }
             install(home, &grant, &key)?;
             true
         }

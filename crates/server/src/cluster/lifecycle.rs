@@ -14,7 +14,7 @@ use crate::system::console::print_out;
 pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(1);
 
 /// Describes the server. It fails unless the server is running.
-pub(crate) fn status(file: &Path) -> Outcome {
+pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
     let config = config::load(file)?;
     let name = &config.name;
     if members::has_left(&config) {
@@ -35,6 +35,9 @@ pub(crate) fn status(file: &Path) -> Outcome {
             format!("{name} is not running; start it with `chatty-server start{option}`").into()
         );
     }
+    if must_be_ready {
+        control::ready(&config)?;
+    }
     let servers = Vec::from_iter(config.servers.iter().map(|it| it.name.as_str())).join(", ");
     let (address, file, url) = (config.address(), file.display(), members::url(&config)?);
     Ok(print_out(format!(
@@ -44,7 +47,7 @@ pub(crate) fn status(file: &Path) -> Outcome {
 
 pub(crate) fn start(file: &Path) -> Outcome {
     if authority::was_removed(&config::load(file)?) {
-        return status(file);
+        return status(file, false);
     }
     let other = "this server belongs to another user or to a unit of its own, such as chatty-server@s1; start it that way";
     let config = service::start(&Home::of(file)?.ok_or(other)?)?;

@@ -56,6 +56,12 @@ pub(super) fn print_web_advice(config: &Config) -> Outcome {
         Some(Https::Private) if !is_covered => print_err(format!(
             "Devices must install the root certificate again to fail over to {host}."
         )),
+        None if !config.web.trusted_proxies.is_empty() => config.web.listen.iter().for_each(|at| {
+            print_err(format!(
+                "The reverse proxy must forward to TCP port {} of {name}.",
+                at.port()
+            ))
+        }),
         _ => {}
     }
     Ok(())

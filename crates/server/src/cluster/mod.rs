@@ -4,6 +4,9 @@
 //! - `members.rs`: `invite`, `remove` and `set-address`, which a running server executes
 //! - `adopt.rs`: converting a cluster with a fixed list
 //! - `recover.rs`, `refound.rs`: going on without a majority, or under new keys
+//! - `restore.rs`: starting again from a backup
+//! - `serve`: creating, joining or resuming in the foreground
+//! - `options.rs`: the options that several of these share
 //! - `lifecycle.rs`: `status`, `start` and `stop`
 //! - `home.rs`: the folder of this machine's server
 //! - `install.rs`: the files in that folder
@@ -16,9 +19,12 @@ pub(crate) mod join;
 pub(crate) mod lifecycle;
 pub(crate) mod members;
 pub(crate) mod new;
+mod options;
 mod probe;
 pub(crate) mod recover;
 pub(crate) mod refound;
+pub(crate) mod restore;
+pub(crate) mod serve;
 mod service;
 
 use std::io::{self, IsTerminal as _};

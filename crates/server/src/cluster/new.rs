@@ -1,6 +1,6 @@
 //! `chatty-server new`: creates a cluster of one server on this machine, and starts it.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -12,7 +12,8 @@ use clap::Args;
 
 use super::home::Home;
 use super::install::{HTTPS_PORT, install};
-use super::{Address, Outcome, members, public_name, server_name, service};
+use super::options::ClusterOptions;
+use super::{Address, Outcome, members, server_name, service};
 use crate::config::{self, Config, Https};
 use crate::control::{self, RosterCommand};
 use crate::data_dir;
@@ -24,8 +25,6 @@ use crate::store::roster_file;
 use crate::system::console::{print_err, print_out};
 use crate::system::{files, random};
 
-/// The port for HTTPS if this user may not use [`HTTPS_PORT`], or another program has it.
-const OTHER_HTTPS_PORT: u16 = 8443;
 /// How many servers the first join link admits, which makes three.
 const FIRST_LINK_PLACES: u8 = 2;
 /// How long to wait for the server to create its root certificate.
@@ -38,28 +37,8 @@ pub(crate) struct New {
     /// [default port: 7400].
     #[arg(value_name = "HOST[:PORT]")]
     pub(crate) address: Address,
-    /// One DNS name with the addresses of all servers. It is the web app's address, and starts the cluster's URL.
-    #[arg(long, value_name = "NAME", value_parser = public_name)]
-    pub(crate) public: Option<String>,
-    /// Get and renew the web app's certificate from Let's Encrypt, and agree to its terms. TCP port 443 must be
-    /// reachable from the internet. Without this, the cluster issues its own, which each browser has to trust once.
-    #[arg(long)]
-    pub(crate) acme: bool,
-    /// The directory of another ACME authority.
-    #[arg(long, value_name = "URL", requires = "acme")]
-    pub(crate) acme_directory: Option<String>,
-    /// A root certificate to trust for that directory.
-    #[arg(long, value_name = "FILE", requires = "acme_directory")]
-    pub(crate) acme_authority: Option<PathBuf>,
-    /// A contact address for the ACME authority.
-    #[arg(long, value_name = "ADDRESS", requires = "acme")]
-    pub(crate) acme_email: Option<String>,
-    /// The web app's TCP port on all servers [default: 443, or 8443 if that is not available].
-    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
-    pub(crate) web_port: Option<u16>,
-    /// Whether people can join without an invitation [default: with the cluster's URL, but not in the web app].
-    #[arg(long, value_name = "yes|no", value_parser = ["yes", "no"], hide_possible_values = true)]
-    pub(crate) guests: Option<String>,
+    #[command(flatten)]
+    options: ClusterOptions,
     /// This server's name.
     #[arg(long, default_value = "s1", value_parser = server_name)]
     pub(crate) name: Slot,
@@ -81,10 +60,10 @@ pub(crate) fn run(new: &New) -> Outcome {
         );
     } else {
         new.address.check_free()?;
-        let settings = settings(new)?;
+        let settings = new.options.settings(&new.address)?;
         service::prepare(&home)?;
         let cluster = ClusterId::new(random::uuid_v4()?);
-        found(&home, cluster, &new.name, &new.address, new.public.clone(), settings)?;
+        found(&home, cluster, &new.name, &new.address, new.options.public.clone(), settings)?;
     }
     let config = service::start(&home)?;
     print_links(&home, &config)
@@ -93,7 +72,7 @@ pub(crate) fn run(new: &New) -> Outcome {
 /// Checks that the server in the folder is the one that these arguments would create.
 fn check_same(new: &New, config: &Config) -> Outcome {
     let stored = roster_file::read(&config.data)?;
-    let is_same = stored.is_some_and(|stored| stored.view.roster.public_name == new.public)
+    let is_same = stored.is_some_and(|stored| stored.view.roster.public_name == new.options.public)
         && config.address() == new.address.to_string()
         && crate::identity::authority::key_file(&config.data).exists();
     if is_same {
@@ -108,45 +87,6 @@ fn check_same(new: &New, config: &Config) -> Outcome {
         config.address()
     )
     .into())
-}
-
-/// The cluster-wide settings that the arguments ask for.
-pub(super) fn settings(new: &New) -> Outcome<Settings> {
-    let mut settings = Settings { is_forwarded: new.acme, ..Settings::default() };
-    if let Some(guests) = &new.guests {
-        settings.top.insert("guests".into(), guests.clone().into());
-        settings.web.insert("guests".into(), guests.clone().into());
-    }
-    let ip = new.address.listen().ip();
-    // On loopback, browsers need no HTTPS.
-    if ip.is_loopback() && !new.acme && new.public.is_none() && new.web_port.is_none() {
-        return Ok(settings);
-    }
-    if new.acme && new.public.is_none() && new.address.ip().is_some() {
-        return Err("--acme needs a DNS name; add --public chat.example.org".into());
-    }
-    let bind = |port| TcpListener::bind(SocketAddr::new(ip, port)).map(|_| port);
-    let port = new.web_port.unwrap_or(HTTPS_PORT);
-    settings.web_port = Some(match bind(port) {
-        Err(_) if !new.acme && new.web_port.is_none() && bind(OTHER_HTTPS_PORT).is_ok() => {
-            OTHER_HTTPS_PORT
-        }
-        bound => bound.map_err(|error| {
-            format!(
-                "the web app cannot use TCP port {port} ({error}); run this as root, stop the program \
-                 that uses the port, or choose another with --web-port"
-            )
-        })?,
-    });
-    let https = if new.acme { "acme" } else { "private" }.to_owned();
-    let keys = [
-        ("https", Some(https)),
-        ("acme_directory", new.acme_directory.clone()),
-        ("acme_email", new.acme_email.clone()),
-    ];
-    settings.web.extend(keys.into_iter().filter_map(|(key, it)| Some((key.into(), it?.into()))));
-    settings.acme_authority = new.acme_authority.as_deref().map(files::read).transpose()?;
-    Ok(settings)
 }
 
 /// Makes new keys, and makes the folder the only server of a cluster with them.
@@ -186,8 +126,8 @@ fn root_fingerprint(config: &Config) -> Option<String> {
     }
 }
 
-/// Prints what the operator needs next: the owner's link, unless there is an owner, and a join link.
-pub(super) fn print_links(home: &Home, config: &Config) -> Outcome {
+/// What people need in order to connect, with the owner's link unless there is an owner.
+pub(super) fn user_links(config: &Config) -> Outcome<String> {
     let mut text =
         format!("\nThe cluster's URL, for terminal clients:\n  {}\n", members::url(config)?);
     members::print_web_advice(config)?;
@@ -212,6 +152,12 @@ pub(super) fn print_links(home: &Home, config: &Config) -> Outcome {
         text += &for_browsers.map(|link| format!("  {link}\n")).unwrap_or_default();
         text += &format!("In a terminal, run `chatty own` and paste:\n  {owner_link}\n");
     }
+    Ok(text)
+}
+
+/// Prints what the operator needs next: the links for users, and a join link.
+pub(super) fn print_links(home: &Home, config: &Config) -> Outcome {
+    let mut text = user_links(config)?;
     let invite = RosterCommand::Invite { places: FIRST_LINK_PLACES };
     text += &format!(
         "\nOn two more machines, run `chatty-server join` within an hour and paste this secret link:\n  \

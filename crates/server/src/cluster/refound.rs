@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use chatty_core::id::{ServerId, Slot};
 use chatty_core::io::Standing;
@@ -16,6 +17,7 @@ use crate::identity::authority;
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::{self, Readable};
 use crate::system::random;
+use crate::system::wall_clock::unix_ms;
 use crate::{config, store};
 
 /// The cluster that the server is to found.
@@ -37,16 +39,19 @@ impl Refounding {
     /// start with a mix of old and new keys, and an interrupted call can simply be repeated.
     pub(crate) fn write(self, file: &Path, data: &Path, fill: impl FnOnce() -> Outcome) -> Outcome {
         let Self { name, address, public_name, authority, token_key, replaces } = self;
-        let generation = replaces.as_ref().map_or(0, |old| old.generation.saturating_add(1));
+        let id = random::bits64()?;
+        let era = replaces
+            .as_ref()
+            .map_or_else(Era::default, |old| old.id.era.restored(unix_ms(SystemTime::now()), id));
+        let generation = era.first_generation();
         let (cluster, disk) = (authority.cluster(), ServerId::new(random::bits128()?));
         let identity = Identity { cluster, slot: name.clone(), generation, server: disk };
         let credentials = authority.issue_server(&identity, NO_EXPIRY)?;
         let me = Member { name, generation, disk, stage: Stage::Full, first_address: address };
         let mut roster = Roster::first(vec![me], public_name);
         if let Some(old) = replaces {
-            let counter = old.id.era.counter.saturating_add(1);
-            roster.id.era = Era { counter, id: random::bits64()? };
-            roster.link_epoch = old.link_epoch.saturating_add(1);
+            roster.id.era = era;
+            roster.link_epoch = old.link_epoch.saturating_add(1).max(era.counter);
         }
         as_owner_of(data, || {
             files::create_folder(data, Readable::ByOwner)?;

@@ -9,8 +9,8 @@ use chatty_core::io::GuestPolicy;
 use chatty_net::pki::SERVER_VALIDITY;
 use clap::{Args, Parser, Subcommand};
 
-use crate::backup::Destination;
 use crate::cluster::{self, Address, adopt, home::NO_SERVER, members, recover, server_name};
+use crate::commands::backups;
 use crate::commands::locate::{AnyServer, OneServer};
 use crate::commands::settings;
 use crate::control::OnTimeout;
@@ -22,7 +22,7 @@ use crate::system::console::{print_err, print_out};
 use crate::system::systemd;
 use crate::system::wall_clock::unix_ms;
 use crate::{
-    backup, commands::check, commands::reset_clock, config, control, logging, runtime::restart, up,
+    commands::check, commands::reset_clock, config, control, logging, runtime::restart, up,
 };
 
 /// The exit code of a server that a recovery has excluded. Restarting it is pointless.
@@ -53,6 +53,9 @@ enum Command {
     Join(cluster::join::Join),
     /// Show whether this machine's server is running, and the cluster's URL. The exit code is 1 if it is not.
     Status {
+        /// Also fail unless it accepts clients, as a health check for a container.
+        #[arg(long)]
+        ready: bool,
         #[command(flatten)]
         server: OneServer,
     },
@@ -112,7 +115,7 @@ enum Command {
         #[command(flatten)]
         server: AnyServer,
     },
-    /// Go on after a majority of the servers is permanently lost, or with --new-keys after a theft.
+    /// Go on after a majority of the servers is permanently lost, with --from if all are, or with --new-keys after a theft.
     ///
     /// Start all surviving servers, and run it on one of them. It is refused while a majority is running and healthy;
     /// use `remove` then.
@@ -218,6 +221,14 @@ enum Command {
         /// Symbolic links are followed.
         #[arg(long)]
         out: PathBuf,
+        /// Add the cluster's keys, so that `recover --from` keeps everyone logged in. The file is then worth the whole cluster.
+        #[arg(long)]
+        with_keys: bool,
+    },
+    /// Read a whole backup, check it for damage, and say what it holds. This needs no server.
+    VerifyBackup {
+        /// The backup, or - for standard input.
+        file: PathBuf,
     },
     /// Save all messages and files of the cluster to a folder, including private ones.
     ///
@@ -391,7 +402,7 @@ fn execute(command: Command) -> CommandResult {
     match command {
         Command::New(args) => cluster::new::run(&args),
         Command::Join(args) => cluster::join::run(&args),
-        Command::Status { server } => cluster::lifecycle::status(&server.config()?),
+        Command::Status { ready, server } => cluster::lifecycle::status(&server.config()?, ready),
         Command::Start { server } => cluster::lifecycle::start(&server.config()?),
         Command::Stop { server } => cluster::lifecycle::stop(&server.config()?),
         Command::Invite { revoke, server } => members::invite(&server.first()?, revoke),
@@ -405,7 +416,7 @@ fn execute(command: Command) -> CommandResult {
             (None, None) => Err("name the folder that `init` made with --dir".into()),
         },
         Command::Recover { options, server } => match &options.from {
-            Some(backup) => recover::from_backup(backup, server.folder(), &options),
+            Some(backup) => cluster::restore::run(backup, server.folder(), &options),
             None if options.new_keys => recover::from_folder(&server.configs(), &options),
             None => recover::without_lost(&server.first()?, &options),
         },
@@ -418,14 +429,17 @@ fn execute(command: Command) -> CommandResult {
             let otherwise = if force { OnTimeout::Stop } else { OnTimeout::Resume };
             drain(&server.config()?, Duration::from_secs(limit.into()), otherwise)
         }
-        Command::Backup { server, out } => backup(&server.config()?, &out),
+        Command::Backup { server, out, with_keys } => {
+            backups::backup(&server.config()?, &out, with_keys)
+        }
+        Command::VerifyBackup { file } => backups::verify(&file),
         Command::Import { options, server } => crate::import::run(&options, &server.first()?),
         Command::Export { folder, server } => {
             let summary = crate::export::export(&server.first()?, &folder)?;
             Ok(print_out(format!("exported to {}: {summary}", folder.display()))?)
         }
         Command::Purge { server } => purge(&server),
-        Command::Restore { from, config, dir } => restore(&config, &from, dir.as_deref()),
+        Command::Restore { from, config, dir } => backups::restore(&config, &from, dir.as_deref()),
         Command::ResetClock { server } => reset_clock(&server.config()?),
         Command::Check { server } => check(&server.config()?),
         Command::Run { server } => run(&server.config()?),
@@ -567,27 +581,6 @@ fn drain(config: &Path, limit: Duration, on_timeout: OnTimeout) -> CommandResult
     Ok(print_out(format!("{}: stopped: {done}", config.name))?)
 }
 
-fn backup(config: &Path, out: &Path) -> CommandResult {
-    let config = config::load(config)?;
-    let out = Destination::open(out)?;
-    let summary = backup::backup(&config, &out)?;
-    if summary.missing_files > 0 {
-        print_err(format!(
-            "warning: files that are incomplete or damaged on this server are not in the backup ({} of {}). They \
-             may be unfinished uploads. Run `chatty verify`, which has the server fetch what others have.",
-            summary.missing_files,
-            summary.files + summary.missing_files
-        ));
-    }
-    let summary =
-        format!("{}: {}, {} bytes", out.name().display(), summary.contents(), summary.bytes);
-    if out.is_standard_output() {
-        print_err(summary);
-        return Ok(());
-    }
-    Ok(print_out(summary)?)
-}
-
 fn purge(server: &AnyServer) -> CommandResult {
     let config = server.first().map_err(|error| {
         format!(
@@ -596,16 +589,4 @@ fn purge(server: &AnyServer) -> CommandResult {
     })?;
     // The purge continues if progress cannot be printed; the exit code reports the outcome.
     Ok(print_out(control::purge(&config, |line| drop(print_out(line)))?)?)
-}
-
-fn restore(config: &Path, from: &Path, dir: Option<&Path>) -> CommandResult {
-    let config = config::load(config)?;
-    let summary = backup::restore(&config, from, dir)?;
-    Ok(print_out(format!(
-        "{}: restored {} from a backup of {}; start it, and it will fetch the rest \
-         from the other servers",
-        config.name,
-        summary.contents(),
-        summary.source.slot
-    ))?)
 }

@@ -2,6 +2,7 @@
 
 pub mod check;
 pub mod cli;
+mod backups;
 mod locate;
 mod settings;
 pub(crate) mod reset_clock;

@@ -179,6 +179,13 @@ pub(crate) fn settings(config: &Config, command: SettingsCommand) -> Result<Stri
     PendingCommand::send(&config.data, &Command::Settings { command })?.finish(|_| {})
 }
 
+/// Checks that a running server accepts clients.
+pub(crate) fn ready(config: &Config) -> Result<(), ControlError> {
+    let mut pending = PendingCommand::send(&config.data, &Command::Ready)?;
+    pending.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
+    pending.finish(|_| {}).map(drop)
+}
+
 /// Returns the listening address of the server that uses the data folder, or `None` if it does not
 /// reply because it is frozen or too old.
 ///
@@ -201,8 +208,8 @@ pub(crate) fn listen_address(config: &Config) -> Result<Option<SocketAddr>, Cont
 ///
 /// # Errors
 /// See [`ControlError`].
-pub fn backup(config: &Config) -> Result<impl Read + use<>, ControlError> {
-    open_stream(config, &Command::Backup)
+pub fn backup(config: &Config, with_keys: bool) -> Result<impl Read + use<>, ControlError> {
+    open_stream(config, if with_keys { &Command::BackupWithKeys } else { &Command::Backup })
 }
 
 /// Returns the connection for an import through a running server.

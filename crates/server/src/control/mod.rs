@@ -18,7 +18,7 @@ use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 pub use client::{
     ControlError, backup, confirm_date, drain, live_link, owner_link, purge, reload, reset_link,
 };
-pub(crate) use client::{export, import, listen_address, roster, settings};
+pub(crate) use client::{export, import, listen_address, ready, roster, settings};
 pub(crate) use socket::Socket;
 
 /// What precedes the browser's version of an owner link in a progress message.
@@ -44,6 +44,10 @@ pub(crate) enum Command {
     ConfirmDate,
     /// Send a backup of everything on disk.
     Backup,
+    /// The same with the cluster's keys.
+    BackupWithKeys,
+    /// Fail unless the server accepts clients.
+    Ready,
     /// Send a part of an export.
     Export {
         /// Which part.

@@ -193,7 +193,7 @@ impl Enrolments {
             authority_certificate: authority.cert_pem().to_owned(),
             authority_key: authority.key_pem(),
             token_key: files::read(&self.config.token_key)?,
-            settings: Settings::of(&self.config)?,
+            settings: Settings { own_web: toml::Table::new(), ..Settings::of(&self.config)? },
             view,
         })
     }

@@ -19,6 +19,9 @@ pub(crate) struct Settings {
     pub(crate) top: Table,
     /// Only [`SHARED_WEB_KEYS`].
     pub(crate) web: Table,
+    /// The keys of `[web]` for one machine's own proxy or certificate. A joining server doesn't take them over.
+    #[serde(default)]
+    pub(crate) own_web: Table,
     pub(crate) limits: Table,
     pub(crate) retention: Table,
     pub(crate) push: Table,
@@ -75,6 +78,14 @@ impl IrcSettings {
 }
 
 impl Settings {
+    /// Takes over how the web app is reached, but not who may join in it.
+    pub(crate) fn replace_hosting(&mut self, other: Self) {
+        self.web.retain(|key, _| key == "guests");
+        self.web.extend(other.web.into_iter().filter(|(key, _)| key != "guests"));
+        (self.own_web, self.acme_authority) = (other.own_web, other.acme_authority);
+        (self.web_port, self.is_forwarded) = (other.web_port, other.is_forwarded);
+    }
+
     /// Reads them from a server's configuration file.
     pub(crate) fn of(config: &Config) -> Result<Self, Box<dyn Error + Send + Sync>> {
         let text = files::read(&config.file)?;
@@ -87,6 +98,8 @@ impl Settings {
             authority.map(|file| files::read(&config.file.with_file_name("").join(file)));
         let web_port = config.web.listen.first().map(SocketAddr::port);
         top.retain(|key, _| key == "guests");
+        let mut own_web = web.clone();
+        own_web.retain(|key, _| key != "guests" && config.web.https.is_none());
         web.retain(|key, _| SHARED_WEB_KEYS.contains(&key));
         Ok(Self {
             web_port: web_port.filter(|_| web.contains_key("https")),
@@ -99,6 +112,7 @@ impl Settings {
                     .is_some_and(|(_, port)| port.parse::<u16>().is_err()),
             acme_authority: authority.transpose()?,
             irc: IrcSettings::of(config),
+            own_web,
             top,
             web,
             limits,

@@ -23,6 +23,7 @@ macro_rules! codes {
 codes! {
     NoQuorum = "no_quorum",
     RosterConflict = "roster_conflict",
+    SecondCluster = "second_cluster",
     LogForked = "log_forked",
     DiskFull = "disk_full",
     DiskFailing = "disk_failing",
@@ -39,6 +40,7 @@ codes! {
     WebCertificateExpiring = "web_certificate_expiring",
     AcmeFailing = "acme_failing",
     PushRejected = "push_rejected",
+    BackupOverdue = "backup_overdue",
     JoinStuck = "join_stuck",
     ChangeStuck = "change_stuck",
     SettingsDiffer = "settings_differ",

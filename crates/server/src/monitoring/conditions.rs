@@ -63,7 +63,8 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.clock();
     search.certificates(host);
     search.pushes(host);
-    search.roster();
+    search.backups(host);
+    search.roster(host);
     search.settings(host.settings);
     search.versions();
     search.search_index(host);
@@ -307,8 +308,29 @@ impl Search<'_> {
         }
     }
 
-    fn roster(&mut self) {
+    fn backups(&mut self, host: &Host) {
+        if host.is_backup_overdue {
+            let action = "Its log has the reason. Check that the folder in `backup.folder` exists there, is writable and has space.";
+            self.add(
+                Code::BackupOverdue,
+                format!("The scheduled backups of {} have stopped.", self.me),
+                action,
+            );
+        }
+    }
+
+    fn roster(&mut self, host: &Host) {
         let (server, me) = (self.server, self.me);
+        if host.has_met_second_cluster {
+            let action = format!(
+                "The log of {me} names it. Keep one cluster, export what you need from the other, and give its servers empty folders."
+            );
+            self.add(
+                Code::SecondCluster,
+                format!("A peer of {me} has the same secret, but belongs to another cluster."),
+                action,
+            );
+        }
         if server.roster_conflict.is_some() {
             let summary = format!(
                 "{me} has met a server whose list of members contradicts its own: the cluster has split."

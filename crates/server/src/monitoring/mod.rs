@@ -17,6 +17,7 @@ use std::time::{Duration, Instant};
 use chatty_core::node::settings::Settings;
 use chatty_core::types::problem::Problem;
 use prometheus_client::metrics::gauge::Gauge;
+use tokio::sync::watch;
 
 use crate::config::Config;
 use crate::push::{PushCounts, Rejections};
@@ -44,6 +45,8 @@ pub(crate) struct Monitor {
     search: SearchIndex,
     measurements: Measurements,
     pub(crate) push_rejections: Rejections,
+    pub(crate) is_backup_overdue: watch::Sender<bool>,
+    pub(crate) has_met_second_cluster: watch::Sender<bool>,
     last_check: Arc<Mutex<Check>>,
 }
 
@@ -65,6 +68,8 @@ impl Monitor {
             search,
             measurements: Measurements::default(),
             push_rejections: Rejections::default(),
+            is_backup_overdue: watch::Sender::default(),
+            has_met_second_cluster: watch::Sender::default(),
             last_check: Arc::default(),
         }
     }
@@ -107,6 +112,8 @@ impl Monitor {
                 settings: self.settings.overridden_by(&stored),
                 search_index_lag: self.search.lag(),
                 are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
+                is_backup_overdue: *self.is_backup_overdue.borrow(),
+                has_met_second_cluster: *self.has_met_second_cluster.borrow(),
             };
 
             let problems = tracker.update(server.uptime, conditions::find(&server, &host));

@@ -120,7 +120,17 @@ async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std
             let outcome = confirm_date::confirm_date(&context.inbox).await;
             link.reply(&outcome.map_or_else(Reply::Error, Reply::Done)).await
         }
-        Command::Backup => send_backup(link, context).await,
+        Command::Backup => send_backup(link, context, false).await,
+        Command::BackupWithKeys => send_backup(link, context, true).await,
+        Command::Ready => {
+            let refusal = context
+                .web
+                .accepts_clients()
+                .await
+                .err()
+                .map(|state| format!("the server accepts no clients: {state}"));
+            link.reply(&refusal.map_or(Reply::Done(String::new()), Reply::Error)).await
+        }
         Command::Import => {
             link.reply(&Reply::Bytes).await?;
             context.import.serve(&mut link.stream).await
@@ -205,14 +215,20 @@ async fn send_owner_link(
 async fn send_backup(
     link: &mut ControlConnection,
     context: &OperatorContext,
+    with_keys: bool,
 ) -> std::io::Result<()> {
+    let setup = match backup::setup::Setup::of(&context.reloader.config(), with_keys) {
+        Ok(setup) => setup,
+        Err(error) => return link.reply(&Reply::Error(error.to_string())).await,
+    };
     let Some(held) = context.inbox.request(|replica, _| DiskSnapshot::of(replica)).await else {
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
     link.reply(&Reply::Bytes).await?;
-    tracing::info!(logs = held.vector.len(), "backup started");
+    tracing::info!(logs = held.vector.len(), with_keys, "backup started");
     let files = FileFolder::in_data_folder(&context.reloader.config().data);
-    let mut pieces = backup::read(context.reader.clone(), files, context.source.clone(), held);
+    let mut pieces =
+        backup::read(context.reader.clone(), files, context.source.clone(), setup, held);
     while let Some(piece) = pieces.recv().await {
         link.stream.write_all(&piece).await?;
     }

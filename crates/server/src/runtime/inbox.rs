@@ -91,8 +91,6 @@ pub(crate) struct DiskSnapshot {
     pub(crate) vector: Arc<Vector>,
     /// The identity that holds each server name.
     pub(crate) holders: Vec<NameHolder>,
-    /// Whether features have changed anything, which servers of the first release cannot read.
-    pub(crate) uses_changes: bool,
 }
 
 impl DiskSnapshot {
@@ -100,7 +98,6 @@ impl DiskSnapshot {
         Self {
             vector: replica.durable().clone(),
             holders: replica.broadcast().holders().cloned().collect(),
-            uses_changes: replica.uses_changes(),
         }
     }
 }

@@ -21,8 +21,6 @@ use crate::types::time::{Now, Time};
 const LINK_MEMORY_MS: u64 = 24 * 3_600_000;
 /// The maximum number of remembered uses.
 const LINK_USES_MAX: usize = 1024;
-/// Each era has its own range of generations, above all those of earlier eras.
-const GENERATION_BITS: u32 = 32;
 
 /// A server that wants to join.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -245,7 +243,7 @@ impl Membership {
             members,
             next_voters: Some(voters.clone()),
             voters,
-            generation: roster.generation.max(u64::from(era.counter) << GENERATION_BITS),
+            generation: roster.generation.max(era.first_generation()),
             public_name: roster.public_name.clone(),
             // The lost servers may have admitted others with the links that are still valid.
             link_epoch: roster.link_epoch.saturating_add(1),

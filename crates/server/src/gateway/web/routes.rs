@@ -256,7 +256,7 @@ impl WebGateway {
     ///
     /// # Errors
     /// Why not.
-    pub(super) async fn accepts_clients(&self) -> Result<(), String> {
+    pub(crate) async fn accepts_clients(&self) -> Result<(), String> {
         let state = self.0.inbox.request(|replica, _| replica.state()).await;
         let state = state.unwrap_or(ServerState::Stopping);
         match state {

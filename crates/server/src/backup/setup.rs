@@ -1,0 +1,72 @@
+//! What a backup holds besides the data, so that a cluster can be set up again from it alone.
+
+use std::collections::BTreeMap;
+
+use chatty_core::session::ServerAddr;
+use chatty_core::types::roster::ClusterView;
+use chatty_core::types::secret::Secret;
+use serde::{Deserialize, Serialize};
+
+use super::BackupError;
+use crate::config::Config;
+use crate::enrolment::settings::Settings;
+use crate::identity::authority;
+use crate::store::roster_file;
+use crate::system::files;
+
+/// The private root and the certificates for browsers, in the data folder.
+pub(crate) const WEB_KEY_FILES: [&str; 4] = [
+    "web-root.key",
+    "web-certificate.key",
+    "web-previous-certificate.key",
+    "web-direct-certificate.key",
+];
+
+/// A server's configuration. The stored cluster settings are among the events.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Setup {
+    pub(crate) settings: Settings,
+    pub(crate) servers: Vec<ServerAddr>,
+    pub(crate) view: Option<ClusterView>,
+    pub(crate) keys: Option<Keys>,
+}
+
+/// The contents of the cluster's key files.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Keys {
+    pub(crate) authority_certificate: String,
+    pub(crate) authority_key: Secret,
+    pub(crate) token_key: Secret,
+    /// Those of [`WEB_KEY_FILES`] that exist.
+    pub(crate) web: BTreeMap<String, Secret>,
+}
+
+impl Setup {
+    pub(crate) fn of(config: &Config, with_keys: bool) -> Result<Self, BackupError> {
+        let view = roster_file::read(&config.data)?.map(|it| it.view);
+        Ok(Self {
+            settings: Settings::of(config)
+                .map_err(|error| BackupError::Unfinished(error.to_string()))?,
+            servers: view.as_ref().map_or_else(|| config.servers.clone(), ClusterView::servers),
+            keys: with_keys
+                .then(|| view.as_ref().map_or(Err(BackupError::NoKeys), |_| Keys::of(config)))
+                .transpose()?,
+            view,
+        })
+    }
+}
+
+impl Keys {
+    fn of(config: &Config) -> Result<Self, BackupError> {
+        let mut web = BTreeMap::new();
+        for name in WEB_KEY_FILES.into_iter().filter(|name| config.data.join(name).exists()) {
+            web.insert(name.to_owned(), Secret::new(files::read(&config.data.join(name))?));
+        }
+        Ok(Self {
+            authority_certificate: files::read(&config.authority)?,
+            authority_key: Secret::new(files::read(&authority::key_file(&config.data))?),
+            token_key: Secret::new(files::read(&config.token_key)?),
+            web,
+        })
+    }
+}

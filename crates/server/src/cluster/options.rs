@@ -1,0 +1,155 @@
+//! The options of `new`, which `serve` and `recover --from` take too.
+
+use std::net::{IpAddr, SocketAddr, TcpListener};
+use std::path::PathBuf;
+
+use clap::Args;
+use serde::{Deserialize, Serialize};
+
+use super::install::HTTPS_PORT;
+use super::{Address, Outcome, any_ip, public_name};
+use crate::config::{Proxies, parse_origin};
+use crate::enrolment::settings::Settings;
+use crate::system::files;
+
+/// The port for HTTPS if this user may not use [`HTTPS_PORT`], or another program has it.
+const OTHER_HTTPS_PORT: u16 = 8443;
+
+#[derive(Clone, Debug, Default, PartialEq, Args, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ClusterOptions {
+    /// One DNS name with the addresses of all servers. It is the web app's address, and starts the cluster's URL.
+    #[arg(long, value_name = "NAME", value_parser = public_name)]
+    pub(crate) public: Option<String>,
+    /// Get and renew the web app's certificate from Let's Encrypt, and agree to its terms. TCP port 443 must be
+    /// reachable from the internet. Without this, the cluster issues its own, which each browser has to trust once.
+    #[arg(long, conflicts_with = "proxy")]
+    pub(crate) acme: bool,
+    /// The directory of another ACME authority.
+    #[arg(long, value_name = "URL", requires = "acme")]
+    pub(crate) acme_directory: Option<String>,
+    /// A root certificate to trust for that directory.
+    #[arg(long, value_name = "FILE", requires = "acme_directory")]
+    pub(crate) acme_authority: Option<PathBuf>,
+    /// A contact address for the ACME authority.
+    #[arg(long, value_name = "ADDRESS", requires = "acme")]
+    pub(crate) acme_email: Option<String>,
+    /// The web app's TCP port on all servers [default: 443, or 8443 if that is not available].
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) web_port: Option<u16>,
+    /// Whether people can join without an invitation [default: with the cluster's URL, but not in the web app].
+    #[arg(long, value_name = "yes|no", value_parser = ["yes", "no"], hide_possible_values = true)]
+    pub(crate) guests: Option<String>,
+    #[command(flatten)]
+    pub(super) proxy: ProxyOptions,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Args, Serialize, Deserialize)]
+pub(crate) struct ProxyOptions {
+    /// Serve the web app to a reverse proxy at these addresses or networks, such as 127.0.0.1. The proxy provides HTTPS,
+    /// and forwards to the TCP port with the number of the server's UDP port.
+    #[arg(long, value_name = "ADDRESSES", value_delimiter = ',', value_parser = proxy)]
+    proxy: Vec<String>,
+    /// The address at which browsers open that proxy [default: `https://` and the public name, or else this server's].
+    #[arg(long, value_name = "URL", requires = "proxy", value_parser = parse_origin)]
+    web_address: Option<String>,
+}
+
+fn proxy(text: &str) -> Result<String, String> {
+    Proxies::default().add(text.trim()).map(|()| text.trim().to_owned())
+}
+
+impl ProxyOptions {
+    /// The settings for a server behind the proxy, if there is one.
+    pub(super) fn settings(
+        &self,
+        address: &Address,
+        web_port: Option<u16>,
+        has_public_name: bool,
+    ) -> Option<Settings> {
+        let loopback = |text: &String| text.parse().ok().filter(IpAddr::is_loopback);
+        let local = loopback(self.proxy.first()?)
+            .filter(|_| self.proxy.iter().all(|it| loopback(it).is_some()));
+        let listen =
+            SocketAddr::new(local.unwrap_or_else(any_ip), web_port.unwrap_or(address.port));
+        let origin = self
+            .web_address
+            .clone()
+            .or_else(|| (!has_public_name).then(|| format!("https://{}", address.host)));
+        let keys = [
+            ("listen".into(), vec![listen.to_string()].into()),
+            ("trusted_proxies".into(), self.proxy.clone().into()),
+        ];
+        let own_web = keys
+            .into_iter()
+            .chain(origin.map(|it| ("address".to_owned(), toml::Value::from(it))))
+            .collect();
+        Some(Settings { own_web, ..Settings::default() })
+    }
+}
+
+impl ClusterOptions {
+    /// The options that say how the web app is reached on this machine, if any is given.
+    pub(super) fn hosting(&self) -> Option<Self> {
+        Some(Self { public: None, guests: None, ..self.clone() })
+            .filter(|it| *it != Self::default())
+    }
+
+    /// Applies `--guests`.
+    pub(super) fn set_guests(&self, settings: &mut Settings) {
+        let Some(guests) = &self.guests else { return };
+        settings.top.insert("guests".into(), guests.clone().into());
+        settings.web.remove("guests");
+        // A public listener refuses guests anyway, and its own "no" would override the cluster setting.
+        if guests == "yes"
+            || settings.web_port.is_none() && !settings.own_web.contains_key("trusted_proxies")
+        {
+            settings.web.insert("guests".into(), guests.clone().into());
+        }
+    }
+
+    /// The settings of a new cluster.
+    pub(super) fn settings(&self, address: &Address) -> Outcome<Settings> {
+        let behind_proxy = self.proxy.settings(address, self.web_port, self.public.is_some());
+        let mut settings = behind_proxy.map_or_else(|| self.without_proxy(address), Ok)?;
+        self.set_guests(&mut settings);
+        Ok(settings)
+    }
+
+    fn without_proxy(&self, address: &Address) -> Outcome<Settings> {
+        let mut settings = Settings { is_forwarded: self.acme, ..Settings::default() };
+
+        let ip = address.listen().ip();
+        // On loopback, browsers need no HTTPS.
+        if ip.is_loopback() && !self.acme && self.public.is_none() && self.web_port.is_none() {
+            return Ok(settings);
+        }
+        if self.acme && self.public.is_none() && address.ip().is_some() {
+            return Err("--acme needs a DNS name; add --public chat.example.org".into());
+        }
+        let bind = |port| TcpListener::bind(SocketAddr::new(ip, port)).map(|_| port);
+        let port = self.web_port.unwrap_or(HTTPS_PORT);
+        settings.web_port = Some(match bind(port) {
+        Err(_) if !self.acme && self.web_port.is_none() && bind(OTHER_HTTPS_PORT).is_ok() => {
+            OTHER_HTTPS_PORT
+        }
+        bound => bound.map_err(|error| {
+            format!(
+                "the web app cannot use TCP port {port} ({error}); run this as root, stop the program \
+                 that uses the port, or choose another with --web-port"
+            )
+        })?,
+    });
+        let https = if self.acme { "acme" } else { "private" }.to_owned();
+        let keys = [
+            ("https", Some(https)),
+            ("acme_directory", self.acme_directory.clone()),
+            ("acme_email", self.acme_email.clone()),
+        ];
+        settings
+            .web
+            .extend(keys.into_iter().filter_map(|(key, it)| Some((key.into(), it?.into()))));
+        settings.acme_authority = self.acme_authority.as_deref().map(files::read).transpose()?;
+        Ok(settings)
+    }
+}
