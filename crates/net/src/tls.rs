@@ -286,7 +286,23 @@ impl Trust {
     /// # Errors
     /// As for [`Self::pinned`].
     pub fn for_adoption(fingerprint: Fingerprint) -> Result<Self, CredentialsError> {
-        Self::for_protocol(PinnedVerifier { fingerprint, accepts_expired: true }, ALPN_ENROLMENT)
+        Self::for_protocol(
+            PinnedVerifier { accepts_expired: true, ..PinnedVerifier::new(fingerprint) },
+            ALPN_ENROLMENT,
+        )
+    }
+
+    /// Like [`Self::for_enrolment`], but it accepts any server. The caller must have it prove a shared secret, bound to
+    /// the connection.
+    ///
+    /// # Errors
+    /// As for [`Self::pinned`].
+    pub fn for_discovery() -> Result<Self, CredentialsError> {
+        let unused = Fingerprint::of(&CertificateDer::from(Vec::new()));
+        Self::for_protocol(
+            PinnedVerifier { accepts_any: true, ..PinnedVerifier::new(unused) },
+            ALPN_ENROLMENT,
+        )
     }
 
     /// Like [`Self::pinned`], for connections that transfer files.

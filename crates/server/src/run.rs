@@ -23,6 +23,7 @@ use crate::control::Socket;
 use crate::data_dir::{self, DataDir};
 use crate::driver::{Clock, Disk, Driver, DriverError, DriverServices};
 use crate::enrolment::Enrolments;
+use crate::enrolment::discovery::Peers;
 use crate::files::folder::FileFolder;
 use crate::files::{FileServices, FileThreads, Files};
 use crate::gateway::{IrcGateway, Sessions, Transfers, quic, web};
@@ -114,18 +115,19 @@ pub enum RunError {
 /// # Errors
 /// See [`RunError`].
 pub fn from_file(file: &Path) -> Result<(), RunError> {
+    with_peers(file, None)
+}
+
+/// Like [`from_file`], with the peers of `serve`.
+pub(crate) fn with_peers(file: &Path, peers: Option<Peers>) -> Result<(), RunError> {
     let config = config::load(file).map_err(CheckError::from)?;
     logging::start(&config.name, &config.log)?;
-    let done = run(config);
+    let done = run(config, peers);
     logging::flush();
     done
 }
 
-/// Runs a server until SIGTERM or SIGINT.
-///
-/// # Errors
-/// See [`RunError`].
-pub fn run(config: Config) -> Result<(), RunError> {
+fn run(config: Config, peers: Option<Peers>) -> Result<(), RunError> {
     if authority::was_removed(&config) {
         systemd::notify_ready();
         return retire(&config);
@@ -137,7 +139,14 @@ pub fn run(config: Config) -> Result<(), RunError> {
     let mut last_resources = None;
     let done = runtime.block_on(async {
         let signals = Signals::install()?;
-        let running = start_when_bindable(config).await?;
+        let mut running = start_when_bindable(config).await?;
+        if let Some((peers, me)) = peers.zip(running.endpoint.identity()) {
+            running.sources.spawn(running.enrolments.clone().watch_peers(
+                peers,
+                me.server,
+                running.has_met_second_cluster.clone(),
+            ));
+        }
         last_resources = Some(Arc::clone(&running.last_resources));
         signals.forward_to(running.inbox.clone(), running.reloader.clone());
         systemd::notify_ready();
@@ -203,6 +212,8 @@ struct RunningServer {
     sources: JoinSet<()>,
     reloader: CertificateReloader,
     cluster: ClusterWatch,
+    enrolments: Enrolments,
+    has_met_second_cluster: watch::Sender<bool>,
     _watchdog: Watchdog,
     last_resources: Arc<LastResources>,
 }
@@ -403,7 +414,7 @@ impl RunningServer {
         let enrolments = Enrolments::new(reloader.clone(), inbox_sender.clone());
         sources.spawn(reloader.clone().run());
         sources.spawn(operator::serve(socket, context));
-        sources.spawn(accept(endpoint.clone(), greeter, sessions, transfers, enrolments));
+        sources.spawn(accept(endpoint.clone(), greeter, sessions, transfers, enrolments.clone()));
         sources.spawn(hints(endpoint.clone(), inbox_sender.clone()));
 
         logging::announce(format!("{name} listens on {listen}"));
@@ -415,6 +426,8 @@ impl RunningServer {
             sources,
             reloader,
             cluster,
+            enrolments,
+            has_met_second_cluster: monitor.has_met_second_cluster,
             _watchdog: watchdog,
             last_resources: Arc::new(LastResources { _file_threads: file_threads, data }),
         })

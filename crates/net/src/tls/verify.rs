@@ -111,11 +111,13 @@ impl ServerCertVerifier for PeerVerifier<WebPkiServerVerifier> {
 pub(super) struct PinnedVerifier {
     pub(super) fingerprint: Fingerprint,
     pub(super) accepts_expired: bool,
+    /// Whether any certificate will do, because the caller authenticates the server afterwards.
+    pub(super) accepts_any: bool,
 }
 
 impl PinnedVerifier {
     pub(super) const fn new(fingerprint: Fingerprint) -> Self {
-        Self { fingerprint, accepts_expired: false }
+        Self { fingerprint, accepts_expired: false, accepts_any: false }
     }
 }
 
@@ -128,6 +130,9 @@ impl ServerCertVerifier for PinnedVerifier {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
+        if self.accepts_any {
+            return Ok(ServerCertVerified::assertion());
+        }
         let authority = intermediates
             .iter()
             .find(|shown| Fingerprint::of(shown) == self.fingerprint)

@@ -143,7 +143,10 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
     let mut enrolled = None;
     match (service::running(&home), link) {
         (Some(config), link) => check_running(join, &config, link.as_ref())?,
-        (None, Some(link)) => enrolled = enrol(join, &home, &link)?.map(|proof| (link, proof)),
+        (None, Some(link)) => {
+            print_err("Asking the cluster to admit this server.");
+            enrolled = enrol(join, &home, &link)?.map(|proof| (link, proof));
+        }
         (None, None) => {}
     }
     let config = service::start(&home)?;
@@ -240,7 +243,7 @@ pub(super) fn enrol(join: &Join, home: &Home, link: &JoinLink) -> Outcome<Option
         previous_name: config::name_in(&home.config_file()),
         previous_data: data_dir::owner(&home.data())?,
     };
-    print_err("Asking the cluster to admit this server.");
+
     let outcome = call_any(link, &Request::Join(request))?;
     let is_new = match serde_json::from_str(&outcome)? {
         JoinOutcome::StillMember => false,

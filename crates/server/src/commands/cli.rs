@@ -9,6 +9,7 @@ use chatty_core::io::GuestPolicy;
 use chatty_net::pki::SERVER_VALIDITY;
 use clap::{Args, Parser, Subcommand};
 
+use crate::cluster::serve::{self, arguments};
 use crate::cluster::{self, Address, adopt, home::NO_SERVER, members, recover, server_name};
 use crate::commands::backups;
 use crate::commands::locate::{AnyServer, OneServer};
@@ -51,6 +52,10 @@ enum Command {
     /// It sets the server up as `new` does, and waits until it has copied the cluster's data. If it is interrupted, run
     /// it again. In the folder of a removed server, it keeps that server's messages.
     Join(cluster::join::Join),
+    /// Create, join or resume a cluster, and run its server in the foreground, as in a container.
+    ///
+    /// Every option can be an environment variable instead: --web-port is CHATTY_WEB_PORT, and --acme is CHATTY_ACME=yes.
+    Serve(arguments::Serve),
     /// Show whether this machine's server is running, and the cluster's URL. The exit code is 1 if it is not.
     Status {
         /// Also fail unless it accepts clients, as a health check for a container.
@@ -382,9 +387,28 @@ fn named(text: &str) -> Result<(String, String), String> {
     Ok((name.to_owned(), addr.to_owned()))
 }
 
+/// Exits after a usage error.
+fn parse() -> Cli {
+    let wants_help = std::env::args_os().any(|it| it == "--help" || it == "-h");
+    if wants_help || std::env::args_os().nth(1).is_none_or(|it| it != "serve") {
+        return Cli::parse();
+    }
+    let parsed = arguments::from_environment().and_then(|flags| {
+        Cli::try_parse_from(std::env::args_os().chain(flags))
+            .map_err(|error| arguments::name_variables(error.into()))
+    });
+    parsed.unwrap_or_else(|error| {
+        print_err(format!(
+            "chatty-server: {}",
+            error.trim_start_matches("error: ").split("\n\n").next().unwrap_or_default()
+        ));
+        std::process::exit(2)
+    })
+}
+
 /// Parses the arguments, runs the command and prints the result.
 pub fn main() -> ExitCode {
-    let Err(error) = execute(Cli::parse().command) else { return ExitCode::SUCCESS };
+    let Err(error) = execute(parse().command) else { return ExitCode::SUCCESS };
     let line = logging::json_line("ERROR", &error.to_string());
     print_err(line.unwrap_or_else(|| format!("chatty-server: {error}")));
     match error.downcast_ref() {
@@ -402,6 +426,7 @@ fn execute(command: Command) -> CommandResult {
     match command {
         Command::New(args) => cluster::new::run(&args),
         Command::Join(args) => cluster::join::run(&args),
+        Command::Serve(args) => serve::run(args),
         Command::Status { ready, server } => cluster::lifecycle::status(&server.config()?, ready),
         Command::Start { server } => cluster::lifecycle::start(&server.config()?),
         Command::Stop { server } => cluster::lifecycle::stop(&server.config()?),

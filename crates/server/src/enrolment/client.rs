@@ -9,7 +9,7 @@ use super::Request;
 use crate::control::Reply;
 
 /// How long a server has to complete the handshake.
-const DIAL_LIMIT: Duration = Duration::from_secs(4);
+pub(super) const DIAL_LIMIT: Duration = Duration::from_secs(4);
 /// The longest reply, in bytes. It may hold a full roster.
 const REPLY_BYTES: u64 = 1024 * 1024;
 
@@ -66,7 +66,7 @@ pub(crate) fn call_checked(
     })
 }
 
-async fn exchange(
+pub(super) async fn exchange(
     connection: &Connection,
     request: &Request,
     mut report: impl FnMut(&str),

@@ -6,6 +6,8 @@
 pub(crate) mod adoption;
 pub(crate) mod changes;
 mod client;
+pub(crate) mod discovery;
+mod peer_watch;
 pub(crate) mod join_link;
 mod server;
 pub(crate) mod settings;
@@ -16,7 +18,7 @@ use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use client::{CallError, call, call_checked};
-pub(crate) use server::Enrolments;
+pub(crate) use server::{Enrolments, respond};
 use settings::Settings;
 
 /// What a caller asks for.
@@ -27,6 +29,8 @@ pub(crate) enum Request {
     Join(JoinRequest),
     /// Dial the member that this [`JoinRequest::proof`] belongs to, to see if it can be reached.
     DialBack { proof: Secret },
+    /// Prove the secret of `serve`, and say whether this server is a member. See [`discovery`].
+    Discover(discovery::Proved<discovery::Caller>),
     /// Describe this server. The final reply is an [`adoption::Inspection`] in JSON.
     Inspect,
     /// Take the authority's key, and this roster in place of the fixed list.

@@ -1,7 +1,7 @@
 //! The serving side of the enrolment protocol.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use chatty_core::id::ServerId;
@@ -9,10 +9,12 @@ use chatty_core::node::membership::{Candidate, RosterChange};
 use chatty_core::types::roster::{ClusterView, JoinTicket, Member};
 use chatty_net::pki::NO_EXPIRY;
 use chatty_net::{Authority, Connection, Endpoint, Identity, SendStream, Trust, is_address};
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
 
 use super::changes::{STOPPING, apply, await_link, stored_roster};
+use super::discovery::Peers;
+use super::peer_watch::PeerWatch;
 use super::settings::Settings;
 use super::{Grant, JoinOutcome, JoinRequest, Request, adoption, disk_of};
 use crate::config::Config;
@@ -43,6 +45,8 @@ pub(crate) struct Enrolments {
     reloader: CertificateReloader,
     inbox: InboxSender,
     callers: Arc<Semaphore>,
+    /// Set if the server runs under `serve`.
+    peers: Arc<OnceLock<PeerWatch>>,
 }
 
 impl Enrolments {
@@ -52,6 +56,7 @@ impl Enrolments {
             reloader,
             inbox,
             callers: Arc::new(Semaphore::new(CALLERS_MAX)),
+            peers: Arc::default(),
         }
     }
 
@@ -60,28 +65,49 @@ impl Enrolments {
         let Ok(_permit) = self.callers.try_acquire() else {
             return close::close(&connection, FULL, "too many requests; try again");
         };
-        let read = async {
-            let (send, mut receive) = connection.accept_bi().await.ok()?;
-            Some((send, receive.read_to_end(REQUEST_BYTES).await.ok()?))
-        };
-        if let Ok(Some((mut caller, request))) = timeout(CALLER_LIMIT, read).await {
-            let outcome = match serde_json::from_slice(&request) {
-                Ok(Request::Join(join)) => {
-                    self.join(join, connection.remote_address(), &mut caller).await
+        let connection = &connection;
+        let this = &self;
+        respond(connection, |request, mut caller| async move {
+            let outcome = match request {
+                Request::Join(join) => {
+                    this.join(join, connection.remote_address(), &mut caller).await
                 }
-                Ok(Request::DialBack { proof }) => self.dial_back(disk_of(&proof)).await,
-                Ok(Request::Inspect) => adoption::inspect(&self.config, &self.inbox).await,
-                Ok(Request::Adopt { key, view }) => {
-                    adoption::adopt(key, view, &self.reloader, &self.inbox, &mut caller).await
+                Request::DialBack { proof } => this.dial_back(disk_of(&proof)).await,
+                Request::Inspect => adoption::inspect(&this.config, &this.inbox).await,
+                Request::Adopt { key, view } => {
+                    adoption::adopt(key, view, &this.reloader, &this.inbox, &mut caller).await
                 }
-                Err(_) => Err("unknown request; use the same version of chatty-server".into()),
+                Request::Discover(request) => match this.peers.get() {
+                    Some(watch) => watch.peers.answer(connection, request, |_| watch.state()).await,
+                    None => {
+                        Err("it is a member, but does not run under `chatty-server serve`".into())
+                    }
+                },
             };
-            let reply = outcome.map_or_else(Reply::Error, Reply::Done);
-            // The caller closes the connection once it has the reply.
-            let finish = async { (reply.send(&mut caller).await, connection.closed().await) };
-            let _ = timeout(CALLER_LIMIT, finish).await;
-        }
-        close::close(&connection, DONE, "");
+            (outcome, caller)
+        })
+        .await;
+    }
+
+    /// Answers and follows the peers of `serve`, until the server stops.
+    pub(crate) async fn watch_peers(
+        self,
+        peers: Peers,
+        disk: ServerId,
+        has_met_second_cluster: watch::Sender<bool>,
+    ) {
+        let authority = match self.authority() {
+            Ok(it) => it.fingerprint().to_string(),
+            Err(reason) => return tracing::warn!("no server can join: {reason}"),
+        };
+        let watch = self.peers.get_or_init(|| PeerWatch {
+            peers,
+            authority,
+            disk,
+            inbox: self.inbox.clone(),
+            missing: watch::Sender::default(),
+        });
+        tokio::join!(watch.time_absences(), watch.find_peers(has_met_second_cluster));
     }
 
     async fn join(
@@ -210,6 +236,32 @@ impl Enrolments {
         endpoint.close("done");
         dialled.map(|_| String::new()).map_err(|error| error.to_string())
     }
+}
+
+/// Reads a connection's request, and sends the outcome of `handle`, which also returns the stream.
+pub(crate) async fn respond<F>(
+    connection: &Connection,
+    handle: impl FnOnce(Request, SendStream) -> F,
+) where
+    F: Future<Output = (Result<String, String>, SendStream)>,
+{
+    let read = async {
+        let (send, mut receive) = connection.accept_bi().await.ok()?;
+        Some((send, receive.read_to_end(REQUEST_BYTES).await.ok()?))
+    };
+    if let Ok(Some((caller, request))) = timeout(CALLER_LIMIT, read).await {
+        let (outcome, mut caller) = match serde_json::from_slice(&request) {
+            Ok(request) => handle(request, caller).await,
+            Err(_) => {
+                (Err("unknown request; use the same version of chatty-server".into()), caller)
+            }
+        };
+        let reply = outcome.map_or_else(Reply::Error, Reply::Done);
+        // The caller closes the connection once it has the reply.
+        let finish = async { (reply.send(&mut caller).await, connection.closed().await) };
+        let _ = timeout(CALLER_LIMIT, finish).await;
+    }
+    close::close(connection, DONE, "");
 }
 
 /// Whether host:port resolves to this address.

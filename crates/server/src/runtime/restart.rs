@@ -41,7 +41,7 @@ pub(crate) fn restart(damage: String) -> RunError {
 
 /// Returns the path of this executable. If an upgrade replaced the file, the kernel still provides
 /// the old one.
-fn program(was: io::Result<PathBuf>) -> PathBuf {
+pub(crate) fn program(was: io::Result<PathBuf>) -> PathBuf {
     was.ok().filter(|file| file.exists()).unwrap_or_else(|| "/proc/self/exe".into())
 }
 

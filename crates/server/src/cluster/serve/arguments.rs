@@ -1,0 +1,204 @@
+//! The arguments of `serve`. Each can also be an environment variable: `--web-port` is `CHATTY_WEB_PORT`.
+
+use std::collections::BTreeSet;
+use std::error::Error;
+use std::ffi::OsString;
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use chatty_core::id::Slot;
+use chatty_core::types::secret::Secret;
+use chatty_core::types::setting_kind::parse_switch;
+use clap::{ArgAction, Args, Command};
+
+use super::super::home::Home;
+use super::super::options::ClusterOptions;
+use super::super::{Address, Outcome, install, server_name};
+use crate::enrolment::discovery::Peers;
+use crate::system::files::{self, FileError};
+use crate::system::random;
+
+const PREFIX: &str = "CHATTY_";
+/// It has no flag, because other users can see arguments.
+const SECRET: &str = "CHATTY_SECRET";
+const SECRET_CHARS_MIN: usize = 32;
+/// The variables that are not options of `serve`.
+const OTHER_VARIABLES: [&str; 6] =
+    [SECRET, super::CONTINUED, "CHATTY_MENDED", "CHATTY_PAGE", "CHATTY_CLUSTER", "CHATTY_NICK"];
+
+#[derive(Debug, Args)]
+pub(crate) struct Serve {
+    /// The name or IP address at which clients and other servers reach this one [default port: 7400].
+    #[arg(long, value_name = "HOST[:PORT]")]
+    pub(super) address: Address,
+    /// The addresses of all servers, in the same order on each. The first creates the cluster [default: none].
+    #[arg(long, value_name = "ADDRESSES", value_delimiter = ',')]
+    peers: Vec<Address>,
+    /// The file with the secret that the peers share, of at least 32 characters. CHATTY_SECRET gives it directly.
+    #[arg(long, value_name = "FILE")]
+    secret_file: Option<PathBuf>,
+    /// Create that file with a random secret if it is missing.
+    #[arg(long, requires = "secret_file")]
+    generate_secret: bool,
+    /// With no, never create a cluster or let a peer do so. Use it once the cluster exists.
+    #[arg(long, value_name = "yes|no", default_value = "yes", action = ArgAction::Set, value_parser = switch)]
+    pub(super) create: bool,
+    /// Join again although this server was removed.
+    #[arg(long)]
+    pub(super) rejoin: bool,
+    /// How long a majority must have missed the member at this address before this server replaces it.
+    #[arg(long, value_name = "SECONDS", default_value_t = 120)]
+    pub(super) replace_after: u64,
+    /// This server's name, if it is new [default: s1, s2, … by its position among the peers].
+    #[arg(long, value_parser = server_name)]
+    pub(super) name: Option<Slot>,
+    /// The server's folder [default: as for `new`].
+    #[arg(long)]
+    pub(super) dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) options: ClusterOptions,
+}
+
+fn switch(text: &str) -> Result<bool, &'static str> {
+    parse_switch(text).ok_or("use yes or no")
+}
+
+impl Serve {
+    /// The name that this server would like.
+    pub(super) fn preferred_name(&self) -> Outcome<Slot> {
+        let position =
+            self.peers.iter().position(|it| *it == self.address).unwrap_or(self.peers.len());
+        Ok(self.name.clone().map_or_else(|| server_name(&format!("s{}", position + 1)), Ok)?)
+    }
+
+    /// Checks the options for a new server.
+    pub(super) fn check(&self, home: &Home) -> Outcome {
+        self.address.resolve().map_err(|error| format!("--address: {error}"))?;
+        install::check_settings(
+            home,
+            &self.preferred_name()?,
+            &self.address,
+            self.options.settings(&self.address)?,
+        )
+    }
+
+    /// Checks the list, and reads the secret.
+    pub(super) fn peers(&self) -> Outcome<Peers> {
+        let (address, list) =
+            (self.address.to_string(), Vec::from_iter(self.peers.iter().map(Address::to_string)));
+        if !list.is_empty() && !list.contains(&address) {
+            return Err(format!(
+                "CHATTY_PEERS must list all servers, but lacks this one's CHATTY_ADDRESS, {address}"
+            )
+            .into());
+        }
+        if BTreeSet::from_iter(&list).len() < list.len() {
+            return Err("CHATTY_PEERS lists an address twice".into());
+        }
+        let (source, secret) =
+            match (std::env::var(SECRET).ok().filter(|it| !it.is_empty()), &self.secret_file) {
+                (Some(_), Some(_)) => {
+                    return Err("set either CHATTY_SECRET or CHATTY_SECRET_FILE, not both".into());
+                }
+                (None, Some(file)) => (
+                    "CHATTY_SECRET_FILE",
+                    self.read_secret(file)
+                        .map_err(|error| format!("CHATTY_SECRET_FILE: {error}"))?,
+                ),
+                (None, None) if list.len() <= 1 => {
+                    return Ok(Peers { address, list, secret: None });
+                }
+                (secret, None) => (SECRET, secret.unwrap_or_default()),
+            };
+        if secret.trim().chars().count() < SECRET_CHARS_MIN {
+            return Err(format!("{source}: the peers need a shared secret of at least {SECRET_CHARS_MIN} characters; make one with `openssl rand -hex 32`").into());
+        }
+        Ok(Peers { address, list, secret: Some(Secret::new(secret.trim())) })
+    }
+
+    fn read_secret(&self, file: &Path) -> Outcome<String> {
+        if self.generate_secret && !files::exists(file)? {
+            create_once(file, &random::hex_key()?).map_err(FileError::new(file, "writing"))?;
+        }
+        Ok(files::read(file)?)
+    }
+}
+
+/// Creates a file, unless another server does so first.
+fn create_once(file: &Path, text: &str) -> io::Result<()> {
+    let mut new = tempfile::NamedTempFile::new_in(file.with_file_name("."))?;
+    writeln!(new, "{text}")?;
+    new.as_file().sync_all()?;
+    match new.persist_noclobber(file) {
+        Err(failed) if failed.error.kind() != io::ErrorKind::AlreadyExists => Err(failed.error),
+        _ => files::sync_parent(file),
+    }
+}
+
+/// An option in both of its forms.
+struct Variable {
+    name: String,
+    flag: String,
+    takes_value: bool,
+}
+
+fn variables() -> Vec<Variable> {
+    let command = Serve::augment_args(Command::new("serve"));
+    let variables = command.get_arguments().filter_map(|argument| {
+        let long = argument.get_long()?;
+        Some(Variable {
+            name: format!("{PREFIX}{}", long.to_uppercase().replace('-', "_")),
+            flag: format!("--{long}"),
+            takes_value: argument.get_action().takes_values(),
+        })
+    });
+    variables.collect()
+}
+
+impl Variable {
+    fn is_given_as_flag(&self) -> bool {
+        std::env::args_os().any(|it| it.to_string_lossy().split('=').next() == Some(&self.flag))
+    }
+}
+
+/// The flags for the variables that are set. An empty variable is ignored, and a real flag wins.
+///
+/// # Errors
+/// A variable is unknown, or is not yes or no as it must be.
+pub(crate) fn from_environment() -> Result<Vec<OsString>, String> {
+    let (known, mut flags) = (variables(), Vec::new());
+    for (name, value) in std::env::vars_os() {
+        let (name, value) = (name.to_string_lossy(), value.to_string_lossy());
+        let value = value.trim();
+        match known.iter().find(|it| it.name == name) {
+            Some(variable) if value.is_empty() || variable.is_given_as_flag() => {}
+            Some(Variable { flag, takes_value: true, .. }) => {
+                flags.push(format!("{flag}={value}").into())
+            }
+            Some(Variable { flag, .. }) => flags.extend(
+                switch(value)
+                    .map_err(|advice| format!("{name}: {value:?} is not valid; {advice}"))?
+                    .then(|| flag.into()),
+            ),
+            None if !name.starts_with(PREFIX) || OTHER_VARIABLES.contains(&&*name) => {}
+            None => {
+                let all = Vec::from_iter(known.iter().map(|it| it.name.as_str())).join(", ");
+                return Err(format!("{name} is not a known variable; there are {SECRET}, {all}"));
+            }
+        }
+    }
+    Ok(flags)
+}
+
+/// Rewrites an error so that it names the variables, except for options that were given as flags.
+pub(crate) fn name_variables(error: Box<dyn Error>) -> String {
+    let mut all = variables();
+    all.retain(|it| !it.is_given_as_flag());
+    let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '-';
+    let rename =
+        |piece: &str| match all.iter().find(|it| it.flag == piece.trim_end_matches(is_separator)) {
+            Some(it) => piece.replace(&it.flag, &it.name),
+            None => piece.to_owned(),
+        };
+    error.to_string().split_inclusive(is_separator).map(rename).collect()
+}

@@ -1,0 +1,96 @@
+//! Tells the peers that this server is empty, so that the first of them can create the cluster.
+
+use std::net::SocketAddr;
+use std::sync::{Arc, OnceLock};
+
+use chatty_core::id::{ClusterId, ServerId, Slot};
+use chatty_net::endpoint::is_enrolment;
+use chatty_net::pki::NO_EXPIRY;
+use chatty_net::{Accepted, Authority, Connection, Endpoint, Identity, ServerEndpointConfig};
+use tokio::task::JoinSet;
+
+use super::super::Outcome;
+use crate::enrolment::discovery::{Caller, PeerState, Peers};
+use crate::enrolment::{Request, respond};
+use crate::system::random;
+
+/// The most requests at the same time.
+const CALLERS_MAX: usize = 64;
+
+/// Answers on the server's port until it is dropped.
+pub(super) struct EmptyListener(Endpoint);
+
+struct Responder {
+    peers: Peers,
+    /// The only server whose new cluster this one agrees to, in case two have the first address.
+    founder: OnceLock<String>,
+}
+
+impl EmptyListener {
+    /// Must be called inside a tokio runtime. The certificate is made up, since only the secret counts.
+    pub(super) fn start(listen: SocketAddr, name: Slot, peers: Peers) -> Outcome<Self> {
+        let (cluster, server) =
+            (ClusterId::new(random::uuid_v4()?), ServerId::new(random::uuid_v4()?));
+        let authority = Authority::generate(cluster)?;
+        let credentials = authority
+            .issue_server(&Identity { cluster, slot: name, generation: 0, server }, NO_EXPIRY)?;
+        let endpoint = Endpoint::server(ServerEndpointConfig {
+            listen,
+            credentials,
+            authority_pem: authority.cert_pem().to_owned(),
+            reset_secret: random::bytes()?,
+        })?;
+        tokio::spawn(
+            Arc::new(Responder { peers, founder: OnceLock::new() }).accept(endpoint.clone()),
+        );
+        Ok(Self(endpoint))
+    }
+}
+
+impl Drop for EmptyListener {
+    fn drop(&mut self) {
+        self.0.close("it is joining the cluster");
+    }
+}
+
+impl Responder {
+    async fn accept(self: Arc<Self>, endpoint: Endpoint) {
+        let mut callers = JoinSet::new();
+        while let Some(accepted) = endpoint.accept().await {
+            while callers.try_join_next().is_some() {}
+            if let Accepted::Client { connection } = accepted
+                && is_enrolment(&connection)
+                && callers.len() < CALLERS_MAX
+            {
+                let this = self.clone();
+                callers.spawn(async move { this.serve(&connection).await });
+            }
+        }
+    }
+
+    async fn serve(&self, connection: &Connection) {
+        respond(connection, |request, stream| async move {
+            let Request::Discover(request) = request else {
+                return (Err("this server is not a member yet".into()), stream);
+            };
+            (
+                self.peers.answer(connection, request, |caller| async { self.state(caller) }).await,
+                stream,
+            )
+        })
+        .await;
+    }
+
+    fn state(&self, caller: Caller) -> Result<PeerState, String> {
+        if caller.list != self.peers.list {
+            return Err(format!(
+                "its CHATTY_PEERS is {}; use the same list on all servers",
+                self.peers.list.join(",")
+            ));
+        }
+        if caller.founder.is_some_and(|id| *self.founder.get_or_init(|| id.clone()) != id) {
+            return Err("it waits for another server with this CHATTY_ADDRESS; if that one is gone, restart it".into());
+        }
+        Ok(PeerState::Empty(self.peers.address.clone()))
+    }
+}

@@ -1,0 +1,181 @@
+//! `chatty-server serve`: creates, joins or resumes, and stays in the foreground. `docs/containers.md` has the rules.
+//!
+//! The process executes itself again after setting its folder up, and after leaving the cluster. So each stage starts
+//! from the folder alone, as after a crash.
+
+pub(crate) mod arguments;
+mod decision;
+mod empty;
+mod setup;
+
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
+use std::time::Duration;
+
+use super::home::Home;
+use super::options::ClusterOptions;
+use super::{Outcome, install, join, new, restore};
+use crate::config::{self, Config};
+use crate::enrolment::discovery::Peers;
+use crate::identity::authority;
+use crate::run::{self, RunError};
+use crate::runtime::restart;
+use crate::store::roster_file;
+use crate::system::console::print_err;
+use crate::system::file_owner::as_owner_of;
+use crate::system::files::{self, Readable};
+use crate::system::state_file::StateFile;
+use crate::{control, data_dir, logging};
+use arguments::Serve;
+
+/// The file with the options for the web app that were last applied.
+const HOSTING_FILE: &str = "serve-options.json";
+/// Set in the later stages of a process.
+const CONTINUED: &str = "CHATTY_CONTINUED";
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+
+/// What a server's folder holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Folder {
+    Empty,
+    /// An unfinished join, or a server that another one has replaced at its address.
+    Joining,
+    Member,
+    /// A server that was removed, or that a recovery has left out.
+    Removed,
+}
+
+impl Folder {
+    fn of(home: &Home, address: &str) -> Outcome<Self> {
+        let (file, data) = (home.config_file(), home.data());
+        if restore::marker(home).exists() {
+            return Err(
+                "a restore was interrupted here; run `chatty-server recover --from` again".into()
+            );
+        }
+        if join::pending_disk(home)?.is_some() {
+            return Ok(Self::Joining);
+        }
+        if !files::exists(&file)? {
+            return match data_dir::database(&data).exists() {
+                true => Err(format!(
+                    "{} is missing, but its folder has data; put it back",
+                    file.display()
+                )
+                .into()),
+                false => Ok(Self::Empty),
+            };
+        }
+        let config = match config::load(&file) {
+            // Only the data is lost.
+            Err(_) if data_dir::owner(&data)?.is_none() => return Ok(Self::Joining),
+            loaded => loaded?,
+        };
+        let Some((stored, (_, disk))) =
+            roster_file::read(&config.data)?.zip(data_dir::owner(&config.data)?)
+        else {
+            return Ok(Self::Member);
+        };
+        let roster = &stored.view.roster;
+        Ok(if roster.member(disk).is_none() && roster.id.era != stored.member_era {
+            Self::Removed
+        } else if !authority::was_removed(&config) {
+            Self::Member
+        } else if stored.view.servers().iter().any(|it| it.addr == address) {
+            Self::Joining
+        } else {
+            Self::Removed
+        })
+    }
+}
+
+pub(crate) fn run(serve: Serve) -> Outcome {
+    let home = Home { is_service: false, ..Home::choose(serve.dir.as_deref())? };
+    let mut folder = Folder::of(&home, &serve.address.to_string())?;
+    if folder == Folder::Empty {
+        serve.check(&home).map_err(arguments::name_variables)?;
+    }
+    let peers = serve.peers()?;
+    // Otherwise `remove` would not last.
+    if folder == Folder::Removed && serve.rejoin && std::env::var_os(CONTINUED).is_none() {
+        folder = Folder::Joining;
+    }
+    if folder == Folder::Member {
+        resume(&serve, &home, peers.clone())?;
+        if Folder::of(&home, &peers.address)? == Folder::Member {
+            return Ok(());
+        }
+    } else {
+        setup::run(&serve, &home, &peers, folder)?;
+    }
+    let mut next = Command::new(restart::program(std::env::current_exe()));
+    Err(next.args(std::env::args_os().skip(1)).env(CONTINUED, "yes").exec().into())
+}
+
+fn resume(serve: &Serve, home: &Home, peers: Peers) -> Outcome {
+    let file = home.config_file();
+    apply_options(serve, home, &config::load(&file)?).map_err(arguments::name_variables)?;
+    if peers.list.first().is_none_or(|first| *first == peers.address) {
+        let config = config::load(&file)?;
+        std::thread::spawn(move || log_links(&config));
+    }
+    match run::with_peers(&file, Some(peers)) {
+        Ok(()) | Err(RunError::Excluded) => Ok(()),
+        Err(RunError::Damaged(reason)) => Err(restart::restart(reason).into()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Applies the options for this machine if they have changed, and points out those that no longer apply.
+fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
+    data_dir::check_free(&config.data)?;
+    let (options, address) = (&serve.options, &serve.address);
+    if address.to_string() != config.address() {
+        address.resolve().map_err(|error| format!("--address: {error}"))?;
+        if address.port != config.listen.port() {
+            return Err(format!(
+                "--address: this server listens on {}; keep that port, or change `listen` in {}",
+                config.listen,
+                config.file.display()
+            )
+            .into());
+        }
+    }
+    let public = roster_file::read(&config.data)?.and_then(|it| it.view.roster.public_name.clone());
+    let allows_guests = config.guests == config::GuestPolicy::Allowed;
+    let ignored = [
+        ("CHATTY_PUBLIC", "public_name", options.public.is_some() && options.public != public),
+        (
+            "CHATTY_GUESTS",
+            "guests",
+            options.guests.as_ref().is_some_and(|it| (it == "yes") != allows_guests),
+        ),
+    ];
+    for (variable, key, _) in ignored.into_iter().filter(|(.., differs)| *differs) {
+        print_err(format!(
+            "warning: {variable} only applies to a new cluster; use `chatty-server config set {key}`"
+        ));
+    }
+    let applied: Option<ClusterOptions> = StateFile::open(&config.data, HOSTING_FILE).1.flatten();
+    if applied != options.hosting() {
+        let hosting =
+            ClusterOptions { public: public.clone(), ..options.clone() }.settings(address)?;
+        install::change_hosting(home, config, hosting, public.as_ref(), address)?;
+        let text = serde_json::to_string(&options.hosting())?;
+        as_owner_of(&config.data, || {
+            files::write(&config.data.join(HOSTING_FILE), &text, Readable::ByOwner)
+        })?;
+    }
+    Ok(())
+}
+
+/// Logs the links for users once the server has caught up, and so knows whether there is an owner.
+fn log_links(config: &Config) {
+    while control::ready(config).is_err() {
+        std::thread::sleep(RETRY_INTERVAL);
+    }
+    match new::user_links(config) {
+        Ok(links) => logging::announce(links),
+        Err(error) => tracing::warn!("cannot show the links: {error}"),
+    }
+}
