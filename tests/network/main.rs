@@ -8,6 +8,7 @@ use std::process::{Command, Stdio};
 
 use chatty_tests::{CodeBlock, code_blocks, programs, repository};
 
+mod containers;
 mod failover;
 mod https;
 mod membership;

@@ -1,5 +1,6 @@
 //! Documentation, packaging and compatibility with earlier releases.
 
+mod arm64;
 mod compatibility;
 mod docs;
 mod package;

@@ -140,7 +140,7 @@ pub(crate) fn erasure_query(
 
 impl FeatureHandler for ListClusterSettings {
     fn cost(&self) -> u64 {
-        cost::PAGE
+        cost::READ
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {

@@ -1,0 +1,54 @@
+//! The ARM64 packages, with the processor of a Raspberry Pi 3 emulated by qemu-user.
+
+mod long {
+    use std::fs;
+    use std::process::Command;
+
+    use chatty_tests::{LONG, ReleaseFixture, TestCluster, random_file, run_script, system, texts};
+
+    /// Unpacks the image, and writes a `chatty-server` that runs its program with its own libraries.
+    const UNPACK: &str = r#"
+(cd "${1%/*}" && sha256sum --check SHA256SUMS)
+tar -xf "$1"
+grep -q '"architecture":"arm64"' ./*.json
+mkdir root && tar -xf ./*.tar -C root
+dpkg-deb --extract "${1%/*}"/*_arm64.deb deb
+cmp {deb,root}/usr/bin/chatty-server
+printf '#!/bin/sh\nexec qemu-aarch64 -cpu cortex-a53 -L %s/root %s/root/usr/bin/chatty-server "$@"\n' "$PWD" "$PWD" >chatty-server
+chmod +x chatty-server
+"#;
+
+    #[test]
+    fn server_opens_released_data_and_serves_beside_two_others() {
+        let packages = String::from_utf8(run_script("package", &["arm64"]).stdout).unwrap();
+        let image = packages.lines().find(|it| it.contains("-image-")).unwrap();
+        let scratch = TestCluster::down(1);
+        let arm = scratch.folder().join("arm");
+        fs::create_dir(&arm).unwrap();
+        system::succeed(Command::new("bash").args(["-ec", UNPACK, "-", image]).current_dir(&arm))
+            .unwrap();
+        for sample in [
+            chatty_tests::Release::ALL[0].data(),
+            ReleaseFixture::SecondReleaseFormat3,
+            ReleaseFixture::ThirdReleaseFormat4,
+            ReleaseFixture::ThirdReleaseRoster,
+        ] {
+            let cluster = TestCluster::from_fixture(sample);
+            let mut emulated = cluster.server("s1").with(&arm).started(&[]);
+            emulated.wait_until_listening(LONG).unwrap();
+            cluster.wait_state("s1", "ready");
+            cluster.assert_recorded_queries(sample, "s1");
+
+            let _others = ["s2", "s3"].map(|name| cluster.server(name).started(&[]));
+            cluster.wait_linked();
+            let [on_arm, on_other] = ["s1", "s2"].map(|name| cluster.user("ann").on(name));
+            let sent = on_arm.send("mixed", "from a raspberry");
+            assert_eq!([&sent["server"], &sent["level"]], ["s1", "replicated"]);
+            let file = random_file(cluster.folder(), "photo", 600_000);
+            on_arm.assert_downloads("mixed", &on_other.upload("mixed", &file), &file);
+            assert_eq!(texts(&on_arm.ok(&["search", "raspberry"])), ["from a raspberry"]);
+            assert_eq!(cluster.converged_history("mixed").len(), 2);
+            emulated.stop().unwrap();
+        }
+    }
+}
