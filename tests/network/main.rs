@@ -13,6 +13,7 @@ mod failover;
 mod https;
 mod membership;
 mod page;
+mod public_name;
 mod systemd;
 mod webhooks;
 

@@ -3,6 +3,7 @@
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
 use chatty_core::chat::features::account::login::{LoggedIn, Login};
+use chatty_core::chat::features::admin::cluster_settings::SetClusterSetting;
 use chatty_core::chat::features::admin::owner::ClaimOwnership;
 use chatty_core::chat::features::admin::suspend::{Suspend, Term};
 use chatty_core::chat::features::invite::{InvitationIs, Invite, UseInvitation};
@@ -225,4 +226,29 @@ impl ScenarioContext<'_> {
         }
         Ok(())
     }
+}
+
+/// The owner requires invitations while a server is isolated. It refuses guests once it has caught up, and after a crash.
+pub(super) fn the_chat_is_closed_while_a_server_is_isolated(
+    context: &mut ScenarioContext<'_>,
+) -> ScenarioResult {
+    let [a, b] = context.servers()?;
+    let owner = context.guest(a)?;
+    context.claim_ownership(&owner)?;
+    let set = |value: &str| SetClusterSetting::new("guests".into(), Some(value.into()), false);
+    context.cut_off(b);
+    let closed = context.perform(owner.id, &set("no"))?;
+    context.heal();
+    context.wait_for_events(b, closed)?;
+    for _ in 0..2 {
+        let guest = context.connect(b);
+        context.attach(guest, None, &[]);
+        if context.attach_result(guest)?.is_ok() {
+            return Err(context.violation("a guest joined a closed chat".into()));
+        }
+        context.kill(b);
+        context.start(b);
+        context.wait_for_all_links(b)?;
+    }
+    context.perform(owner.id, &set("yes")).map(drop)
 }

@@ -48,6 +48,10 @@ pub const SCRIPTS: &[Script] = &[
         .with(|swarm| swarm.limits.tail_events = 1),
     script("account-erased", servers::an_account_is_erased_across_a_partition),
     script("deletion-on-lost-disk", clients::the_only_disk_with_a_deletion_is_lost),
+    script(
+        "closed-while-isolated",
+        super::admission::the_chat_is_closed_while_a_server_is_isolated,
+    ),
     script("annotation-first", servers::annotations_arrive_before_their_message),
     script("reaction-storm", clients::clients_fail_over_during_a_reaction_storm),
     script("gap-over-edit", clients::slow_clients_miss_an_edit)

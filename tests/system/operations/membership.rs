@@ -322,3 +322,20 @@ fn wrong_addresses_and_names_change_nothing_and_removal_reports_on_the_keys() {
     cluster.wait_for_exit(2);
     refused(cluster.run(2, &["status"]), "has deleted its keys");
 }
+
+#[test]
+fn one_option_sets_servers_up_behind_a_proxy() {
+    let cluster = Cluster::of(1, &["--proxy", "127.0.0.1", "--public", "localhost"]);
+    assert!(cluster.links.contains("https://localhost/#own/"), "{}", cluster.links);
+    ok(cluster.join(
+        2,
+        &cluster.links,
+        &["--proxy", "127.0.0.1", "--web-address", "https://s2.example.org"],
+    ));
+    let (_, json) = http_get(cluster.test.base_port() + 1, "/cluster.json", &[]).unwrap();
+    assert!(
+        json.contains(r#"["https://s2.example.org","https://localhost"]"#)
+            && json.contains(r#""guests":"no""#),
+        "{json}"
+    );
+}

@@ -333,3 +333,20 @@ impl StoredRoster {
         Self { key, member_era: view.roster.id.era, view, vote: Vote::default() }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn restore_outranks_the_eras_that_its_backup_does_not_know() {
+        let (backup, now_ms) = (Era::default(), 1_800_000_000_000);
+        let first = backup.restored(now_ms, 1);
+        let recovered = Era { counter: first.counter + 1, id: 2 };
+        assert!(
+            backup.restored(now_ms + 60_000, 3).first_generation()
+                > recovered.first_generation() + 1000
+        );
+        assert_eq!([backup, first].map(Era::restored_ms), [None, Some(now_ms + 1000)]);
+    }
+}

@@ -32,7 +32,7 @@ pub(crate) struct ClusterOptions {
     #[arg(long, value_name = "FILE", requires = "acme_directory")]
     pub(crate) acme_authority: Option<PathBuf>,
     /// A contact address for the ACME authority.
-    #[arg(long, value_name = "ADDRESS", requires = "acme")]
+    #[arg(long, value_name = "ADDRESS", requires = "acme", value_parser = email)]
     pub(crate) acme_email: Option<String>,
     /// The web app's TCP port on all servers [default: 443, or 8443 if that is not available].
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
@@ -53,6 +53,10 @@ pub(crate) struct ProxyOptions {
     /// The address at which browsers open that proxy [default: `https://` and the public name, or else this server's].
     #[arg(long, value_name = "URL", requires = "proxy", value_parser = parse_origin)]
     web_address: Option<String>,
+}
+
+fn email(text: &str) -> Result<String, &'static str> {
+    text.contains('@').then(|| text.to_owned()).ok_or("use an email address")
 }
 
 fn proxy(text: &str) -> Result<String, String> {

@@ -9,3 +9,4 @@ mod identities;
 pub(crate) mod owner;
 pub(crate) mod revocation;
 pub(crate) mod suspension;
+mod cluster_settings;
