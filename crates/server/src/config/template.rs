@@ -86,6 +86,7 @@ fn render(name: &Slot, listen: SocketAddr, keys: &str, sections: &Sections) -> S
     format!(
         r#"# Configuration of a chatty server. Check changes with: chatty-server check --config FILE
 # Relative paths are relative to this file's folder. Commented-out keys show their defaults.
+# A cluster setting (chatty-server config list) overrides the same key here.
 
 # This server's name in the cluster.
 name = "{name}"
