@@ -9,14 +9,21 @@ use super::settings::config;
 
 #[test]
 fn restore_keeps_logins_and_stops_servers_of_eras_that_the_backup_does_not_know() {
-    let cluster = TestCluster::up(3);
+    let cluster = TestCluster::stopped(3);
+    for (server, days) in [("s1", 7), ("s2", 90), ("s3", 30)] {
+        cluster.server(server).edit_config("# days = 0", &format!("days = {days}")).unwrap();
+    }
+    cluster.start_all();
     let [ann, bob] = ["ann", "bob"].map(|nick| cluster.user(nick).on("s1"));
     for user in [&ann, &bob] {
         assert!(user.run_with_input(&["register"], b"correct horse").status.success());
     }
     ann.send("lobby", "before");
     let s1 = cluster.server("s1");
-    s1.edit_config("# days = 0", "days = 90").unwrap();
+    eventually("s1 has stored the retention of the others", LONG, || {
+        let stored = fs::read_to_string(s1.data().join("peer-retention.json")).unwrap_or_default();
+        (stored.contains("s2") && stored.contains("s3")).then_some(()).ok_or(stored)
+    });
     let run = |words: &[&str]| system::output(&mut s1.command(words));
     let [plain, backup] =
         ["plain", "backup"].map(|it| cluster.folder().join(it).display().to_string());

@@ -79,12 +79,21 @@ impl Node {
 
     /// The most lenient retention in any member's file. A member whose file is unknown keeps everything.
     pub(crate) fn configured_retention(&self) -> Retention {
-        let laxer = |a: u64, b: u64| if a == 0 || b == 0 { 0 } else { a.max(b) };
         let others = self.members().others().filter(|_| !bug!(OwnRetentionDecides));
         others.fold(self.config.retention, |all, server| {
-            let Retention { age_ms, messages } =
-                self.settings.peers.get(&server.name).copied().unwrap_or_default().retention;
-            Retention { age_ms: laxer(all.age_ms, age_ms), messages: laxer(all.messages, messages) }
+            most_lenient(
+                all,
+                self.settings.peers.get(&server.name).copied().unwrap_or_default().retention,
+            )
         })
+    }
+}
+
+/// The retention that erases only what both would, by each of its limits.
+pub fn most_lenient(one: Retention, other: Retention) -> Retention {
+    let laxer = |a: u64, b: u64| if a == 0 || b == 0 { 0 } else { a.max(b) };
+    Retention {
+        age_ms: laxer(one.age_ms, other.age_ms),
+        messages: laxer(one.messages, other.messages),
     }
 }

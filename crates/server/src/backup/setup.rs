@@ -11,9 +11,11 @@ use super::BackupError;
 use crate::config::Config;
 use crate::enrolment::settings::Settings;
 use crate::identity::authority;
+use crate::links::peer_retention;
 use crate::store::roster_file;
 use crate::system::files;
 
+const DAY_MS: u64 = 86_400_000;
 /// The private root and the certificates for browsers, in the data folder.
 pub(crate) const WEB_KEY_FILES: [&str; 4] = [
     "web-root.key",
@@ -44,10 +46,24 @@ pub(crate) struct Keys {
 impl Setup {
     pub(crate) fn of(config: &Config, with_keys: bool) -> Result<Self, BackupError> {
         let view = roster_file::read(&config.data)?.map(|it| it.view);
+        let servers = view.as_ref().map_or_else(|| config.servers.clone(), ClusterView::servers);
+        let mut settings =
+            Settings::of(config).map_err(|error| BackupError::Unfinished(error.to_string()))?;
+        // A restored server is alone, so a stricter value in this file would erase what the cluster kept.
+        let retention = peer_retention::in_effect(config, &servers);
+        for (key, limit) in [("days", retention.age_ms / DAY_MS), ("messages", retention.messages)]
+        {
+            settings.retention.remove(key);
+            settings.retention.extend(
+                i64::try_from(limit)
+                    .ok()
+                    .filter(|it| *it > 0)
+                    .map(|it| (key.to_owned(), it.into())),
+            );
+        }
         Ok(Self {
-            settings: Settings::of(config)
-                .map_err(|error| BackupError::Unfinished(error.to_string()))?,
-            servers: view.as_ref().map_or_else(|| config.servers.clone(), ClusterView::servers),
+            settings,
+            servers,
             keys: with_keys
                 .then(|| view.as_ref().map_or(Err(BackupError::NoKeys), |_| Keys::of(config)))
                 .transpose()?,

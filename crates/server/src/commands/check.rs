@@ -4,10 +4,11 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::SystemTime;
 
+use chatty_core::node::setting_table::GUESTS;
 use chatty_net::endpoint::{BindError, can_reach};
 use chatty_net::{CredentialsError, Endpoint, ServerEndpointConfig, check_validity};
 
-use crate::config::{self, Config, ConfigError, GuestPolicy, GuestRules};
+use crate::config::{self, Config, ConfigError, GuestPolicy, GuestRule, GuestRules};
 use crate::control;
 use crate::data_dir::{self, DataDirError};
 use crate::gateway::web;
@@ -96,7 +97,7 @@ pub fn web_problems(config: &Config) -> Vec<String> {
 pub fn irc_problems(config: &Config) -> Vec<String> {
     let Some(irc) = &config.irc else { return Vec::new() };
     let mut problems = listen_problems(config, &irc.listen);
-    if GuestRules::of(config).irc.policy(&stored_settings::read(config)) == GuestPolicy::Refused {
+    if is_closed_by_file(config, GuestRules::of(config).irc) {
         let reason = "only people with a password can connect; set guests = \"yes\" in [irc] to let anyone connect";
         problems.push(reason.to_owned());
     }
@@ -123,12 +124,17 @@ fn root_notice(config: &Config) -> Option<String> {
 /// Returns a notice if the web app refuses guests, which is the default when it is publicly
 /// reachable.
 fn guest_notice(config: &Config) -> Option<String> {
-    let is_closed = !config.web.listen.is_empty()
-        && GuestRules::of(config).web.policy(&stored_settings::read(config))
-            == GuestPolicy::Refused;
+    let is_closed =
+        !config.web.listen.is_empty() && is_closed_by_file(config, GuestRules::of(config).web);
     let reason = "only people with an account or an invitation can join; set guests = \"yes\" in [web] to let \
      anyone join";
     is_closed.then(|| reason.to_owned())
+}
+
+/// Whether a listener refuses guests although the cluster setting does not say so.
+fn is_closed_by_file(config: &Config, rule: GuestRule) -> bool {
+    let stored = stored_settings::read(config);
+    stored.switch(GUESTS) != Some(false) && rule.policy(&stored) == GuestPolicy::Refused
 }
 
 /// Checks that the server listens in the address family that the others dial. A start skips this

@@ -7,9 +7,11 @@ use std::time::Duration;
 
 use chatty_core::event::Retention;
 use chatty_core::id::Slot;
-use chatty_core::node::settings::Settings;
+use chatty_core::node::settings::{Settings, most_lenient};
 use chatty_core::replica::Replica;
+use chatty_core::session::ServerAddr;
 
+use crate::config::Config;
 use crate::runtime::inbox::InboxSender;
 use crate::system::state_file::StateFile;
 
@@ -44,4 +46,13 @@ pub(crate) fn restore(
 fn limits(replica: &Replica) -> Limits {
     let all = replica.peer_settings().iter().map(|(server, it)| (server.clone(), it.retention));
     all.filter(|(_, retention)| !retention.is_for_ever()).collect()
+}
+
+/// The retention that follows from the files of all these servers.
+pub(crate) fn in_effect(config: &Config, servers: &[ServerAddr]) -> Retention {
+    let limits: Limits = StateFile::open(&config.data, FILE).1.unwrap_or_default();
+    let others = servers.iter().filter(|it| it.name != config.name);
+    others
+        .map(|it| limits.get(&it.name).copied().unwrap_or_default())
+        .fold(config.retention, most_lenient)
 }
