@@ -92,7 +92,7 @@ podman exec chatty_chatty_1 chatty-server config set backup.folder /backups
 eventually has_logged chatty 'saved .* in /backups/'
 podman exec chatty_chatty_1 chatty-server backup --with-keys --out - >backup
 compose down -v
-compose run --rm -T chatty recover --no-start --from - <backup
+compose run --rm --no-deps -T chatty recover --no-start --from - <backup
 shared="CHATTY_PEERS=10.0.0.9,10.0.0.1,10.0.0.2 CHATTY_SECRET=$(openssl rand -hex 32) CHATTY_CREATE=no"
 tr ' ' '\n' <<<"$shared" >>.env
 compose up -d

@@ -203,3 +203,18 @@ async fn server_retries_when_asked_follows_no_redirect_and_can_omit_the_text() {
     let log = test.servers[0].log();
     assert!(log.contains("could not send a push notification") && !log.contains("/bob"), "{log}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn cluster_settings_change_pushes_without_a_restart() {
+    let Some(test) = PushTest::start(1, "") else { return };
+    let (ann, bob) = (test.user("ann", &[]).await, test.user("bob", &["/accept/bob"]).await);
+    let turn_off = |key| {
+        chatty_tests::system::succeed(&mut test.servers[0].command(&["config", "set", key, "no"]))
+            .unwrap()
+    };
+    turn_off("push.include_text");
+    ann.dm("bob", "a secret").await.unwrap();
+    assert_eq!(test.wait_for("/accept/bob", 1)["payload"]["body"], "New message");
+    turn_off("push.enabled");
+    bob.subscribe_push(test.subscription("/accept/other")).await.unwrap_err();
+}
