@@ -15,7 +15,7 @@ import { createServer } from "node:http";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { chromium, firefox } from "playwright-core";
+import { chromium } from "playwright-core";
 
 /** How long to wait for an element. It is generous for busy machines; passing tests wait far less. */
 const WAIT_MS = 60_000;
@@ -38,6 +38,8 @@ if (trust) args.push(`--ignore-certificate-errors-spki-list=${trust}`);
 // Use Firefox instead, with this profile for all users.
 const { CHATTY_FIREFOX_PROFILE: firefox_profile } = process.env;
 const path_of = (program) => execFileSync("which", [program], { encoding: "utf8" }).trim();
+// Newer versions of Playwright send commands that Firefox ESR lacks.
+const { firefox } = firefox_profile ? await import("playwright-firefox-esr") : {};
 const browser = firefox_profile
   ? await firefox.launchPersistentContext(firefox_profile, {
       channel: "moz-firefox",
