@@ -177,14 +177,18 @@ impl FeatureHandler for SetClusterSetting {
         context.require_owner()?;
         let invalid = |reason| (Why::Invalid, reason);
         let setting = Setting::named(&self.key).map_err(invalid)?;
-        if setting.label.is_none() {
+        let Some(label) = setting.label else {
             return Err((
                 Why::Forbidden,
                 format!("only an operator can set {}, with `chatty-server config`", setting.key),
             ));
-        }
-        let value =
-            self.value.as_deref().map(|it| setting.parse(it)).transpose().map_err(invalid)?;
+        };
+        let value = self
+            .value
+            .as_deref()
+            .map(|it| setting.parse(it))
+            .transpose()
+            .map_err(|reason| invalid(reason.replacen(setting.key, label, 1)))?;
         if !self.is_confirmed
             && let Some(query) = erasure_query(
                 context.chat,
