@@ -348,6 +348,22 @@ scenario_format_4() {
   stop_all
 }
 
+# What format 5 added: cluster settings, and backups with the configuration.
+scenario_format_5() {
+  as ann send lobby 'Members only from now on.' >/dev/null
+  wait_converged
+  server config set guests no --dir cluster
+  server config set limits.rooms 1 --dir cluster
+  wait_converged
+  server backup --config cluster/servers/s1/server.toml --out backup
+  {
+    query ann history lobby
+    refused 'guests are not allowed' eve rooms
+    refused 'limit' ann join tea
+  } >"$work/queries.jsonl"
+  stop_all
+}
+
 # A small cluster with a roster. Its users have passwords, so that their names never expire.
 scenario_roster() {
   at=(--server s1)

@@ -84,6 +84,8 @@ pub enum ReleaseFixture {
     SecondReleaseFormat3,
     /// What format 4 added, written when that format was introduced.
     Format4,
+    /// What format 5 added, written when that format was introduced.
+    Format5,
     /// The same as [`Self::Release`], written by 0.2.0.
     ThirdRelease,
     /// What format 3 added, written by 0.2.0.
@@ -103,6 +105,7 @@ impl ReleaseFixture {
             Self::Format3 => "format-3",
             Self::SecondReleaseFormat3 => "bc1c0b14/format-3",
             Self::Format4 => "format-4",
+            Self::Format5 => "format-5",
             Self::ThirdRelease => "6059e71f/data",
             Self::ThirdReleaseFormat3 => "6059e71f/format-3",
             Self::ThirdReleaseFormat4 => "6059e71f/format-4",

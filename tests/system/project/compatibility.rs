@@ -83,6 +83,14 @@ fn format_4_data_from_third_release_opens_complete() {
 }
 
 #[test]
+fn format_5_data_opens_complete() {
+    let cluster = TestCluster::from_fixture(ReleaseFixture::Format5);
+    cluster.ok(&["start", "s2"]);
+    cluster.assert_recorded_queries(ReleaseFixture::Format5, "s2");
+    assert_backup_restores(ReleaseFixture::Format5);
+}
+
+#[test]
 fn recorded_invitations_stay_revoked_until_they_expire() {
     for sample in [ReleaseFixture::Format4, ReleaseFixture::ThirdReleaseFormat4] {
         let cluster = TestCluster::from_fixture(sample);
