@@ -27,6 +27,20 @@ for i in 2 3; do on $i chatty-server join <links; done
 eventually serial 1 s1.example.org
 "#;
 
+/// Each machine has nginx, configured as in the manual, for both of its names.
+const PROXY: &str = r#"
+request='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2'
+$request -subj /CN=root -keyout root.key -out root.pem
+$request -subj /CN=chat -CA root.pem -CAkey root.key -addext 'subjectAltName=DNS:*.example.org' \
+  -addext basicConstraints=CA:FALSE -keyout proxy.key -out proxy.pem
+sed -n '/^```.*file=nginx.conf/,/^```$/{/^```/!p}' "${driver%/*}/../../docs/web-hosting.md" >nginx.conf
+echo 'user root; events {} http { access_log off; server { listen 443 ssl; ssl_certificate proxy.pem;
+  ssl_certificate_key proxy.key; include nginx.conf; } }' >whole.conf
+for i in 1 2 3; do ip netns exec 10.0.0.$i nginx -c "$PWD/whole.conf" -e "$PWD/nginx.log" -g "pid $PWD/nginx$i.pid;"; done
+on 1 chatty-server new s1.example.org --public chat.example.org --guests yes --proxy 127.0.0.1 >links
+for i in 2 3; do on $i chatty-server join --address s$i.example.org --proxy 127.0.0.1 <links; done
+"#;
+
 const TRUST: &str = r#"
 resolve chat.example.org '"10.0.0.1","10.0.0.2","10.0.0.3"'
 trust_root
@@ -99,14 +113,17 @@ mod long {
         #[test]
         fn chromium_fails_over_within_3_seconds() {
             assert_eq!(
-                [ACME, PRIVATE].map(|setup| fail_over("chromium", setup) <= 3000),
-                [true; 2]
+                [ACME, PRIVATE, PROXY].map(|setup| fail_over("chromium", setup) <= 3000),
+                [true; 3]
             );
         }
 
         #[test]
         fn firefox_fails_over_within_3_seconds() {
-            assert_eq!([ACME, PRIVATE].map(|setup| fail_over("firefox", setup) <= 3000), [true; 2]);
+            assert_eq!(
+                [ACME, PRIVATE, PROXY].map(|setup| fail_over("firefox", setup) <= 3000),
+                [true; 3]
+            );
         }
     }
 }

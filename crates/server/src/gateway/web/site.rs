@@ -187,7 +187,11 @@ fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
         Some(Https::Acme(_)) => public_name(cluster).is_some() && is_public_host(host),
         Some(Https::Private) => public_name(cluster).is_some(),
         None => {
-            web.certificate.is_some() && host.trim_matches(['[', ']']).parse::<IpAddr>().is_err()
+            let has_proxy = !web.trusted_proxies.is_empty()
+                && web.address.is_none()
+                && public_name(cluster).is_some();
+            (web.certificate.is_some() || has_proxy)
+                && host.trim_matches(['[', ']']).parse::<IpAddr>().is_err()
         }
     };
     let (origin, direct) = (own_origin(config, cluster)?, https_origin(web, host));
@@ -375,5 +379,22 @@ pub(super) mod tests {
         view.addresses.insert(ServerId::new(1), Address { version: 1, addr });
         let site = site(view, |n| format!("https://10.0.0.{n}"));
         assert_eq!(site.pages, ["https://[fd00::1]:8443"]);
+    }
+
+    #[test]
+    fn a_named_server_behind_a_proxy_has_a_direct_origin() {
+        let config =
+            config("10.0.0.1:7400", "listen = '127.0.0.1:7400'\ntrusted_proxies = '127.0.0.1'");
+        let mut view = view(&[(1, Stage::Full)], Some("chat.example.org"));
+        view.addresses
+            .insert(ServerId::new(1), Address { version: 1, addr: "s1.example.org:7400".into() });
+        let members = Members::of(config.name.clone(), &view);
+        let signed = SignedRoster::new(&RosterKey::derive(b""), ServerId::new(1), view, true);
+        let site =
+            Site::new(&config, &state(members, Some(signed)), &KnownOrigins::default(), None);
+        assert_eq!(
+            [site.origin, site.direct].map(Option::unwrap),
+            ["https://chat.example.org", "https://s1.example.org"]
+        );
     }
 }
