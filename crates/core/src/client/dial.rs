@@ -53,6 +53,8 @@ struct KnownServer {
     read_only_until: Time,
     /// Until when the client will not leave another server for this one.
     unreliable_until: Time,
+    /// Whether the address has led to different servers.
+    is_shared: bool,
     /// The list's order: lower is dialled first.
     rank: u64,
 }
@@ -114,6 +116,7 @@ impl Dialer {
             step: self.timing.backoff_min,
             attach: self.timing.attach,
             untrusted: false,
+            is_shared: false,
             failure: 0,
             read_only_until: Time::default(),
             unreliable_until: Time::default(),
@@ -266,6 +269,9 @@ impl Dialer {
                 (known.step, known.attach) = (self.timing.backoff_min, self.timing.attach);
             }
         }
+        for known in self.known.iter_mut().filter(|it| it.is_shared && it.addr == addr) {
+            known.step = known.step.min(self.timing.backoff_min * 2);
+        }
         self.back_off(now, addr, rng);
     }
 
@@ -294,7 +300,8 @@ impl Dialer {
         account: AccountId,
     ) {
         if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
-            known.name = Some(server.clone());
+            // A name that servers share is not to blame for those that it led to before.
+            known.is_shared |= known.name.replace(server.clone()).is_some_and(|old| old != *server);
             known.retry_at = Time::default();
             known.attach = self.timing.attach;
         }
@@ -533,5 +540,17 @@ mod tests {
         assert_eq!(dialer.refused(now, "gate:1"), None, "no other one may take it");
         dialer.failed(now, "gate:1", &mut rng);
         assert_eq!(dialer.next(now), None, "it fails under both");
+    }
+
+    #[test]
+    fn shared_name_is_dialled_promptly_after_many_short_sessions() {
+        let (mut rng, now) = (Rng::new(1), Time::default());
+        let mut dialer =
+            Dialer::new(&Config { seeds: vec!["all:1".into()], ..Config::default() }, &mut rng);
+        for n in 1..10 {
+            dialer.welcome("all:1", &crate::kit::slot(n), &[], AccountId::new(1));
+            dialer.left(now, "all:1", true, &mut rng);
+            assert!(dialer.next_at() <= Some(now + Duration::from_millis(200)));
+        }
     }
 }

@@ -75,7 +75,7 @@ export class Session {
   #was_connected = false;
   /** Whether the servers share a name, through which new ones can usually be reached without a reload. */
   #shares_name = false;
-  /** Runs from the first attempt to connect until one succeeds. */
+  /** Runs from the first attempt to connect to this tab's origin until any attempt succeeds. */
   #reload_timer: ReturnType<typeof setTimeout> | undefined;
   #sign_in: SignIn = {};
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -309,7 +309,7 @@ export class Session {
         guests,
       } = (await response.json()) as { pages: string[]; direct?: string[]; guests?: string };
       const pages = [...origins, ...direct];
-      this.#shares_name = direct.length > 0;
+      this.#shares_name ||= direct.length > 0;
       if (from === this.#env.origin) this.#allows_guests = guests !== "no";
       this.#store?.save_pages(pages);
       return pages;
@@ -373,7 +373,7 @@ export class Session {
     switch (step[0]) {
       case "dial":
         this.#connections.dial(step[1], step[2]);
-        if (this.#new_pages !== undefined)
+        if (this.#new_pages !== undefined && step[2] === this.#env.origin)
           this.#reload_timer ??= setTimeout(() => void this.#reload_for_new_pages(), RELOAD_MS);
         break;
       case "send":
