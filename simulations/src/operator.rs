@@ -16,6 +16,7 @@ use chatty_core::time::Time;
 use chatty_core::types::roster::{
     ClusterView, JoinTicket, Member, Roster, RosterKey, Stage, StoredRoster,
 };
+use chatty_core::types::site::Site;
 use chatty_core::wire::frame::SERVER_MINOR;
 
 use crate::environment::randomness::RandomStream;
@@ -78,7 +79,7 @@ impl World {
         for n in founding.founders..self.swarm.servers {
             self.servers[n].leave(self.randomness.of(RandomStream::Server(n)));
         }
-        self.record_voters((0, 0), 0, (0..founding.founders).collect());
+        self.record_voters((0, 0), 0, (0..self.site().unwrap_or(founding.founders)).collect());
         if founding.has_roster {
             self.plan_adoption(|_| Duration::ZERO);
             for server in &mut self.servers[..founding.founders] {
@@ -105,7 +106,11 @@ impl World {
             stage: Stage::Full,
             first_address: server.addr(),
         };
-        let view = ClusterView::of(Roster::first(self.insiders().map(member).collect(), None));
+        let mut view = ClusterView::of(Roster::first(self.insiders().map(member).collect(), None));
+        if let Some(server) = self.site().map(|n| &self.servers[n]) {
+            Arc::make_mut(&mut view.roster).voters.remove(&server.slot);
+            view.set_site(server.id, Some(&Site { name: server.slot.clone(), is_voter: false }), 0);
+        }
         self.operator.first = Some(Arc::new(StoredRoster::new(RosterKey::derive(b"key"), view)));
         self.operator.adoptions =
             (0..self.swarm.founders()).map(|n| (n, self.time + delay(n))).collect();

@@ -79,9 +79,14 @@ pub struct Driver<M = Client> {
     started: Instant,
     /// The timer of [`Self::wait`], which is cheaper to postpone than to create for each message.
     timer: Option<Pin<Box<Sleep>>>,
-    /// Dials in progress. They are not polled while there is a connection.
+    /// Dials in progress. While there is a connection, only later ones are polled, which look for a nearer server.
     dials: Vec<(Conn, String, Dial)>,
     link: Option<Box<ServerConnection>>,
+    /// The last dial that began without a connection.
+    last_unconnected_dial: u64,
+    /// A connection to a nearer server and its address, until the state machine has left the current one.
+    nearer: Option<(Box<ServerConnection>, String)>,
+    allows_background: bool,
     /// How long to wait for QUIC before also trying TCP.
     head_start: Duration,
     quic_upgrade: QuicUpgrade,
@@ -195,6 +200,9 @@ impl<M: Machine> Driver<M> {
             timer: None,
             dials: Vec::new(),
             link: None,
+            last_unconnected_dial: 0,
+            nearer: None,
+            allows_background: false,
             head_start: HEAD_START,
             quic_upgrade: QuicUpgrade::new(),
             listeners: Listeners::default(),
@@ -237,6 +245,17 @@ impl<M: Machine> Driver<M> {
     pub fn through(mut self, transport: Door) -> Self {
         self.custom_transport = Some(transport);
         self
+    }
+
+    /// Makes later connections fit for [`Client::set_background`].
+    pub fn allow_background(&mut self) {
+        (self.trust, self.allows_background) = (self.trust.clone().quiet(), true);
+    }
+
+    /// Whether the connection survives rare pings. Over TCP, the server expects frequent ones.
+    pub fn can_rest(&self) -> bool {
+        self.allows_background
+            && self.link.as_ref().is_some_and(|it| matches!(it.transport, LinkTransport::Quic(_)))
     }
 
     /// The state machine.
@@ -341,7 +360,11 @@ impl<M: Machine> Driver<M> {
                 self.updates.push_back(update);
             }
             Output::Dial(conn, addr) => {
-                let dial: Dial = match (&self.custom_transport, self.quic_upgrade.take(&addr)) {
+                let mut upgrade = None;
+                if self.link.is_none() {
+                    (self.last_unconnected_dial, upgrade) = (conn.0, self.quic_upgrade.take(&addr));
+                }
+                let dial: Dial = match (&self.custom_transport, upgrade) {
                     (Some(transport), _) => {
                         Box::pin(dial::dial_custom(conn, transport(addr.clone())))
                     }
@@ -362,7 +385,13 @@ impl<M: Machine> Driver<M> {
                 self.dials.retain(|(dialing, ..)| *dialing != conn);
                 if let Some(link) = self.link.take_if(|link| link.conn == conn) {
                     self.closed_endpoint = link.close("left");
+                    if let Some((link, addr)) = self.nearer.take() {
+                        self.quic_upgrade.take(&addr);
+                        self.reached = addr;
+                        self.on_connected(link);
+                    }
                 }
+                self.nearer.take_if(|(link, _)| link.conn == conn);
             }
         }
     }
@@ -408,12 +437,14 @@ impl<M: Machine> Driver<M> {
         let deadline = self.machine.next_deadline();
         let deadline = deadline.map(|at| self.started + Duration::from_micros(at.as_micros()));
         let dials = &mut self.dials;
+        let polled_from = self.link.as_ref().map_or(0, |_| self.last_unconnected_dial + 1);
         let dialing = std::future::poll_fn(|context| {
-            let done =
-                dials.iter_mut().find_map(|(conn, _, dial)| match dial.as_mut().poll(context) {
+            let done = dials.iter_mut().filter(|(conn, ..)| conn.0 >= polled_from).find_map(
+                |(conn, _, dial)| match dial.as_mut().poll(context) {
                     Poll::Ready(dialed) => Some(Wakeup::Dialed(*conn, dialed)),
                     Poll::Pending => None,
-                });
+                },
+            );
             done.map_or(Poll::Pending, Poll::Ready)
         });
         let written = async {
@@ -431,7 +462,7 @@ impl<M: Machine> Driver<M> {
         };
         let found = self.quic_upgrade.wait_ready();
         let ServerConnection { reader, writer, transport, .. } = &mut **link;
-        let canary_at = transport.canary_at();
+        let canary_at = transport.canary_at().filter(|_| !self.machine.is_resting());
         let flush = async {
             if writer.waiting() == 0 {
                 std::future::pending::<()>().await;
@@ -445,6 +476,7 @@ impl<M: Machine> Driver<M> {
             result = written => Wakeup::Kept(result),
             frame = reader.next() => Wakeup::Frame(frame),
             () = transport.hint() => Wakeup::Hint,
+            dialed = dialing => dialed,
             () = found => Wakeup::QuicReady,
             () = until(&mut self.timer, wake) => if canary { Wakeup::Canary } else { Wakeup::Timer },
         }
@@ -456,8 +488,13 @@ impl<M: Machine> Driver<M> {
                 let done = self.dials.extract_if(.., |(dialing, ..)| *dialing == conn).next();
                 let input = match dialed {
                     Ok(link) => {
-                        self.reached = done.map(|(_, addr, _)| addr).unwrap_or_default();
-                        self.on_connected(link);
+                        let addr = done.map(|(_, addr, _)| addr).unwrap_or_default();
+                        if self.link.is_some() {
+                            self.nearer = Some((link, addr));
+                        } else {
+                            self.reached = addr;
+                            self.on_connected(link);
+                        }
                         Input::Connected(conn)
                     }
                     Err(DialFailure::WrongCluster(reason)) => Input::Stranger(conn, reason),

@@ -10,6 +10,7 @@ use chatty_core::chat::features::account::check_name::{CheckName, NAME_IN_USE};
 use chatty_core::chat::features::admin::file_status::FileStatus;
 use chatty_core::chat::features::admin::health::{GetHealth, HealthReport};
 use chatty_core::chat::features::admin::roster::{GetRoster, ServerRoster};
+use chatty_core::chat::features::admin::sites::NetworkStatus;
 use chatty_core::chat::features::invite::UseInvitation;
 use chatty_core::id::RequestId;
 use chatty_core::session::{Code, Item, Plain, Refused, Request, Status, Verified};
@@ -40,22 +41,54 @@ pub async fn status_with_files(
     addr: &str,
     limit: Duration,
 ) -> Result<(Status, Option<FileStatus>), String> {
-    let (mut whole, mut files): (Option<Status>, _) = (None, None);
+    full_status(cluster, Route::Direct(addr), limit).await.map(|it| (it.status, it.files))
+}
+
+/// How a query reaches its server.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Route<'a> {
+    /// At this host:port.
+    Direct(&'a str),
+    /// Through the server at this host:port, which is linked to the one with this name.
+    Through(&'a str, &'a str),
+}
+
+/// Everything that a server says about itself.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct FullStatus {
+    /// Its view of the cluster.
+    pub status: Status,
+    /// Its files, if its messages have any.
+    pub files: Option<FileStatus>,
+    /// Its site and the load of its links, from version 0.3.0 on.
+    pub network: Option<NetworkStatus>,
+}
+
+/// Like [`status`], with all details.
+///
+/// # Errors
+/// A description of why there is no answer.
+pub async fn full_status(
+    cluster: &Cluster,
+    route: Route<'_>,
+    limit: Duration,
+) -> Result<FullStatus, String> {
+    let (mut rooms, mut files, mut network) = (Vec::new(), None, None);
     let request = Request::Status(Plain { request: RequestId(1) });
-    send_request(cluster, addr, limit, &[request], |item| {
+    send_request(cluster, route, limit, &[request], |item| {
         if let Item::Fact(update) = &item {
             files = FileStatus::read(update).or(files);
+            network = NetworkStatus::read(update).or(network.take());
         }
         let Item::Status(mut part) = item else { return None };
-        let more = part.more;
-        if let Some(before) = whole.take() {
-            part.rooms.splice(..0, before.rooms);
-        }
-        if more {
-            whole = Some(part);
-            return None;
-        }
-        Some((part, files))
+        rooms.append(&mut part.rooms);
+        (!part.more).then(|| FullStatus {
+            status: Status { rooms: std::mem::take(&mut rooms), ..part },
+            files,
+            network: network.take(),
+        })
     })
     .await
 }
@@ -69,10 +102,16 @@ pub async fn health(
     addr: &str,
     limit: Duration,
 ) -> Result<HealthReport, String> {
-    send_request(cluster, addr, limit, &[GetHealth {}.before_attach(RequestId(1))], |item| {
-        let Item::Fact(update) = item else { return None };
-        HealthReport::read(&update)
-    })
+    send_request(
+        cluster,
+        Route::Direct(addr),
+        limit,
+        &[GetHealth {}.before_attach(RequestId(1))],
+        |item| {
+            let Item::Fact(update) = item else { return None };
+            HealthReport::read(&update)
+        },
+    )
     .await
 }
 
@@ -82,10 +121,16 @@ pub(crate) async fn roster(
     addr: &str,
     limit: Duration,
 ) -> Result<ServerRoster, String> {
-    send_request(cluster, addr, limit, &[GetRoster.before_attach(RequestId(1))], |item| {
-        let Item::Fact(update) = item else { return None };
-        ServerRoster::read(&update)
-    })
+    send_request(
+        cluster,
+        Route::Direct(addr),
+        limit,
+        &[GetRoster.before_attach(RequestId(1))],
+        |item| {
+            let Item::Fact(update) = item else { return None };
+            ServerRoster::read(&update)
+        },
+    )
     .await
 }
 
@@ -100,10 +145,23 @@ pub async fn verify(
     cluster: &Cluster,
     addr: &str,
     limit: Duration,
+    progress: impl FnMut(u64),
+) -> Result<Verified, String> {
+    verify_by(cluster, Route::Direct(addr), limit, progress).await
+}
+
+/// Like [`verify`], by any route.
+///
+/// # Errors
+/// A description of why there is no answer.
+pub async fn verify_by(
+    cluster: &Cluster,
+    route: Route<'_>,
+    limit: Duration,
     mut progress: impl FnMut(u64),
 ) -> Result<Verified, String> {
     let request = Request::Verify(Plain { request: RequestId(1) });
-    send_request(cluster, addr, limit, &[request], |item| {
+    send_request(cluster, route, limit, &[request], |item| {
         let Item::Verified(verified) = item else { return None };
         if verified.done {
             return Some(verified);
@@ -125,7 +183,7 @@ pub(crate) async fn is_name_taken(cluster: &Cluster, name: &str, link: Option<&S
         let (cluster, addr, requests) = (cluster.clone(), addr.clone(), requests.clone());
         answers.spawn(async move {
             let done = |item| matches!(item, Item::Done(_)).then_some(());
-            send_request(&cluster, &addr, NAME_CHECK_LIMIT, &requests, done).await
+            send_request(&cluster, Route::Direct(&addr), NAME_CHECK_LIMIT, &requests, done).await
         });
     }
     while let Some(answer) = answers.join_next().await {
@@ -140,14 +198,18 @@ pub(crate) async fn is_name_taken(cluster: &Cluster, name: &str, link: Option<&S
 
 async fn send_request<T>(
     cluster: &Cluster,
-    addr: &str,
+    route: Route<'_>,
     limit: Duration,
     requests: &[Request],
     take: impl FnMut(Item) -> Option<T>,
 ) -> Result<T, String> {
     let endpoint = Endpoint::client().map_err(|error| error.to_string())?;
-    let trust = Trust::pinned(cluster.authority).map_err(|error| error.to_string())?;
-    let answer = query_at(&endpoint, &trust, addr, limit, requests, take).await;
+    let trust = match route {
+        Route::Direct(_) => Trust::pinned(cluster.authority),
+        Route::Through(..) => Trust::for_enrolment(cluster.authority),
+    };
+    let trust = trust.map_err(|error| error.to_string())?;
+    let answer = query_at(&endpoint, &trust, route, limit, requests, take).await;
     endpoint.close("");
     // A server that misses the close frame times out instead.
     let _ = endpoint.wait_idle(Duration::from_millis(50)).await;
@@ -157,7 +219,7 @@ async fn send_request<T>(
 async fn query_at<T>(
     endpoint: &Endpoint,
     trust: &Trust,
-    addr: &str,
+    route: Route<'_>,
     limit: Duration,
     requests: &[Request],
     mut take: impl FnMut(Item) -> Option<T>,
@@ -173,9 +235,19 @@ async fn query_at<T>(
         })
     };
     let greet = async {
+        let (Route::Direct(addr) | Route::Through(addr, _)) = route;
         let dialled = endpoint.dial_name(addr, trust, limit).await;
         let (_, connection) = dialled.map_err(|error| error.to_string())?;
-        let (send, receive) = connection.open_bi().await.map_err(|error| error.to_string())?;
+        let (mut send, receive) = connection.open_bi().await.map_err(|error| error.to_string())?;
+        if let Route::Through(_, server) = route {
+            let query = if let [Request::Verify(_)] = requests { "verify" } else { "status" };
+            let relay = serde_json::json!({ "do": "relay", "server": server, "query": query });
+            send.write_all(relay.to_string().as_bytes())
+                .await
+                .map_err(|error| error.to_string())?;
+            send.finish().map_err(|error| error.to_string())?;
+            return Ok((connection, FrameWriter::new(send), FrameReader::new(receive)));
+        }
         let mut writer = FrameWriter::new(send);
         push(&mut writer)?;
         writer.flush().await.map_err(|error| error.to_string())?;
@@ -183,7 +255,8 @@ async fn query_at<T>(
         Ok::<_, String>((connection, writer, FrameReader::new(receive)))
     };
     let greeted = tokio::time::timeout(limit, greet).await.map_err(late)?;
-    let (_connection, mut writer, mut reader) = greeted?;
+    let (connection, mut writer, mut reader) = greeted?;
+    let limit = chatty_net::endpoint::patience(connection.min_rtt(), limit);
     loop {
         let frame = tokio::time::timeout(limit, reader.next()).await.map_err(late)?;
         let frame =
@@ -191,7 +264,9 @@ async fn query_at<T>(
         match Item::decode(frame.kind, &frame.body) {
             Ok(Item::Refused(refused)) => {
                 let wait = retry_delay(&refused).filter(|wait| began.elapsed() + *wait < limit);
-                let Some(wait) = wait else { return Err(refused.reason) };
+                let (Some(wait), Route::Direct(_)) = (wait, route) else {
+                    return Err(refused.reason);
+                };
                 tokio::time::sleep(wait).await;
                 push(&mut writer)?;
                 let flushed = tokio::time::timeout(limit, writer.flush()).await.map_err(late)?;

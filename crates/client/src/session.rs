@@ -47,6 +47,10 @@ pub enum Update {
 impl Machine for View {
     type Told = view::Output;
 
+    fn is_resting(&self) -> bool {
+        self.client().is_resting()
+    }
+
     fn handle(&mut self, now: Time, input: Input) {
         Self::handle(self, now, view::Input::Net(input));
     }
@@ -78,6 +82,7 @@ pub struct ViewSession {
     /// Whether pending messages are persisted in an outbox file.
     has_outbox: bool,
     has_offered_password: bool,
+    is_hidden: bool,
     /// The value of [`View::renewals`] when all copies of the account's file were last updated.
     renewals: u64,
 }
@@ -148,7 +153,15 @@ impl ViewSession {
         if let Some(outbox) = outbox {
             driver = driver.with_outbox(outbox);
         }
-        Ok(Self { driver, account, drafts, has_outbox, has_offered_password: false, renewals: 0 })
+        Ok(Self {
+            driver,
+            account,
+            drafts,
+            has_outbox,
+            has_offered_password: false,
+            is_hidden: false,
+            renewals: 0,
+        })
     }
 
     /// Handles something that the user did.
@@ -205,6 +218,19 @@ impl ViewSession {
     /// Reports whether the user can see the front end.
     pub fn set_visibility(&mut self, visibility: Visibility) {
         self.driver.with(|view, now| view.handle(now, view::Input::Visibility(visibility)));
+        self.is_hidden = visibility == Visibility::Hidden;
+        self.update_background();
+    }
+
+    /// Saves traffic while the front end is hidden, at the price of noticing a failed server only after half a minute. Call it before
+    /// the first [`Self::next`].
+    pub fn rest_while_hidden(&mut self) {
+        self.driver.allow_background();
+    }
+
+    fn update_background(&mut self) {
+        let is_background = self.is_hidden && self.driver.can_rest();
+        self.driver.with(|view, now| view.set_background(now, is_background));
     }
 
     /// Everything that a front end draws.
@@ -272,6 +298,7 @@ impl ViewSession {
 
     /// Waits for the next update. Cancel-safe.
     pub async fn next(&mut self) -> Update {
+        self.update_background();
         loop {
             let written = async {
                 match &mut self.drafts {

@@ -57,7 +57,7 @@ pub struct Progress {
     pub total: u64,
 }
 
-/// The result of an upload, once the file is replicated.
+/// The result of an upload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Uploaded {
@@ -67,6 +67,8 @@ pub struct Uploaded {
     pub replicas: u16,
     /// The bytes that were sent, including those that were repeated after a failover.
     pub sent_bytes: u64,
+    /// False only at a site without a vote, which has stored the file and passes it on when it can.
+    pub is_replicated: bool,
 }
 
 /// Why a transfer failed.

@@ -274,6 +274,14 @@ mod chosen {
         EditByStamp = "edit-by-stamp",
         /// A copy of a deleted message that arrives after its tombstone is shown.
         ResendUndeletes = "resend-undeletes",
+    /// Timestamps of a site that returns ahead are not followed.
+    HorizonIgnored = "horizon-ignored",
+    /// Another site's backlog makes a server refuse clients.
+    SiteBacklogBlocks = "site-backlog-blocks",
+    /// A server at another site gets a vote without asking for one.
+    SiteVotes = "site-votes",
+    /// A message names only as many access changes as fit.
+    AccessTruncated = "access-truncated",
     /// A stored cluster setting has no effect.
     SettingsIgnored = "settings-ignored",
     /// An invitation survives the login that created it.

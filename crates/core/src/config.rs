@@ -11,8 +11,8 @@ use crate::types::token::TokenKey;
 use crate::wire::frame::SharedConfig;
 
 pub use crate::types::roster::VOTERS_MAX;
-pub use members::Members;
 pub(crate) use members::reached_by_majority;
+pub use members::{LinkKind, Members};
 
 /// How many links may go on pushing a log to a server before it prunes the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

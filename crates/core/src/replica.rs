@@ -19,6 +19,7 @@ mod monitoring;
 mod push;
 mod room_import;
 mod settings;
+mod sites;
 
 use std::sync::Arc;
 
@@ -85,7 +86,7 @@ impl Replica {
     /// Starts a new run from the state on disk. `seed` is the only source of randomness.
     pub fn new(config: Config, loaded: &LoadedState, seed: u64, now: Now) -> Self {
         let mut node = Node::new(config, loaded, SINCE, Rng::new(seed), now);
-        let mut chat = Chat::new(&node, loaded, node.time.at(now));
+        let mut chat = Chat::new(&node, loaded, node.cluster_time(now));
         cluster_settings::apply(&mut chat, &mut node);
         Self { node, chat }
     }
@@ -178,7 +179,7 @@ impl Replica {
 
     /// Ends a tick: turns accumulated work into frames, a disk write and deliveries.
     pub fn flush(&mut self, now: Now) {
-        let now = self.node.time.at(now);
+        let now = self.node.cluster_time(now);
         self.forget_cut_off(now);
         let Self { node, chat } = self;
         while node.poll_settled(now) {
@@ -190,14 +191,16 @@ impl Replica {
         health::notify_owner(chat);
         GatewayContext::new(chat, node, now).poll();
         chat.collect_presence_changes(now);
-        let links: Vec<LinkId> = node.links.keys().copied().collect();
+        let links: Vec<LinkId> = node.local_links().map(|(link, _)| *link).collect();
         for update in chat.presence.changes() {
+            chat.site_batch.add_presence(node, &update);
             if !links.is_empty() {
                 node.broadcast.send_presence(links.clone(), Frame::Presence(update));
             }
         }
         chat.write_marks(node, now);
         crate::chat::positions::write_due(chat, node, now);
+        chat.site_batch.flush(node, now.time, &chat.ephemeral_outbox);
         chat.broadcast_ephemeral(node, &links);
         GatewayContext::new(chat, node, now).confirm_barriers();
         node.flush(now);
@@ -246,6 +249,11 @@ impl Replica {
 
     /// Takes the next step towards a change of the roster. Call it until it is done or refused.
     pub fn change_roster(&mut self, now: Now, change: &RosterChange) -> Progress {
+        if let RosterChange::SetSite(_, Some(_)) = change
+            && let Err(reason) = self.check_sites_supported()
+        {
+            return Progress::Refused(reason);
+        }
         let now = Now { time: self.node.tick(now).time, wall_ms: self.time_ms(now) };
         self.node.membership.request(&mut self.node.broadcast, now, change)
     }
@@ -368,7 +376,7 @@ impl Replica {
         };
         DrainStatus {
             sessions: self.chat.sessions.attached(),
-            missing: node.links.values().filter_map(missing).collect(),
+            missing: node.relied_links().map(|(_, peer)| peer).filter_map(missing).collect(),
             not_replicated: node.broadcast.not_replicated(&all),
             missing_files: node.undrained_files(),
             files_not_replicated: node.unreplicated_uploads().count() as u64,
@@ -408,7 +416,7 @@ impl Replica {
 
     /// The cluster time by which links expire, in unix milliseconds.
     pub fn time_ms(&self, now: Now) -> u64 {
-        self.node.clock.client_time_ms(self.node.time.at(now))
+        self.node.clock.client_time_ms(self.node.cluster_time(now))
     }
 
     /// Makes a password reset link on behalf of this server's operator.

@@ -185,6 +185,8 @@ const UPDATES: Numbers = &[
     ("admin::roster::ServerRoster", 64),
     ("admin::cluster_settings::ClusterSettingList", 65),
     ("admin::cluster_settings::ErasureWarning", 66),
+    ("admin::sites::SitesUpdate", 67),
+    ("admin::sites::NetworkStatus", 68),
 ];
 
 /// The values stored on disk.
@@ -228,6 +230,7 @@ const STORED: Numbers = &[
     ("DEVICE_CURSOR", 43),
     ("READ_TIME", 44),
     ("CLUSTER_SETTING", 45),
+    ("CHECKPOINT", 46),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

@@ -25,6 +25,7 @@ use tokio::sync::{Mutex, mpsc};
 use tokio::task::AbortHandle;
 
 pub use accept::{Accepted, is_enrolment, is_transfer};
+pub use background::LONG_PATH;
 pub use config::shrink_send_window;
 pub use error::{BindError, CloseCode, DialError, ReloadError, StillOpen};
 pub use handshake_limit::network;
@@ -39,6 +40,14 @@ use handshake_limit::HandshakeLimiter;
 /// How long a handshake may continue after a "port unreachable" hint: one round trip around the
 /// world.
 const HINT_GRACE: Duration = Duration::from_millis(250);
+
+/// The longest that a step may take on a slow path once the other side has answered.
+const PROGRESS_LIMIT: Duration = Duration::from_secs(60);
+
+/// How long a few exchanges may take on a path with this round trip, given the limit on a fast one.
+pub fn patience(round_trip: Duration, least: Duration) -> Duration {
+    (round_trip * 20).min(PROGRESS_LIMIT).max(least)
+}
 
 /// The configuration of a server's endpoint.
 #[derive(Clone, Debug)]
@@ -168,19 +177,35 @@ impl Endpoint {
         address: SocketAddr,
         limit: Duration,
     ) -> Result<(Connection, Identity), DialError> {
+        self.dial_link(address, limit, false).await
+    }
+
+    /// Like [`Self::dial_peer`]. If the path `is_slow` or metered, the connection keeps its queue short, and sends nothing by itself.
+    ///
+    /// # Errors
+    /// See [`DialError`]; nothing is left open.
+    pub async fn dial_link(
+        &self,
+        address: SocketAddr,
+        limit: Duration,
+        is_slow: bool,
+    ) -> Result<(Connection, Identity), DialError> {
         let Role::Server(server) = &self.0.role else { return Err(DialError::NotAServer) };
         let tls = read(&server.tls);
-        let admitted = async {
-            let connection =
-                self.connect(address, config::dialling(tls.dial.clone()), &tls.name).await?;
-            await_admission(address, &connection).await?;
-            let identity = accept::identity(&connection, tls.cluster).map_err(|error| {
-                connection.close(CloseCode::NotAMember.into(), error.to_string().as_bytes());
-                DialError::WrongCluster { address, reason: error.to_string() }
-            })?;
-            Ok((connection, identity))
-        };
-        with_timeout(address, limit, admitted).await
+        let configure = if is_slow { config::dialling_slow } else { config::dialling };
+        let connection =
+            self.connect(address, configure(tls.dial.clone()), &tls.name, limit).await?;
+        with_timeout(
+            address,
+            patience(connection.rtt(), limit),
+            await_admission(address, &connection),
+        )
+        .await?;
+        let identity = accept::identity(&connection, tls.cluster).map_err(|error| {
+            connection.close(CloseCode::NotAMember.into(), error.to_string().as_bytes());
+            DialError::WrongCluster { address, reason: error.to_string() }
+        })?;
+        Ok((connection, identity))
     }
 
     /// Dials another server of the cluster to fetch files. The connection runs on the caller's
@@ -195,8 +220,8 @@ impl Endpoint {
     ) -> Result<Connection, DialError> {
         let Role::Server(server) = &self.0.role else { return Err(DialError::NotAServer) };
         let tls = read(&server.tls);
-        let config = config::dialling_transfer(tls.dial_transfer.clone());
-        with_timeout(address, limit, self.connect(address, config, &tls.name)).await
+        let config = config::dialling_transfer(tls.dial_transfer.clone(), true);
+        self.connect(address, config, &tls.name, limit).await
     }
 
     /// Runs incoming file transfers on this runtime, so that their encryption does not delay chat.
@@ -226,10 +251,13 @@ impl Endpoint {
         trust: &Trust,
         limit: Duration,
     ) -> Result<Connection, DialError> {
-        let configure =
-            if trust.is_for_transfers() { config::dialling_transfer } else { config::dialling };
-        let connect = self.connect(address, configure(trust.dial.clone()), ANY_SERVER);
-        with_timeout(address, limit, connect).await
+        let configure = if trust.is_for_transfers() {
+            config::dialling_transfer
+        } else {
+            config::dialling_session
+        };
+        self.connect(address, configure(trust.dial.clone(), trust.is_quiet), ANY_SERVER, limit)
+            .await
     }
 
     /// Dials a server as a client, by host name and port. If the name has several addresses, the
@@ -290,16 +318,18 @@ impl Endpoint {
 
     /// Performs a handshake. It fails early after a "port unreachable" hint, but only after a grace
     /// period, because anyone can forge that packet and a completed handshake disproves it.
+    /// `limit` is the time for the first answer.
     async fn connect(
         &self,
         address: SocketAddr,
         config: ClientConfig,
         name: &str,
+        limit: Duration,
     ) -> Result<Connection, DialError> {
         let mut hints = self.0.socket.hints();
         // An IPv4 address is dialled as IPv4; an IPv6 address keeps its interface.
         let to = if canonical(address).is_ipv4() { canonical(address) } else { address };
-        let connecting = self
+        let mut connecting = self
             .socket_for(to)?
             .quinn
             .connect_with(config, to, name)
@@ -312,10 +342,21 @@ impl Endpoint {
             }
             std::future::pending().await
         };
-        tokio::select! { biased;
-            connected = connecting => {
-                connected.map_err(|error| DialError::from_connection(address, error))
-            }
+        let handshake = async {
+            let (began, lost) =
+                (Instant::now(), |error| DialError::from_connection(address, error));
+            with_timeout(address, limit, async {
+                connecting.handshake_data().await.map(drop).map_err(lost)
+            })
+            .await?;
+            with_timeout(address, patience(began.elapsed(), limit), async {
+                connecting.await.map_err(lost)
+            })
+            .await
+        };
+        tokio::select! {
+            biased;
+            connected = handshake => connected,
             () = refused => Err(DialError::Unreachable { address }),
         }
     }

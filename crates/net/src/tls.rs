@@ -255,6 +255,7 @@ pub struct Trust {
     pub(crate) dial: Arc<QuicClientConfig>,
     /// The configuration for TCP.
     pub(crate) tcp: Arc<ClientConfig>,
+    pub(crate) is_quiet: bool,
 }
 
 impl fmt::Debug for Trust {
@@ -313,6 +314,12 @@ impl Trust {
         Self::for_protocol(PinnedVerifier::new(fingerprint), ALPN_TRANSFER)
     }
 
+    /// Makes connections without frequent keep-alives, for a client that may ping rarely.
+    #[must_use]
+    pub fn quiet(self) -> Self {
+        Self { is_quiet: true, ..self }
+    }
+
     pub(crate) fn is_for_transfers(&self) -> bool {
         self.tcp.alpn_protocols == [ALPN_TRANSFER]
     }
@@ -329,7 +336,7 @@ impl Trust {
         // QUIC session tickets must not be used over TCP.
         plain.resumption = Resumption::disabled();
         let dial = QuicClientConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)?;
-        Ok(Self { fingerprint, dial, tcp: Arc::new(plain) })
+        Ok(Self { fingerprint, dial, tcp: Arc::new(plain), is_quiet: false })
     }
 
     /// Returns the pinned fingerprint.

@@ -18,8 +18,8 @@ use tokio::time::timeout;
 
 use crate::frame::FrameReader;
 
-/// The time for one frame, which is a whole piece at 35 kbit/s.
-const FRAME_LIMIT: Duration = Duration::from_mins(2);
+/// How long a stream may make no progress. A server may first have to fetch a piece, which takes four minutes at 22 kbit/s.
+pub const STALL_LIMIT: Duration = Duration::from_mins(10);
 /// The time for a refusal to arrive after a write has failed.
 const REFUSAL_LIMIT: Duration = Duration::from_secs(1);
 
@@ -66,11 +66,13 @@ impl<Out: Wire, In: Wire> Channel<Out, In> {
         let prefix =
             length_prefix(bytes.len() - LENGTH_BYTES).ok_or(io::ErrorKind::InvalidInput)?;
         bytes[..LENGTH_BYTES].copy_from_slice(&prefix);
-        let write = async {
-            self.to.write_all(&bytes).await?;
-            self.to.flush().await
-        };
-        timeout(FRAME_LIMIT, write).await?
+        let mut rest = bytes.as_slice();
+        while !rest.is_empty() {
+            if timeout(STALL_LIMIT, self.to.write_buf(&mut rest)).await?? == 0 {
+                return Err(io::ErrorKind::WriteZero.into());
+            }
+        }
+        timeout(STALL_LIMIT, self.to.flush()).await?
     }
 
     /// Receives a frame. Cancel safe.
@@ -78,7 +80,13 @@ impl<Out: Wire, In: Wire> Channel<Out, In> {
     /// # Errors
     /// The stream failed, stalled or ended, or the frame is malformed.
     pub async fn receive(&mut self) -> io::Result<In> {
-        let frame = timeout(FRAME_LIMIT, self.from.next()).await?.map_err(io::Error::other)?;
+        let frame = loop {
+            let buffered = self.from.buffered();
+            match timeout(STALL_LIMIT, self.from.next()).await {
+                Err(_) if self.from.buffered() > buffered => {}
+                read => break read?.map_err(io::Error::other)?,
+            }
+        };
         let frame = frame.ok_or(io::ErrorKind::UnexpectedEof)?;
         In::decode(frame.kind, &frame.body).map_err(io::Error::other)
     }

@@ -273,13 +273,13 @@ impl Machine {
         self.net(Input::Disconnected(Conn(conn.into()), reason));
     }
 
-    /// Handles a WebSocket message.
+    /// Handles a WebSocket message. Before the connection is open, an empty one says that its server has answered.
     pub fn bytes_in(&mut self, now_ms: f64, conn: u32, bytes: &[u8]) {
         self.heard_at = self.at(now_ms);
         if let Some(frames) = self.frames(conn) {
             frames.add(bytes);
-            self.net(Input::Heard(Conn(conn.into())));
         }
+        self.net(Input::Heard(Conn(conn.into())));
         while let Some(frames) = self.frames(conn) {
             let item = match frames.next() {
                 Ok(None) => return,
@@ -523,6 +523,8 @@ fn timing() -> Timing {
         // A dial starts by asking whether the server accepts clients, which is very cheap. So all
         // servers are asked almost at once, and the first to answer gets the only connection.
         beside: ms(100),
+        // That question takes three round trips, and competes with those to the other servers.
+        dial: ms(20_000),
         // A failover must fit into three seconds. Half of this must exceed the one second to which browsers slow the
         // timers of a hidden tab, or the client would blame its own pauses for the silence.
         silence: ms(2250),

@@ -24,6 +24,7 @@ use crate::data_dir::{self, DataDir};
 use crate::driver::{Clock, Disk, Driver, DriverError, DriverServices};
 use crate::enrolment::Enrolments;
 use crate::enrolment::discovery::Peers;
+use crate::enrolment::relay::Relay;
 use crate::files::folder::FileFolder;
 use crate::files::{FileServices, FileThreads, Files};
 use crate::gateway::{IrcGateway, Sessions, Transfers, quic, web};
@@ -281,6 +282,7 @@ impl RunningServer {
             store: store.reader(),
             inbox: inbox_sender.clone(),
             ledger,
+            cluster: cluster.clone(),
         };
         let (files, file_threads) =
             Files::start(services, &mut replica, endpoint.clone(), gates.clone())
@@ -298,6 +300,11 @@ impl RunningServer {
         let mut sources = JoinSet::new();
         sources.spawn(dial_all(endpoint.clone(), greeter.clone(), rng));
         sources.spawn(peer_retention::restore(&config.data, &mut replica, inbox_sender.clone()));
+        sources.spawn(crate::links::absences::restore(
+            &config.data,
+            &mut replica,
+            inbox_sender.clone(),
+        ));
         sources.spawn(new_keys::record(config.data.clone(), inbox_sender.clone()));
         sources.spawn(stored_settings::follow(config.clone(), cluster.clone()));
         let guests = GuestRules::of(&config);
@@ -411,7 +418,11 @@ impl RunningServer {
             purge: PurgeCommand::new(purges, cluster.clone()),
             import,
         };
-        let enrolments = Enrolments::new(reloader.clone(), inbox_sender.clone());
+        let enrolments = Enrolments::new(
+            reloader.clone(),
+            inbox_sender.clone(),
+            Relay::new(endpoint.clone(), greeter.gates.clone()),
+        );
         sources.spawn(reloader.clone().run());
         sources.spawn(operator::serve(socket, context));
         sources.spawn(accept(endpoint.clone(), greeter, sessions, transfers, enrolments.clone()));

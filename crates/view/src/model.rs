@@ -49,4 +49,6 @@ pub use request::Request;
 pub use restrictions::{RestrictionKind, RoomRestrictions};
 pub use search::{SearchMatch, SearchState};
 pub use setting::ChatSetting;
-pub use snapshot::{ConnectionState, Notification, ServerProblem, ServerStatus, Snapshot};
+pub use snapshot::{
+    ConnectionState, Notification, ServerProblem, ServerStatus, SiteAway, Snapshot,
+};

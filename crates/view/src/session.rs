@@ -15,7 +15,10 @@ use chatty_core::types::message::{Extras, MessageRef};
 use crate::connection::ConnectionTracker;
 use crate::conversations::state::room_of;
 use crate::conversations::timeline;
-use crate::model::{Author, ConnectionState, ConversationId, DeliveryState, ServerStatus};
+
+use crate::model::{
+    Author, ConnectionState, ConversationId, DeliveryState, ServerStatus, SiteAway,
+};
 use crate::requests::RequestPurpose;
 
 /// The first of the view's own tickets. Programs that use the client directly stay below it.
@@ -108,6 +111,19 @@ impl Session {
     /// Whether this is the connection to the current server.
     pub(crate) fn is_current(&self, conn: Conn) -> bool {
         self.server().is_some_and(|server| server.conn == conn)
+    }
+
+    pub(crate) fn set_background(&mut self, now: Time, is_background: bool) {
+        self.client.set_background(now, is_background);
+    }
+
+    pub(crate) fn sites_away(&self) -> Vec<SiteAway> {
+        let away = self.client.sites_away().iter();
+        away.map(|(site, ms)| SiteAway {
+            name: site.as_ref().map_or("the main site", |it| it.as_str()).to_owned(),
+            since_ms: *ms,
+        })
+        .collect()
     }
 
     pub(crate) fn set_servers(&mut self, servers: Vec<ServerReachability>) {

@@ -147,6 +147,11 @@ impl View {
         self.show_in_active(EntryKind::Error, text);
     }
 
+    /// See [`Client::set_background`].
+    pub fn set_background(&mut self, now: Time, is_background: bool) {
+        self.session.set_background(now, is_background);
+    }
+
     /// The client state machine, for queries.
     pub const fn client(&self) -> &Client {
         self.session.client()

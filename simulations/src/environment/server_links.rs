@@ -27,6 +27,8 @@ pub(crate) struct RouteFaults {
     pub(crate) slow: (u8, Time),
     /// Reduced bandwidth: its strength and end.
     pub(crate) narrow: (u8, Time),
+    /// A standing queue: its strength and end.
+    pub(crate) queue: (u8, Time),
     /// When the last queued byte leaves a bandwidth-limited route.
     busy_until: Time,
 }
@@ -34,7 +36,7 @@ pub(crate) struct RouteFaults {
 impl RouteFaults {
     /// When the faults have ended and the backlog has been sent.
     pub(crate) fn degraded_until(&self) -> Time {
-        self.loss.1.max(self.slow.1).max(self.narrow.1).max(self.busy_until)
+        self.loss.1.max(self.slow.1).max(self.narrow.1).max(self.queue.1).max(self.busy_until)
     }
 }
 
@@ -126,7 +128,16 @@ impl World {
             micros += u64::try_from(way.busy_until.since(now).as_micros()).unwrap_or(u64::MAX);
             narrow = true;
         }
-        let faults = [(lost, Fault::Loss), (slow, Fault::SlowLink), (narrow, Fault::NarrowLink)];
+        let is_queued = way.queue.1 > now;
+        if is_queued {
+            micros += u64::from(way.queue.0) * 50_000;
+        }
+        let faults = [
+            (is_queued, Fault::Queue),
+            (lost, Fault::Loss),
+            (slow, Fault::SlowLink),
+            (narrow, Fault::NarrowLink),
+        ];
         for (_, fault) in faults.into_iter().filter(|(is_bad, _)| *is_bad) {
             self.record_effect(fault, FaultSite::Route(from, to));
         }

@@ -129,6 +129,12 @@ faults! {
     Remove = "remove",
     /// A server restarts at another address, and the operator corrects the roster.
     Move = "move",
+    /// Everything from one server to another waits in a queue for up to five seconds.
+    Queue = "queue",
+    /// A server's clock gains or loses up to a tenth for a while, and is never set right.
+    Drift = "drift",
+    /// A site is cut off for long enough that its clock drifts by up to 17 minutes, and restarts.
+    Absence = "absence",
 }
 
 impl Fault {

@@ -57,6 +57,8 @@ pub struct Founding {
     pub founders: usize,
     /// Whether they have a roster. If not, they have a fixed list until they are adopted.
     pub has_roster: bool,
+    /// Whether the last of them is at another site, without a vote.
+    pub has_site: bool,
 }
 
 /// A randomized limit: its name and an accessor.

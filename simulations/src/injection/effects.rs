@@ -51,6 +51,8 @@ impl Fault {
             | Self::AnswerLost
             | Self::Upgrade
             | Self::Adopt
+            | Self::Drift
+            | Self::Absence
             | Self::Move => true,
             Self::RollBack
             | Self::Damage
@@ -76,6 +78,7 @@ impl Fault {
             | Self::Expired
             | Self::Rot
             | Self::Join
+            | Self::Queue
             | Self::Remove => false,
         }
     }
@@ -110,7 +113,7 @@ impl World {
             InjectionOutcome::Ineffective
         });
         let sites: Vec<FaultSite> = match (fault, servers) {
-            (Fault::Loss | Fault::SlowLink | Fault::NarrowLink, &[a, b]) => {
+            (Fault::Loss | Fault::SlowLink | Fault::NarrowLink | Fault::Queue, &[a, b]) => {
                 vec![FaultSite::Route(a, b), FaultSite::Route(b, a)]
             }
             _ => {

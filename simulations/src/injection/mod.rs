@@ -12,6 +12,7 @@ mod releases;
 pub(crate) mod scrubs;
 mod servers;
 mod routes;
+mod sites;
 
 use std::time::Duration;
 
@@ -69,6 +70,8 @@ pub(crate) enum FaultStep {
     /// A server that was told to stop has stopped.
     End(usize),
     FixClock(usize),
+    /// A server's clock gains this many milliseconds.
+    Drift(usize, i64),
     FastDisk(usize),
     EmptyDisk(usize),
     Uncut(usize, Cause),
@@ -190,6 +193,7 @@ impl World {
             | Fault::Flap
             | Fault::Loss
             | Fault::SlowLink
+            | Fault::Queue
             | Fault::NarrowLink => (vec![server, other], None),
             Fault::ClientCut
             | Fault::ClientReset
@@ -219,6 +223,8 @@ impl World {
             | Fault::Rot
             | Fault::Join
             | Fault::Remove
+            | Fault::Drift
+            | Fault::Absence
             | Fault::Move => (vec![server], None),
         }
     }
@@ -312,6 +318,11 @@ impl World {
             Fault::Join => self.start_join(nth, n).into(),
             Fault::Remove => self.start_removal(nth, &injection).into(),
             Fault::Move => self.start_move(&injection).into(),
+            Fault::Queue => {
+                self.degrade_route(&injection, |way, until| way.queue = (injection.strength, until))
+            }
+            Fault::Drift => self.drift(&injection).into(),
+            Fault::Absence => self.absence(nth, &injection).into(),
         }
     }
 
@@ -323,6 +334,7 @@ impl World {
             FaultStep::Resume(n) => self.servers[n].resume(),
             FaultStep::End(n) => self.kill(n),
             FaultStep::FixClock(n) => self.servers[n].skew_ms = 0,
+            FaultStep::Drift(n, ms) => self.servers[n].drift_ms += ms,
             FaultStep::FastDisk(n) => self.servers[n].slow_micros = 0,
             FaultStep::EmptyDisk(n) => self.servers[n].full = false,
             FaultStep::Uncut(p, cause) => self.uncut_client(p, cause),

@@ -64,12 +64,13 @@ impl World {
     }
 
     /// Whether a non-obvious fault is delaying everything, or recently did: degraded links, slow
-    /// servers or duplicated disks.
+    /// servers, duplicated disks or sites, whose scripts check their delays.
     fn is_degraded(&self) -> bool {
         let ways = self.routes.values().map(RouteFaults::degraded_until);
         let servers = self.servers.iter().map(|server| server.sluggish.1);
         let until = ways.chain(servers).max().unwrap_or_default();
-        self.has_copy()
+        self.servers.iter().flat_map(|it| &it.replica).any(|it| it.members().has_sites())
+            || self.has_copy()
             || !self.stalls.of.is_empty()
             || !self.open_forks().is_empty()
             || until > Time::default() && self.time < until + RECOVERY_TIME

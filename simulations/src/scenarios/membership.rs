@@ -7,6 +7,7 @@ mod admission;
 mod counting;
 mod deciding;
 mod recovery;
+mod sites;
 mod steps;
 
 use std::time::Duration;
@@ -71,6 +72,14 @@ pub const SCRIPTS: &[Script] = &[
     script("recovery-after-repair", 3, 3, recovery::a_survivor_has_repaired_its_disk),
     script("recovery-after-rollback", 3, 3, recovery::a_survivor_was_rolled_back),
     script("two-recoveries", 5, 6, recovery::two_servers_recover_separately),
+    script("site-joins", 3, 5, sites::sites_join_without_a_vote),
+    script("site-crosses-once", 4, 4, sites::an_event_crosses_once).with_site(),
+    script("site-backlog", 4, 4, sites::a_backlog_locks_nobody_out)
+        .with_site()
+        .with(|swarm| swarm.limits.attach_lag = 20),
+    script("site-away", 4, 4, sites::nothing_waits_for_an_absent_site).with_site(),
+    script("site-revocations", 4, 4, sites::many_revocations_precede_a_message).with_site(),
+    script("site-ahead", 4, 4, sites::a_site_returns_ahead).with_site(),
 ];
 
 pub(super) const fn script(
@@ -79,13 +88,18 @@ pub(super) const fn script(
     machines: usize,
     play: fn(&mut ScenarioContext<'_>) -> ScenarioResult,
 ) -> Script {
-    let founding = Founding { founders, has_roster: true };
+    let founding = Founding { founders, has_roster: true, has_site: false };
     Script { name, founding, machines, configure: |_| {}, play }
 }
 
 impl Script {
     const fn with_fixed_list(mut self) -> Self {
         self.founding.has_roster = false;
+        self
+    }
+
+    const fn with_site(mut self) -> Self {
+        self.founding.has_site = true;
         self
     }
 

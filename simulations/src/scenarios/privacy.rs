@@ -145,7 +145,10 @@ pub(super) fn a_guest_registers(context: &mut ScenarioContext<'_>) -> ScenarioRe
 }
 
 /// A registered user, and the token of their phone.
-fn with_phone(context: &mut ScenarioContext<'_>, n: usize) -> ScenarioResult<(Guest, Vec<u8>)> {
+pub(super) fn with_phone(
+    context: &mut ScenarioContext<'_>,
+    n: usize,
+) -> ScenarioResult<(Guest, Vec<u8>)> {
     let user = context.guest(n)?;
     context.perform(user.id, &register(&user.nick))?;
     let (_, token) = context.log_in(n, &user.nick)?;

@@ -6,6 +6,7 @@
 
 mod annotations;
 mod files;
+mod sites;
 pub mod shrink;
 pub mod text;
 
@@ -32,6 +33,8 @@ const LATER_STRENGTH_MIN: u64 = 60;
 
 /// One seed in this many changes the cluster's servers.
 const ROSTERS_ONE_IN: u64 = 8;
+/// One seed in this many has a site.
+const SITES_ONE_IN: u64 = 24;
 /// In one seed of this many, users edit, delete, react and reply.
 const ANNOTATIONS_ONE_IN: u64 = 5;
 /// In one seed of this many, they also upload files.
@@ -209,6 +212,9 @@ impl Schedule {
         if Self::changes_servers(seed) {
             add_roster_changes(seed, &mut swarm, &mut entries);
         }
+        if Self::has_site(seed) {
+            sites::add(seed, &mut swarm, &mut entries);
+        }
         // An older release refuses to open data with annotations.
         let upgrades = swarm.faults.iter().any(|(fault, _)| *fault == Fault::Upgrade);
         if Self::annotates(seed) && !upgrades {
@@ -218,7 +224,7 @@ impl Schedule {
             }
         }
         entries.sort_by_key(|entry| entry.at);
-        let scenarios = ScenarioRun::draw(seed);
+        let scenarios = if Self::has_site(seed) { Vec::new() } else { ScenarioRun::draw(seed) };
         Self {
             swarm,
             seed: random_seed,
@@ -232,6 +238,11 @@ impl Schedule {
     /// Whether servers join and leave in the schedule of this seed.
     pub const fn changes_servers(seed: u64) -> bool {
         seed % ROSTERS_ONE_IN == 2
+    }
+
+    /// Whether a server is at another site in the schedule of this seed.
+    pub const fn has_site(seed: u64) -> bool {
+        seed % SITES_ONE_IN == SITES_ONE_IN - 1
     }
 
     /// Whether users edit, delete, react and reply in the schedule of this seed.
@@ -300,7 +311,7 @@ fn add_roster_changes(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
     swarm.servers = swarm.servers.max(3 + rng.below(2) as usize);
     let founders = [1, 2, 3, 3, swarm.servers][rng.below(5) as usize];
     let has_roster = !rng.one_in(2);
-    swarm.founding = Some(Founding { founders, has_roster });
+    swarm.founding = Some(Founding { founders, has_roster, has_site: false });
     for entry in entries.iter_mut() {
         if let Planned::Injection(injection) = &mut entry.what {
             injection.pick_targets(&mut rng, swarm);

@@ -56,6 +56,8 @@ struct World {
     founders: Option<usize>,
     #[serde(default)]
     roster: bool,
+    #[serde(default)]
+    site: bool,
     clients: usize,
     #[serde(default)]
     programs: usize,
@@ -138,9 +140,10 @@ impl ScheduleFile {
             InitialPush::Pruned => "pruned",
         };
         writeln!(out, "world.servers = {}", swarm.servers)?;
-        if let Some(Founding { founders, has_roster }) = swarm.founding {
+        if let Some(Founding { founders, has_roster, has_site }) = swarm.founding {
             writeln!(out, "world.founders = {founders} # the other servers can join")?;
             writeln!(out, "world.roster = {has_roster} # false: a fixed list until it is adopted")?;
+            writeln!(out, "world.site = {has_site} # true: the last founder is at another site")?;
         }
         writeln!(out, "world.clients = {}", swarm.clients)?;
         writeln!(out, "world.programs = {} # the first clients have no front end", swarm.programs)?;
@@ -224,7 +227,11 @@ impl World {
             other => return Err(format!("there is no start {other:?}")),
         };
         Ok(Swarm {
-            founding: self.founders.map(|founders| Founding { founders, has_roster: self.roster }),
+            founding: self.founders.map(|founders| Founding {
+                founders,
+                has_roster: self.roster,
+                has_site: self.site,
+            }),
             programs: self.programs,
             rooms: self.rooms,
             read_micros: self.read,

@@ -40,6 +40,7 @@ impl Server {
     fn dials(&self, other: &Self) -> bool {
         let mut listed = self.replica.iter().flat_map(|replica| replica.members().others());
         listed.any(|server| server.name == other.slot && server.addr == other.addr())
+            && self.replica.iter().all(|it| it.members().relies_on(&other.slot))
     }
 
     /// Whether it sends the other server a hello. With a fixed list, it ignores unknown names.

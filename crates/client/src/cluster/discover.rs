@@ -36,14 +36,15 @@ impl Cluster {
         {
             answers.extend(answer.ok().flatten());
         }
-        let newest = answers.iter().max_by_key(|(roster, _)| roster.version);
+        // Of equals, the first to answer is the nearest.
+        let newest = answers.iter().rev().max_by_key(|(roster, _)| roster.version);
         // A fixed list is already in `client.toml`.
         let Some((newest, reached)) =
             newest.filter(|(it, _)| it.version.is_some() || self.servers.is_empty())
         else {
             return self.clone();
         };
-        learned.update(&newest.servers, reached);
+        learned.update(&newest.serving, reached);
         // A given address may be the only one that works from here, but a name in a URL may lead to any server.
         let is_of_one_server =
             |addr: &String| addr.parse::<SocketAddr>().is_ok() || !self.seeds.contains(addr);

@@ -72,6 +72,8 @@ pub(super) struct Quic {
     canary_at: Instant,
     /// The round-trip estimate at the last check.
     rtt: Duration,
+    /// The round trip of the handshake. More than one canary in that time would gain little.
+    shortest_rtt: Duration,
 }
 
 impl Quic {
@@ -80,6 +82,7 @@ impl Quic {
             hints: endpoint.hints(),
             canary_at: Instant::now() + CANARY_INTERVAL,
             rtt: connection.rtt(),
+            shortest_rtt: connection.min_rtt(),
             connection,
             endpoint,
             addr,
@@ -115,7 +118,7 @@ impl LinkTransport {
     /// Delays the next canary, because other data was sent or received.
     pub(super) fn postpone_canary(&mut self) {
         if let Self::Quic(quic) = self {
-            quic.canary_at = Instant::now() + CANARY_INTERVAL;
+            quic.canary_at = Instant::now() + CANARY_INTERVAL.max(quic.shortest_rtt);
         }
     }
 

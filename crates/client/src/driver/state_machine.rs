@@ -19,6 +19,11 @@ pub trait Machine {
 
     /// Returns the next action or event.
     fn poll(&mut self) -> Option<Step<Self::Told>>;
+
+    /// See [`Client::is_resting`]. The driver then sends no canaries.
+    fn is_resting(&self) -> bool {
+        false
+    }
 }
 
 /// An output of a state machine.
@@ -32,6 +37,10 @@ pub enum Step<T> {
 
 impl Machine for Client {
     type Told = ClientEvent;
+
+    fn is_resting(&self) -> bool {
+        Self::is_resting(self)
+    }
 
     fn handle(&mut self, now: Time, input: Input) {
         Self::handle(self, now, input);

@@ -4,7 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use chatty_core::id::Slot;
-use chatty_core::wire::transfer::{RefusalCode, TransferRefusal};
+use chatty_core::wire::transfer::{RefusalCode, STORED_WITHOUT_MAJORITY, TransferRefusal};
 use chatty_net::transfer::TransferError;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -26,6 +26,10 @@ pub(super) enum Interruption {
 }
 
 impl Interruption {
+    pub(super) fn has_reason(&self, reason: &str) -> bool {
+        matches!(self, Self::Server(TransferError::Refused(it)) if it.reason == reason)
+    }
+
     /// A problem with the server that it did not report itself.
     pub(super) fn unavailable(reason: impl Into<String>) -> Self {
         TransferError::Refused(TransferRefusal::new(RefusalCode::Unavailable, reason)).into()
@@ -111,7 +115,10 @@ impl<'a> Failover<'a> {
         if let Some(refusal) = failures.iter().map(|(_, refusal)| refusal).find(is_final) {
             return Err(TransferFailure::Refused(refusal.clone()));
         }
-        if self.progressed_at.elapsed() >= self.servers.patience {
+        let lacks_majority = failures.iter().any(|(_, it)| it.reason == STORED_WITHOUT_MAJORITY);
+        if self.progressed_at.elapsed() >= self.servers.patience
+            || lacks_majority && self.servers.patience != Duration::MAX
+        {
             let reasons = failures.iter().map(|(server, refusal)| format!("{server}: {refusal}"));
             return Err(TransferFailure::NoServer(Vec::from_iter(reasons).join("; ")));
         }

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use chatty_core::types::file::{FileState, Part};
-use chatty_core::wire::transfer::TransferStatus;
+use chatty_core::wire::transfer::{STORED_AT_SITE, TransferStatus};
 use chatty_net::transfer::Requester;
 use tokio::time::Instant;
 
@@ -24,7 +24,8 @@ const REPLICATION_BYTES_PER_SECOND: u64 = 10_000_000;
 
 impl FileServers {
     /// Uploads the file of a message that has been sent, with the author's ticket for it. Returns
-    /// once the file is replicated. Calling it again after an interruption sends only what is missing.
+    /// once the file is replicated or, unless it waits indefinitely, stored at a site without a vote.
+    /// Calling it again after an interruption sends only what is missing.
     ///
     /// # Errors
     /// See [`TransferFailure`].
@@ -41,6 +42,14 @@ impl FileServers {
                 Ok(uploaded) => return Ok(uploaded),
                 Err(interruption) => interruption,
             };
+            if interruption.has_reason(STORED_AT_SITE) && self.patience != Duration::MAX {
+                return Ok(Uploaded {
+                    server: upload.failover.server().clone(),
+                    replicas: 1,
+                    sent_bytes: upload.sent_bytes,
+                    is_replicated: false,
+                });
+            }
             upload.failover.advance(interruption).await.map_err(|failure| match failure {
                 TransferFailure::NoServer(reason) if upload.is_stored => {
                     TransferFailure::NotReplicated(reason)
@@ -77,6 +86,7 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
                     server,
                     replicas: status.replicas,
                     sent_bytes: self.sent_bytes,
+                    is_replicated: true,
                 });
             }
             if status.missing.len() < fewest_missing {

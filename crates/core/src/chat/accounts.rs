@@ -188,9 +188,8 @@ impl Rooms {
                 })
         };
         if given.is_some_and(is_lost) {
-            return Err(
-                "the chat was restored from a backup that lacks this password; log in with the earlier one, or ask the owner for a reset link",
-            );
+            return Err("the chat was restored from a backup that lacks this password; log in \
+                 with the earlier one, or ask the owner for a reset link");
         }
         // A guest, or an account whose password has not reached this server yet.
         let Some(password) = self.password(account) else { return Ok(()) };

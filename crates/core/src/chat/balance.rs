@@ -171,7 +171,7 @@ impl Chat {
     /// Sends the load on a link if it has changed.
     pub(crate) fn send_load(&mut self, node: &mut Node, link: LinkId) {
         let load = self.load(node);
-        if self.balance.should_send(link, load) {
+        if !node.broadcast.is_remote(link) && self.balance.should_send(link, load) {
             node.send_control(link, Frame::Load(load));
         }
     }
@@ -192,7 +192,7 @@ impl Chat {
             return;
         }
         let links: Vec<(LinkId, LinkState)> =
-            node.links.keys().map(|link| (*link, node.health.link(*link).0)).collect();
+            node.local_links().map(|(link, _)| (*link, node.health.link(*link).0)).collect();
         let mine = self.load(node);
         let targets = match self.balance.next_step(now.time, mine, &links) {
             BalanceStep::Idle | BalanceStep::Done(0) => return,

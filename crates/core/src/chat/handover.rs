@@ -33,6 +33,10 @@ const MOVE_WAIT: Duration = Duration::from_millis(500);
 pub(crate) struct Handover {
     /// The servers that clients are currently told.
     listed: Vec<ServerAddr>,
+    /// The number of members, of which those at other sites are not listed.
+    members: usize,
+    /// Whether clients were last told of sites.
+    pub(super) has_sites: bool,
     /// The sessions that began before an address was added.
     outdated: BTreeSet<SessionId>,
     /// When the last of them was asked to reconnect.
@@ -46,6 +50,8 @@ impl Handover {
     pub(crate) fn new(node: &Node) -> Self {
         Self {
             listed: node.members().serving().cloned().collect(),
+            members: node.members().all.len(),
+            has_sites: node.members().has_sites(),
             outdated: BTreeSet::new(),
             requested_at: None,
             drained_at: None,
@@ -66,6 +72,11 @@ pub(crate) fn advance(chat: &mut Chat, node: &mut Node, now: Time) {
         if chat.handover.listed.iter().any(|server| !old.contains(server)) && !bug!(ListsStayOld) {
             chat.handover.outdated = chat.sessions.welcomed().collect();
         }
+        chat.servers_changed();
+    }
+    let members = node.members().all.len();
+    if std::mem::replace(&mut chat.handover.members, members) != members && chat.handover.has_sites
+    {
         chat.servers_changed();
     }
     let is_leaving =

@@ -132,7 +132,7 @@ impl ImportedMessage {
 /// Why the message is skipped.
 pub(crate) fn to_events(
     chat: &mut Chat,
-    node: &Node,
+    node: &mut Node,
     now: Now,
     message: &ImportedMessage,
 ) -> Result<Vec<Event>, ImportOutcome> {
@@ -142,7 +142,7 @@ pub(crate) fn to_events(
         return Err(ImportOutcome::Future);
     }
     let age_ms = chat.retention_of(node, room).age_ms;
-    if age_ms > 0 && is_before_cutoff(mid, node.time.expired_upto_ms(now.time, now_ms, age_ms)) {
+    if age_ms > 0 && is_before_cutoff(mid, node.expired_upto_ms(now.time, now_ms, age_ms)) {
         return Err(ImportOutcome::Expired);
     }
     message.validate().map_err(ImportOutcome::Invalid)?;

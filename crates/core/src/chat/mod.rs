@@ -28,6 +28,8 @@ pub(crate) mod salts;
 pub(crate) mod sessions;
 pub(crate) mod history_cache;
 mod withheld;
+mod site_batch;
+mod checkpoints;
 pub(crate) mod ephemeral;
 
 use std::time::Duration;
@@ -83,6 +85,7 @@ pub(crate) struct Chat {
     pub(crate) listeners: Listeners,
     pub(crate) problems: Problems,
     pub(crate) salts: Salts,
+    pub(crate) site_batch: site_batch::SiteBatch,
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) public_urls: Vec<String>,
     pub(crate) pushes: Pushes,
@@ -102,7 +105,11 @@ impl Chat {
             presence: Presence::default(),
             away_statuses: AwayStatuses::default(),
             login_cache: LoginCache::default(),
-            sessions: Sessions::new(config, loaded, now),
+            sessions: Sessions::new(
+                config,
+                loaded,
+                Now { wall_ms: now.wall_ms.max(node.clock.last().ms()), ..now },
+            ),
             retention: RetentionState::new(config.timing.floor_period, now),
             gateways: Gateways::default(),
             balance: Balance::default(),
@@ -115,6 +122,7 @@ impl Chat {
             listeners: Listeners::default(),
             problems: Problems::default(),
             salts: Salts::default(),
+            site_batch: site_batch::SiteBatch::default(),
             public_urls: Vec::new(),
             ephemeral_outbox: Vec::new(),
         }
@@ -142,6 +150,7 @@ impl Chat {
             self.positions.next_deadline(),
             self.handover.next_deadline(),
             self.pushes.next_deadline(),
+            self.site_batch.next_deadline(),
         ];
         parts.into_iter().flatten().min()
     }
@@ -205,7 +214,7 @@ impl Chat {
                 self.follow_name(now, account);
             }
         }
-        self.withheld.end_batch();
+        self.withheld.end_batch(node);
         self.show_withheld(node, now);
         push::on_persisted(self, node, now, batch, committed);
     }

@@ -21,7 +21,7 @@ use crate::wire::frame::PresenceUpdate;
 use index::PresenceIndex;
 
 /// An account that is attached (`None`), or has a room open.
-type PresenceKey = (AccountId, Option<RoomId>);
+pub(super) type PresenceKey = (AccountId, Option<RoomId>);
 
 /// The maximum number of entries per frame. Longer updates are split.
 const ENTRIES_PER_FRAME_MAX: usize = 16_384;
@@ -289,7 +289,11 @@ impl Presence {
     }
 }
 
-fn updates(here: &[PresenceKey], gone: &[PresenceKey], full: bool) -> Vec<PresenceUpdate> {
+pub(super) fn updates(
+    here: &[PresenceKey],
+    gone: &[PresenceKey],
+    full: bool,
+) -> Vec<PresenceUpdate> {
     let mut updates: Vec<PresenceUpdate> = Vec::new();
     if full || !here.is_empty() {
         let mut pieces = here.chunks(ENTRIES_PER_FRAME_MAX);

@@ -89,6 +89,7 @@ register_kinds! {
     DEVICE_CURSOR = 43 since 4 revokes Nothing,
     READ_TIME = 44 since 4 revokes Nothing,
     CLUSTER_SETTING = 45 since 5 revokes Nothing,
+    CHECKPOINT = 46 since 5 revokes Nothing,
 }
 
 // The store interprets these.

@@ -232,7 +232,7 @@ impl Chat {
                 let cutoff = if self.rooms.is_deleted(room) {
                     now_ms
                 } else {
-                    spare_backdated(node.time.expired_upto_ms(now.time, now_ms, age_ms), age_ms)
+                    spare_backdated(node.expired_upto_ms(now.time, now_ms, age_ms), age_ms)
                 };
                 // Advance the cutoff in steps of a fraction of the age, not for every message.
                 self.set_cutoff(node, now, room, cutoff, age_ms / 64);

@@ -40,6 +40,7 @@ use std::time::Duration;
 
 use super::Chat;
 use super::access::is_restricted;
+use super::checkpoints::Checkpoints;
 use super::revocation::Revocation;
 use super::rooms::Rooms;
 use crate::bugs::bug;
@@ -89,6 +90,7 @@ pub(crate) struct Withheld {
     changes: BTreeMap<RoomId, BTreeMap<Log, Key>>,
     /// The last revocation in each log.
     revocations: BTreeMap<Log, Key>,
+    checkpoints: Checkpoints,
     /// Messages in this server's log, with their dependencies that are not replicated yet.
     own: VecDeque<(u64, Vec<EventId>)>,
 }
@@ -117,7 +119,7 @@ fn changes_access(event: &Event) -> bool {
 impl Withheld {
     /// The state after a start, with the revocations that are on the disk.
     pub(crate) fn load(loaded: &LoadedState) -> Self {
-        let mut withheld = Self::default();
+        let mut withheld = Self { checkpoints: Checkpoints::load(loaded), ..Self::default() };
         for (register, value) in &loaded.registers {
             withheld.note_revocation(register, value);
         }
@@ -157,12 +159,14 @@ impl Withheld {
             self.changes.remove(&entry.event.room);
             if let Some((register, value)) = write_of(entry.log, &entry.event) {
                 self.note_revocation(&register, &value);
+                self.checkpoints.note(&register, &value);
             }
         }
     }
 
     /// Completes the batch given to [`Self::begin_batch`].
-    pub(crate) fn end_batch(&mut self) {
+    pub(crate) fn end_batch(&mut self, node: &Node) {
+        self.checkpoints.resolve(|event| node.broadcast.durable().covers(event));
         self.applying.clear();
     }
 
@@ -179,7 +183,8 @@ impl Withheld {
     /// Whether these access changes are in effect here.
     pub(crate) fn has_all(&self, node: &Node, access: &[EventId]) -> bool {
         let is_here = |event: &EventId| {
-            let is_durable = node.broadcast.durable().covers(*event);
+            let is_durable =
+                node.broadcast.durable().covers(*event) && !self.checkpoints.is_incomplete(*event);
             (is_durable && (!self.applying.contains(event) || bug!(BanTakenInLate)))
                 || self.lost.covers(*event)
         };
@@ -295,7 +300,10 @@ impl Withheld {
         for entries in self.logs.values_mut() {
             while let Some(first) = entries.first_entry() {
                 let mut missing = first.get().entry.event.access_dependencies();
-                missing.retain(|event| !durable.covers(*event) && !lost.covers(*event));
+                missing.retain(|event| {
+                    (!durable.covers(*event) || self.checkpoints.is_incomplete(*event))
+                        && !lost.covers(*event)
+                });
                 if !missing.is_empty() && !has_all {
                     break;
                 }
@@ -318,18 +326,19 @@ impl Withheld {
     pub(crate) fn newest_changes(
         &mut self,
         rooms: &Rooms,
-        node: &Node,
+        node: &mut Node,
         room: Option<RoomId>,
     ) -> Vec<EventId> {
         // A server that has an event also has its predecessors in the same log.
-        self.newest_changes_except(rooms, node, room, Some(node.own_log()))
+        let own = node.own_log();
+        self.newest_changes_except(rooms, node, room, Some(own))
     }
 
     /// Like [`Self::newest_changes`], omitting the changes in the log `implied`.
     pub(crate) fn newest_changes_except(
         &mut self,
         rooms: &Rooms,
-        node: &Node,
+        node: &mut Node,
         room: Option<RoomId>,
         implied: Option<Log>,
     ) -> Vec<EventId> {
@@ -356,8 +365,13 @@ impl Withheld {
             self.revocations.values().copied().filter(is_needed).collect();
         revocations.sort_unstable_by(|one, other| other.cmp(one));
         others.extend(revocations);
-        others.truncate(ACCESS_MAX);
-        others.into_iter().map(Key::event).collect()
+        let events = Vec::from_iter(others.into_iter().map(Key::event));
+        if events.len() > ACCESS_MAX {
+            // The message is replicated only together with what its checkpoint names.
+            self.record_own(node, node.broadcast.next_seq(), events.clone());
+        }
+        let now = node.last_tick();
+        self.checkpoints.shorten(node, now, events)
     }
 
     /// Each log's last access change in a room, except for the log `implied`.
@@ -407,7 +421,7 @@ fn is_replicated(node: &Node, events: &[EventId]) -> bool {
 }
 
 /// Whether every server is known to have that event.
-pub(super) fn is_everywhere(node: &Node, event: EventId) -> bool {
+fn is_everywhere(node: &Node, event: EventId) -> bool {
     let mut all = node.members().all.iter();
     all.all(|server| node.broadcast.on_disk_of(&server.name, event.log) >= event.seq)
 }
@@ -515,7 +529,8 @@ mod tests {
 
     #[test]
     fn access_change_cache_is_bounded() {
-        let ((node, _), mut withheld, mut rooms) = (node(), Withheld::default(), Rooms::default());
+        let ((mut node, _), mut withheld, mut rooms) =
+            (node(), Withheld::default(), Rooms::default());
         let room = RoomId::new(u128::MAX);
         let value = postcard::to_allocvec(&crate::chat::rooms::rules::Door::Invited).unwrap();
         let (key, merge, by) = (Key::MIN, Merge::Last, AccountId::new(1));
@@ -523,7 +538,7 @@ mod tests {
         rooms.write_for_tests(RegisterKey::Feature(policy::FEATURE_ID, room, 1), closed);
         withheld.changes =
             (0..).take(ROOMS_MAX).map(|n| (RoomId::new(n), BTreeMap::new())).collect();
-        withheld.newest_changes(&rooms, &node, Some(room));
+        withheld.newest_changes(&rooms, &mut node, Some(room));
         withheld.assert_invariants();
         assert!(withheld.changes.contains_key(&room));
     }

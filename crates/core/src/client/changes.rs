@@ -98,13 +98,7 @@ impl Client {
             }
             if let Some(request) = request.filter(|_| !bug!(ChangeNotResent)) {
                 let id = self.request_id();
-                self.requests.insert(
-                    id,
-                    None,
-                    request,
-                    None,
-                    Some(now + self.config.timing.patience),
-                );
+                self.requests.insert(id, None, request, None, Some(now + self.patience()));
                 self.requests.order_after_messages(id, self.outbox.last_submitted());
             }
         }

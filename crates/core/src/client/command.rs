@@ -28,7 +28,7 @@ impl Client {
                 } else {
                     OutgoingRequest::Ask(legacy_request)
                 };
-                let deadline = now + self.config.timing.patience;
+                let deadline = now + self.patience();
                 if let Err(failure) =
                     self.requests.submit(request, ticket, outgoing, room, deadline)
                 {
@@ -100,10 +100,11 @@ impl Client {
         }
         let mid = self.new_mid(now);
         let (request, outgoing) = (self.request_id(), OutgoingRequest::feature(feature, mid));
-        let deadline = now + self.config.timing.patience;
+        let deadline = now + self.patience();
         if let Err(failure) = self.requests.submit(request, ticket, outgoing, None, deadline) {
             return self.emit(ClientEvent::Failed { ticket, failure });
         }
+        self.update_resting(now);
         if F::FOLLOWS_MESSAGES {
             self.requests.order_after_messages(request, self.outbox.last_submitted());
         }

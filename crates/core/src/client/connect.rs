@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use super::dial::PROGRESS_LIMIT;
 use super::io::{Attached, ClientEvent, Conn, Failure, LostWhy, Output};
 use super::journal::Journal;
 use super::request::{Answer, Ask};
@@ -15,6 +16,9 @@ use crate::chat::features::invite::UseInvitation;
 use crate::types::id::AccountId;
 use crate::types::time::Time;
 use crate::wire::session::{Attach, CLIENT_MINOR, Code, IDS_SINCE, Plain, Request, Welcome};
+
+/// The most that a slow dial adds to the wait for an answer. It may have been slow only because its server was starting.
+const SLOW_ATTACH_MAX: Duration = Duration::from_secs(8);
 
 impl Client {
     pub(super) fn dial(&mut self, now: Time) {
@@ -31,6 +35,7 @@ impl Client {
         self.last_conn += 1;
         let conn = Conn(self.last_conn);
         self.outputs.push_back(Output::Dial(conn, addr.clone()));
+        self.dialer.started(now, &addr);
         self.phase = Phase::Dialing { conn, addr, since: now, probe_until: None };
     }
 
@@ -40,9 +45,20 @@ impl Client {
         self.outputs.extend(over.map(Output::Hangup));
     }
 
+    /// Gives a dial or an attach more time, because its server has sent something.
+    pub(super) fn on_progress(&mut self, now: Time, conn: Conn) {
+        self.dialer.extend(conn, now + PROGRESS_LIMIT);
+        if let Phase::Attaching { conn: attaching, until, .. } = &mut self.phase
+            && *attaching == conn
+        {
+            *until = (*until).max(now + self.dialled.0);
+        }
+    }
+
     /// Attaches to the first server that answers. The other dials continue until a server has
     /// accepted this client.
     pub(super) fn on_connected(&mut self, now: Time, conn: Conn) {
+        self.move_if_nearer(now, conn);
         let addr = match &self.phase {
             Phase::Dialing { conn: dialed, addr, .. } if *dialed == conn => addr.clone(),
             // Attach to one server at a time: two attaches by a new user would create two accounts.
@@ -57,7 +73,9 @@ impl Client {
                 addr
             }
         };
-        let until = now + self.dialer.attach_timeout(&addr);
+        self.dialled = (self.dialer.dial_time(now, &addr), now);
+        let until =
+            now + self.dialer.attach_timeout(&addr).max((self.dialled.0 * 5).min(SLOW_ATTACH_MAX));
         self.phase = Phase::Attaching { conn, addr, until, probe_until: None };
         self.attached_with.clone_from(&self.base);
         if self.unattended {
@@ -131,6 +149,7 @@ impl Client {
 
     /// Abandons this server and dials the next one, immediately if one is available.
     pub(super) fn fail_over(&mut self, now: Time, reason: LostWhy) {
+        self.cancel_probes();
         match std::mem::replace(&mut self.phase, Phase::Disconnected) {
             Phase::Dialing { conn, addr, since, .. } => {
                 if matches!(reason, LostWhy::Silent) {
@@ -202,7 +221,12 @@ impl Client {
         self.dialer.welcome(&addr, &welcome.server, &welcome.servers, welcome.account);
         self.cancel_background_dials(Time::from_micros(u64::MAX));
         let server = welcome.server.clone();
-        self.phase = Phase::Attached(Session::new(now, conn, addr.clone(), server, welcome.minor));
+        let mut session = Session::new(now, conn, addr.clone(), server, welcome.minor);
+        session.attach_time = self.dialled.0.min(now.since(self.dialled.1));
+        self.requests.extend_deadlines(now + (session.attach_time * 30).min(PROGRESS_LIMIT));
+        self.phase = Phase::Attached(session);
+        self.cancel_probes();
+        self.sites = super::sites::Sites::default();
         let outage = self.lost_at.take().map(|at| now.since(at));
         let is_behind = !welcome.stale.is_empty();
         self.emit(ClientEvent::Attached(Attached {
@@ -255,7 +279,7 @@ impl Client {
         let mut until = now + self.config.timing.detach_wait;
         match &mut self.phase {
             Phase::Attached(session) => {
-                until = until + session.rtt * 2;
+                until = until + session.round_trip.smoothed * 2;
                 session.detach = Some((request, until));
                 let (conn, minor) = (session.conn, session.minor);
                 // Nothing is sent after this, so send pending requests to leave rooms now.
@@ -286,6 +310,7 @@ impl Client {
 
     /// Ends the client permanently and fails everything that is pending.
     pub(super) fn end(&mut self, cause: Option<Failure>) {
+        self.cancel_probes();
         self.phase = Phase::Ended;
         self.cancel_background_dials(Time::from_micros(u64::MAX));
         if let Some(Failure::Refused(Code::BadToken, reason)) = &cause {

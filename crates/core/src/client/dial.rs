@@ -29,6 +29,8 @@ use super::io::Conn;
 const AVOID_DURATION: Duration = Duration::from_secs(10);
 /// The maximum number of servers that a client remembers. A longer list is truncated.
 const KNOWN_MAX: usize = 256;
+/// How long a dial or a request may take on a slow link.
+pub(super) const PROGRESS_LIMIT: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct KnownServer {
@@ -55,6 +57,10 @@ struct KnownServer {
     unreliable_until: Time,
     /// Whether the address has led to different servers.
     is_shared: bool,
+    /// Whether it is at another site than the last server.
+    is_remote: bool,
+    /// When it was last dialled.
+    dialled_at: Time,
     /// The list's order: lower is dialled first.
     rank: u64,
 }
@@ -117,6 +123,8 @@ impl Dialer {
             attach: self.timing.attach,
             untrusted: false,
             is_shared: false,
+            is_remote: false,
+            dialled_at: Time::default(),
             failure: 0,
             read_only_until: Time::default(),
             unreliable_until: Time::default(),
@@ -128,12 +136,13 @@ impl Dialer {
         self.known.sort_by(|a, b| (a.rank, &a.addr).cmp(&(b.rank, &b.addr)));
     }
 
-    /// Servers whose names are known.
+    /// Servers of this site whose names are known.
     pub(super) fn named_servers(&self) -> Vec<ServerAddr> {
         let named = |known: &KnownServer| {
             known.name.clone().map(|name| ServerAddr { name, addr: known.addr.clone() })
         };
-        let mut servers: Vec<_> = self.known.iter().filter_map(named).collect();
+        let mut servers: Vec<_> =
+            self.known.iter().filter(|it| !it.is_remote).filter_map(named).collect();
         servers.sort();
         servers
     }
@@ -142,12 +151,52 @@ impl Dialer {
     /// have failed, returns the one that failed longest ago.
     pub(super) fn next(&self, now: Time) -> Option<String> {
         let ready = self.known.iter().filter(|known| known.free_at() <= now);
-        let worth = |known: &&KnownServer| (known.read_only_until > now, known.failure);
+        let worth =
+            |known: &&KnownServer| (known.read_only_until > now, known.failure, known.is_remote);
         ready.min_by_key(worth).map(|known| known.addr.clone())
     }
 
     pub(super) fn next_at(&self) -> Option<Time> {
         self.known.iter().map(KnownServer::free_at).min()
+    }
+
+    pub(super) fn started(&mut self, now: Time, addr: &str) {
+        self.known.iter_mut().filter(|it| it.addr == addr).for_each(|it| it.dialled_at = now);
+    }
+
+    /// How long the last dial to a server has taken.
+    pub(super) fn dial_time(&self, now: Time, addr: &str) -> Duration {
+        self.known
+            .iter()
+            .find(|it| it.addr == addr)
+            .map_or(Duration::ZERO, |it| now.since(it.dialled_at))
+    }
+
+    /// Moves the deadline of a background dial.
+    pub(super) fn extend(&mut self, conn: Conn, until: Time) {
+        self.known
+            .iter_mut()
+            .filter_map(|it| it.background_dial.as_mut())
+            .filter(|it| it.0 == conn)
+            .for_each(|it| it.1 = until);
+    }
+
+    /// Adds the servers of other sites, which are dialled after those of this one.
+    pub(super) fn set_remote(&mut self, servers: &[ServerAddr]) {
+        servers.iter().for_each(|server| self.add(Some(&server.name), &server.addr, u64::MAX));
+        for known in &mut self.known {
+            known.is_remote = servers.iter().any(|it| Some(&it.name) == known.name.as_ref());
+        }
+    }
+
+    /// The addresses that may lead to another site than that of `current`.
+    pub(super) fn remote_addresses(&self, current: &str) -> Vec<String> {
+        let has_remote = self.known.iter().any(|it| it.is_remote);
+        self.known
+            .iter()
+            .filter(|it| it.addr != current && (it.is_remote || it.name.is_none() || !has_remote))
+            .map(|it| it.addr.clone())
+            .collect()
     }
 
     /// Continues a dial in the background while other servers are tried.
@@ -310,6 +359,7 @@ impl Dialer {
         }
         self.failures = 0;
         for known in &mut self.known {
+            known.is_remote &= servers.iter().all(|it| Some(&it.name) != known.name.as_ref());
             known.failure = 0;
             if known.rank != 0 {
                 known.rank = rendezvous(account, known).max(1);

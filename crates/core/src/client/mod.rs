@@ -34,8 +34,10 @@ mod dedup;
 mod session;
 mod server_clock;
 mod pending;
+mod sites;
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use crate::chat::features::refusal_detail::RefusalDetail;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
@@ -93,6 +95,11 @@ pub struct Client {
     last_conn: u64,
     last_request: u64,
     dialer: Dialer,
+    sites: sites::Sites,
+    /// Whether nobody is looking.
+    is_background: bool,
+    /// How long the last dial took, and when it connected.
+    dialled: (Duration, Time),
     account: Option<AccountId>,
     token: Vec<u8>,
     /// The login or password reset to send before the next attach.
@@ -148,6 +155,9 @@ impl Client {
             last_conn: 0,
             last_request: 0,
             dialer,
+            sites: sites::Sites::default(),
+            is_background: false,
+            dialled: Default::default(),
             account: None,
             token: config.token.clone(),
             login: None,
@@ -297,6 +307,7 @@ impl Client {
             Input::Disconnected(conn, reason) => self.on_disconnected(now, conn, reason),
             Input::Stranger(conn, reason) => self.on_untrusted_server(now, conn, reason),
             Input::Heard(conn) => {
+                self.on_progress(now, conn);
                 if let Some(session) = self.session(conn) {
                     session.record_traffic(now);
                 }
@@ -322,7 +333,43 @@ impl Client {
                 self.pump(now);
             }
         }
+        self.update_resting(now);
         self.flush_journal();
+    }
+
+    /// Sets whether nobody is looking. An idle client then checks its server only every 25 seconds, and so notices a failure later.
+    pub fn set_background(&mut self, now: Time, is_background: bool) {
+        self.is_background = is_background;
+        self.update_resting(now);
+    }
+
+    /// Whether the client is in the background and waits for nothing.
+    pub const fn is_resting(&self) -> bool {
+        matches!(&self.phase, Phase::Attached(session) if session.is_resting)
+    }
+
+    fn update_resting(&mut self, now: Time) {
+        let is_resting = self.is_background
+            && self.outbox.unanswered() == 0
+            && self.requests.is_empty()
+            && self.rereads.is_empty();
+        if let Phase::Attached(session) = &mut self.phase
+            && std::mem::replace(&mut session.is_resting, is_resting)
+            && !is_resting
+        {
+            session.record_traffic(now);
+            self.ran_at = now;
+        }
+    }
+
+    /// The request timeout, which is longer on a slow link.
+    fn patience(&self) -> Duration {
+        let response = if let Phase::Attached(session) = &self.phase {
+            session.response_time()
+        } else {
+            self.dialled.0
+        };
+        self.config.timing.patience.max((response * 30).min(dial::PROGRESS_LIMIT))
     }
 
     /// Emits the pending journal records.
@@ -355,7 +402,9 @@ impl Client {
         for ticket in self.requests.expire(now) {
             self.emit(ClientEvent::Failed { ticket, failure: Failure::TimedOut });
         }
+        self.look_for_nearer(now);
         self.pump(now);
+        self.update_resting(now);
         self.flush_journal();
     }
 
@@ -374,6 +423,7 @@ impl Client {
                 self.outbox.next_deadline(),
                 self.requests.retry_at(),
                 self.rereads.retry_at(),
+                self.sites.next_deadline(),
             ]
             .into_iter()
             .flatten()
@@ -420,7 +470,7 @@ impl Client {
         let timing = &self.config.timing;
         let Phase::Attached(session) = &mut self.phase else { return };
         session.add_grace(now, timing, ran_at);
-        if now.since(ran_at) > timing.silence / 2 {
+        if now.since(ran_at) > timing.silence / 2 + (session.ping_period(timing) - timing.ping) {
             session.record_traffic(now);
             self.ping(now);
         }

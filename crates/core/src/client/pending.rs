@@ -245,6 +245,11 @@ impl PendingRequests {
         self.open.values().filter_map(|pending| pending.deadline).min()
     }
 
+    /// Gives every request at least until then.
+    pub(super) fn extend_deadlines(&mut self, until: Time) {
+        self.open.values_mut().flat_map(|it| &mut it.deadline).for_each(|at| *at = until.max(*at));
+    }
+
     pub(super) fn retry_at(&self) -> Option<Time> {
         if self.waiting == 0 {
             return None;

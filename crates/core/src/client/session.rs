@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
+use super::server_clock::SKEW_MAX_MS;
 use crate::chat::features::Tell as _;
+use crate::chat::features::admin::sites::SitesUpdate;
 use crate::chat::features::refusal_detail::RefusalDetail;
 use crate::types::id::{RequestId, Slot};
+use crate::types::round_trip::RoundTrip;
 use crate::types::time::Time;
 use crate::wire::session::{ClosedWhy, Item, Moving, Plain, Pong, Request, RoomClosed, TokenBytes};
 
@@ -25,6 +28,11 @@ const TASKS: u32 = 3;
 /// The maximum grace that a server gets because this host is slow. Together with the two seconds of
 /// silence, this equals QUIC's idle timeout.
 const GRACE_MAX: Duration = Duration::from_secs(8);
+
+/// How often an idle client in the background pings. It keeps a NAT's mapping.
+const RESTING_PING: Duration = Duration::from_secs(25);
+/// How long such a ping may take, at least. A radio may have to wake up.
+const RESTING_RESPONSE: Duration = Duration::from_secs(10);
 
 /// Which part of the item stream the session is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +66,13 @@ pub(super) struct Session {
     pinged_at: Time,
     /// The deadline of the ping sent after a hint.
     probe_until: Option<Time>,
-    pub(super) rtt: Duration,
+    /// The oldest unanswered ping, which measures a round trip that is longer than the ping period.
+    timed: Option<(RequestId, Time)>,
+    pub(super) round_trip: RoundTrip,
+    /// How long the attach took, which stands in for the round trip until that is measured.
+    pub(super) attach_time: Duration,
+    /// Whether the client is in the background and waits for nothing.
+    pub(super) is_resting: bool,
     /// Whether the user was warned that a message stored elsewhere was rejected here.
     pub(super) warned: bool,
 }
@@ -79,7 +93,10 @@ impl Session {
             pinged: None,
             pinged_at: now,
             probe_until: None,
-            rtt: Duration::ZERO,
+            timed: None,
+            round_trip: RoundTrip::default(),
+            attach_time: Duration::ZERO,
+            is_resting: false,
             warned: false,
         }
     }
@@ -104,14 +121,41 @@ impl Session {
         }
     }
 
+    /// How long a response may take if no packet is lost.
+    pub(super) fn response_time(&self) -> Duration {
+        if self.round_trip.smoothed.is_zero() {
+            self.attach_time
+        } else {
+            self.round_trip.response_time()
+        }
+    }
+
+    pub(super) fn ping_period(&self, timing: &Timing) -> Duration {
+        if self.is_resting {
+            RESTING_PING.max(timing.ping)
+        } else {
+            self.round_trip.ping_period(timing.ping)
+        }
+    }
+
+    /// How long the server may be silent. A packet may be lost twice.
+    fn silence(&self, timing: &Timing) -> Duration {
+        let silence = timing.silence.max(self.response_time() * 8);
+        if self.is_resting {
+            self.ping_period(timing) + silence.max(RESTING_RESPONSE)
+        } else {
+            silence
+        }
+    }
+
     /// When to leave the server if nothing arrives.
     fn silent_at(&self, timing: &Timing) -> Time {
-        let silent = self.heard_at.max(self.acked_at) + timing.silence;
-        silent.min(self.heard_at + UNRESPONSIVE_MAX.max(timing.silence)) + self.grace
+        let silent = self.heard_at.max(self.acked_at) + self.silence(timing);
+        silent.min(self.heard_at + UNRESPONSIVE_MAX.max(self.silence(timing))) + self.grace
     }
 
     fn ping_at(&self, timing: &Timing) -> Time {
-        self.heard_at.max(self.pinged_at) + timing.ping
+        self.heard_at.max(self.pinged_at) + self.ping_period(timing)
     }
 
     pub(super) fn next_deadline(&self, timing: &Timing) -> Time {
@@ -146,6 +190,7 @@ impl Client {
         let Phase::Attached(session) = &mut self.phase else { return };
         session.pinged = Some((request, now));
         session.pinged_at = now;
+        session.timed.get_or_insert((request, now));
         let conn = session.conn;
         self.send(conn, Request::Ping(Plain { request }));
     }
@@ -156,7 +201,7 @@ impl Client {
     pub(super) fn on_hint(&mut self, now: Time, conn: Conn) {
         match &mut self.phase {
             Phase::Attached(session) if session.conn == conn && session.probe_until.is_none() => {
-                let probe = self.config.timing.probe.max(session.rtt * 2);
+                let probe = self.config.timing.probe.max(session.round_trip.smoothed * 2);
                 session.probe_until = Some(now + probe);
                 self.ping(now);
             }
@@ -236,6 +281,9 @@ impl Client {
             Item::Fact(update) => match RefusalDetail::read(&update) {
                 Some(detail) => self.refused_for = Some(detail),
                 None => {
+                    if let Some(sites) = SitesUpdate::read(&update) {
+                        self.on_sites(now, sites);
+                    }
                     self.rooms.on_update(&update);
                     self.emit_update(update);
                 }
@@ -305,13 +353,19 @@ impl Client {
         let Phase::Attached(session) = &mut self.phase else { return };
         let Some((request, at)) = session.pinged else { return };
         // Pings are answered in order, so the response to an older one says nothing about a probe.
-        if pong.request < request {
+        let is_newest = pong.request >= request;
+        let timed = session.timed.take_if(|(timed, _)| *timed <= pong.request);
+        let Some(sent) = is_newest.then_some(at).or(timed.map(|(_, at)| at)) else { return };
+        let sample = now.since(sent);
+        session.round_trip.add(sample);
+        session.attach_time = Duration::ZERO;
+        if !is_newest {
             return;
         }
-        let sample = now.since(at);
-        session.rtt = if session.rtt.is_zero() { sample } else { (session.rtt * 7 + sample) / 8 };
-        session.pinged = None;
-        session.probe_until = None;
+        (session.pinged, session.probe_until) = (None, None);
+        // A delay on the way there must not put message IDs into the server's future.
+        let sample =
+            sample.min(session.round_trip.shortest).min(Duration::from_millis(SKEW_MAX_MS));
         self.tip.learn(now, pong.clock_ms, sample);
     }
 

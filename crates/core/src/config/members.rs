@@ -1,12 +1,24 @@
 //! The cluster's servers as replication and sessions see them, whether they come from a fixed list
 //! or from a roster.
 
-use std::collections::BTreeSet;
+use std::cmp::Ordering;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::bugs::bug;
 use crate::types::id::Slot;
 use crate::types::roster::{ClusterView, Stage, VOTERS_MAX};
 use crate::types::server::ServerAddr;
+
+/// Where a link leads. Sites are ordered by name, with the main site first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum LinkKind {
+    /// To the same site.
+    Local,
+    /// To an earlier site. This end pings, and chooses the link that carries events.
+    Uplink,
+    /// The other end of an uplink.
+    Downlink,
+}
 
 /// The current members of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -19,13 +31,22 @@ pub struct Members {
     stages: Vec<Stage>,
     voters: Vec<Slot>,
     next_voters: Option<Vec<Slot>>,
+    /// The site of each server that is not at the main one.
+    sites: BTreeMap<Slot, Slot>,
 }
 
 impl Members {
     /// Roster 0: a fixed list, of which the first [`VOTERS_MAX`] are the voters.
     pub fn fixed(me: Slot, all: Vec<ServerAddr>) -> Self {
         let voters = all.iter().take(VOTERS_MAX).map(|server| server.name.clone()).collect();
-        Self { me, stages: vec![Stage::Full; all.len()], all, voters, next_voters: None }
+        Self {
+            me,
+            stages: vec![Stage::Full; all.len()],
+            all,
+            voters,
+            next_voters: None,
+            sites: BTreeMap::new(),
+        }
     }
 
     /// The members of a roster.
@@ -37,6 +58,12 @@ impl Members {
             stages: view.roster.members.iter().map(|member| member.stage).collect(),
             voters: list(&view.roster.voters),
             next_voters: view.roster.next_voters.as_ref().map(list),
+            sites: view
+                .roster
+                .members
+                .iter()
+                .filter_map(|it| Some((it.name.clone(), view.site_name(it.disk)?)))
+                .collect(),
         }
     }
 
@@ -55,9 +82,51 @@ impl Members {
         self.all.iter().zip(self.stages.iter().copied())
     }
 
-    /// The servers that clients should use: those that are neither joining nor leaving.
+    /// The servers that this one's clients should use: those that are neither joining nor leaving, at its site if there are any.
     pub fn serving(&self) -> impl Iterator<Item = &ServerAddr> {
-        self.stages().filter(|(_, stage)| *stage == Stage::Full).map(|(server, _)| server)
+        let full =
+            || self.stages().filter(|(_, stage)| *stage == Stage::Full).map(|(server, _)| server);
+        let has_local = full().any(|server| !self.is_remote(&server.name));
+        full().filter(move |server| !has_local || !self.is_remote(&server.name))
+    }
+
+    /// Whether any server is outside the main site.
+    pub fn has_sites(&self) -> bool {
+        !self.sites.is_empty()
+    }
+
+    /// A server's site, or `None` for the main one.
+    pub fn site(&self, name: &Slot) -> Option<&Slot> {
+        self.sites.get(name)
+    }
+
+    /// Whether a server is at another site than this one.
+    pub fn is_remote(&self, name: &Slot) -> bool {
+        self.site(name) != self.site(&self.me)
+    }
+
+    /// Whether a server is outside the main site and has no vote, so that its absence is normal.
+    pub fn may_be_away(&self, name: &Slot) -> bool {
+        self.site(name).is_some() && !self.counts(name)
+    }
+
+    /// Whether this server dials the other, and waits for it where it needs all servers.
+    pub fn relies_on(&self, name: &Slot) -> bool {
+        !self.is_remote(name) || !self.may_be_away(name)
+    }
+
+    /// Whether the two should be linked. Sites without a vote reach each other through the voters.
+    pub fn links_with(&self, name: &Slot) -> bool {
+        self.relies_on(name) || !self.may_be_away(&self.me)
+    }
+
+    /// What kind of link this server has to the other.
+    pub fn link_kind(&self, name: &Slot) -> LinkKind {
+        match self.site(&self.me).cmp(&self.site(name)) {
+            Ordering::Equal => LinkKind::Local,
+            Ordering::Greater => LinkKind::Uplink,
+            Ordering::Less => LinkKind::Downlink,
+        }
     }
 
     /// The servers whose disks and clocks count towards a quorum. During a change, the old ones.

@@ -28,7 +28,7 @@ pub use servers::{DeliveredItem, Servers};
 
 /// The initial wall-clock time, in Unix milliseconds.
 pub const WALL_MS: u64 = 1_700_000_000_000;
-const START: Now = Now { time: Time::from_micros(1_000_000), wall_ms: WALL_MS };
+pub(crate) const START: Now = Now { time: Time::from_micros(1_000_000), wall_ms: WALL_MS };
 
 /// Advances `now` by `time`.
 pub(crate) fn later(now: Now, time: Duration) -> Now {
@@ -153,4 +153,28 @@ pub fn wire_bytes(frame: &impl Wire) -> usize {
     let mut body = Vec::new();
     frame.encode_body(&mut body);
     LENGTH_BYTES + 1 + body.len()
+}
+
+/// A roster of this many servers, of which the fourth is at a site.
+#[cfg(test)]
+pub(crate) fn roster_with_site(count: u8) -> std::sync::Arc<crate::types::roster::StoredRoster> {
+    use crate::types::roster::{ClusterView, Member, Roster, RosterKey, Stage, StoredRoster};
+    use crate::types::site::Site;
+
+    let member = |n| Member {
+        name: slot(n),
+        generation: 0,
+        disk: peer(n).server,
+        stage: Stage::Full,
+        first_address: format!("s{n}:1"),
+    };
+    let mut roster = Roster::first((1..=count).map(member).collect(), None);
+    roster.voters.remove(&slot(4));
+    let mut view = ClusterView::of(roster);
+    view.set_site(
+        peer(4).server,
+        Some(&Site { name: Slot::new("ship").unwrap(), is_voter: false }),
+        0,
+    );
+    std::sync::Arc::new(StoredRoster::new(RosterKey::derive(b"key"), view))
 }

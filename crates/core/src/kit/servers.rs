@@ -12,7 +12,7 @@ use crate::node::membership::Greeting;
 use crate::replica::Replica;
 use crate::types::disk_health::Standing;
 use crate::types::id::{LinkId, Log, Origin, SessionId};
-use crate::types::time::Now;
+use crate::types::time::{Now, Time};
 use crate::wire::frame::{Frame, SERVER_MINOR};
 use crate::wire::session::{Item, ServerState};
 
@@ -43,8 +43,12 @@ pub struct Servers {
     pub is_partitioned: bool,
     /// The minor version that the servers announce.
     pub minor: u16,
-    /// The time, which is the same for all.
+    /// The true time.
     pub now: Now,
+    /// How far both clocks of a server have drifted.
+    pub drift_ms: BTreeMap<usize, i64>,
+    /// How far its wall clock was stepped in addition.
+    pub step_ms: BTreeMap<usize, i64>,
     /// The items delivered to sessions. Tests drain this list.
     pub delivered: Vec<DeliveredItem>,
     /// Other outputs, such as log messages and disconnects, by server. None of them was executed.
@@ -74,12 +78,26 @@ impl Servers {
             minor: SERVER_MINOR,
             now,
             delivered: Vec::new(),
+            drift_ms: BTreeMap::new(),
+            step_ms: BTreeMap::new(),
             others: Vec::new(),
             sent_bytes: 0,
             links: BTreeMap::new(),
             last_link: 0,
             frames: Vec::new(),
             stalled_writes: Vec::new(),
+        }
+    }
+
+    /// A server's clocks.
+    pub fn now_of(&self, n: usize) -> Now {
+        let [drift_ms, step_ms] =
+            [&self.drift_ms, &self.step_ms].map(|it| it.get(&n).copied().unwrap_or(0));
+        Now {
+            time: Time::from_micros(
+                self.now.time.as_micros().saturating_add_signed(drift_ms * 1000),
+            ),
+            wall_ms: self.now.wall_ms.saturating_add_signed(drift_ms + step_ms),
         }
     }
 
@@ -168,7 +186,8 @@ impl Servers {
         me.prev = Some((me.origin, self.disks[n].upto(Log::of(me.origin))));
         me.origin = Origin::at(wall_ms, me.server.bits());
         let config = self.configs[n].clone();
-        self.replicas[n] = Some(Replica::new(config, &self.disks[n].load(), wall_ms, self.now));
+        self.replicas[n] =
+            Some(Replica::new(config, &self.disks[n].load(), wall_ms, self.now_of(n)));
     }
 
     /// Whether a server accepts clients.
@@ -178,17 +197,21 @@ impl Servers {
 
     /// Passes an input to a server unless it is dead. [`Self::settle`] processes the outputs.
     pub fn input(&mut self, n: usize, input: Input) {
+        let now = self.now_of(n);
         if let Some(replica) = &mut self.replicas[n] {
-            replica.handle(self.now, input);
+            replica.handle(now, input);
         }
     }
 
     /// Advances the clock and fires the timers that are due.
     pub fn advance(&mut self, time: Duration) {
         self.now = later(self.now, time);
-        for replica in self.replicas.iter_mut().flatten() {
-            if replica.next_deadline().is_some_and(|at| at <= self.now.time) {
-                replica.handle_timeout(self.now);
+        for n in 0..self.replicas.len() {
+            let now = self.now_of(n);
+            if let Some(replica) = &mut self.replicas[n]
+                && replica.next_deadline().is_some_and(|at| at <= now.time)
+            {
+                replica.handle_timeout(now);
             }
         }
         self.settle();
@@ -211,8 +234,9 @@ impl Servers {
     }
 
     fn flush(&mut self, n: usize) {
+        let now = self.now_of(n);
         while let Some(replica) = &mut self.replicas[n] {
-            replica.flush(self.now);
+            replica.flush(now);
             let outputs: Vec<Output> = std::iter::from_fn(|| replica.poll_output()).collect();
             if outputs.is_empty() {
                 return;

@@ -77,6 +77,15 @@ impl CatchUpProgress {
 }
 
 impl Node {
+    /// The missing events that keep this server from accepting clients.
+    fn blocking_lag(&self) -> u64 {
+        if self.is_starting() || self.is_joining() {
+            self.broadcast.lag()
+        } else {
+            self.broadcast.local_lag()
+        }
+    }
+
     /// Logs the progress if that is due.
     pub(crate) fn log_catch_up(&mut self, now: Now) {
         // Check a startup immediately, because earlier events would not be counted.
@@ -85,7 +94,7 @@ impl Node {
             return;
         }
         self.catch_up.check_at = now.time + CHECK_PERIOD;
-        let (lag, far) = (self.broadcast.lag(), self.config.limits.attach_lag as u64);
+        let (lag, far) = (self.blocking_lag(), self.config.limits.attach_lag as u64);
         let is_long = now.time.since(self.started) >= REPORT_PERIOD;
         let is_starting = self.is_starting() && lag > 0;
         let Some(under_way) = &mut self.catch_up.progress else {

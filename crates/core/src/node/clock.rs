@@ -6,6 +6,8 @@
 //! allowed skew from the lower median of itself and its linked voters, it rejects client writes but
 //! keeps replicating and serving reads.
 //!
+//! Once all servers correct their clocks (`drift.rs`), both limits are [`HORIZON_MS`] instead.
+//!
 //! A server that cannot reach a majority can compare its clock only with its certificate's validity
 //! period, and with the last date that a majority agreed on. If the clock is outside the one or far
 //! beyond the other, it rejects writes until a majority confirms the clock.
@@ -33,7 +35,10 @@ pub enum Fence {
 
 /// A wall clock that moves by more than this relative to the monotonic clock was stepped. A slewed
 /// clock moves less between two checks.
-const STEP_MS: u64 = 100;
+pub(super) const STEP_MS: u64 = 100;
+
+/// How far a clock may have drifted, and so how far ahead a timestamp is followed: 100 ppm for 200 days.
+pub const HORIZON_MS: u64 = 30 * 60_000;
 
 /// A server's clock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -43,6 +48,8 @@ pub struct Clock {
     /// The last median of a majority, and when it was taken.
     median: Option<(u64, Time)>,
     fenced: bool,
+    /// Whether all servers correct their clocks.
+    allows_drift: bool,
     /// Whether the verdict comes from a majority that is currently linked.
     judged: bool,
     /// The certificate's validity period.
@@ -64,6 +71,7 @@ impl Clock {
             max_skew_ms,
             median: None,
             fenced: false,
+            allows_drift: false,
             judged: false,
             certified_ms: None,
             outside: false,
@@ -79,9 +87,27 @@ impl Clock {
         Self::new(last, max_skew_ms)
     }
 
-    /// The reading that fencing compares: the wall clock, or the last timestamp if that is later.
-    pub const fn reading_ms(&self, now: Now) -> u64 {
-        if now.wall_ms > self.last.ms() { now.wall_ms } else { self.last.ms() }
+    pub(super) const fn allow_drift(&mut self, allows: bool) {
+        self.allows_drift = allows;
+    }
+
+    pub(super) const fn allows_drift(&self) -> bool {
+        self.allows_drift
+    }
+
+    /// How far ahead a timestamp is followed.
+    pub(crate) fn lead_max_ms(&self) -> u64 {
+        if self.allows_drift && !bug!(HorizonIgnored) { HORIZON_MS } else { self.max_skew_ms }
+    }
+
+    /// The reading that fencing compares: the wall clock, or the last timestamp if that is later and drift doesn't explain it.
+    pub fn reading_ms(&self, now: Now) -> u64 {
+        let explained_ms = if self.allows_drift { HORIZON_MS + self.max_skew_ms } else { 0 };
+        if self.last.ms() > now.wall_ms.saturating_add(explained_ms) {
+            self.last.ms()
+        } else {
+            now.wall_ms
+        }
     }
 
     /// The median, extrapolated to now.
@@ -101,7 +127,7 @@ impl Clock {
     }
 
     fn horizon_ms(&self, now: Now) -> u64 {
-        now.wall_ms.max(self.median_ms(now).unwrap_or(0)).saturating_add(self.max_skew_ms)
+        now.wall_ms.max(self.median_ms(now).unwrap_or(0)).saturating_add(self.lead_max_ms())
     }
 
     /// Whether a timestamp is near enough to be followed, so that an own event can be ordered after
@@ -133,7 +159,7 @@ impl Clock {
     /// Discards timestamps that are too far ahead of `ms`. Timestamps increase within a log, so
     /// this is allowed only before the first one of a run.
     pub fn rewind(&mut self, ms: u64) {
-        if self.last.ms() > ms.saturating_add(self.max_skew_ms) {
+        if self.last.ms() > ms.saturating_add(self.lead_max_ms()) {
             self.last = Hlc::at_ms(ms);
         }
     }
@@ -158,7 +184,8 @@ impl Clock {
         self.median = Some((median, now.time));
         // The wall clock may be behind while the timestamps, which follow other servers, are right.
         // Or the timestamps may still be ahead after the wall clock was corrected.
-        let is_off = |ms: u64| ms.abs_diff(median) > self.max_skew_ms / 2;
+        let limit_ms = if self.allows_drift { HORIZON_MS } else { self.max_skew_ms / 2 };
+        let is_off = |ms: u64| ms.abs_diff(median) > limit_ms;
         self.fenced = is_off(now.wall_ms) || is_off(own);
     }
 

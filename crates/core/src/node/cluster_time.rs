@@ -42,7 +42,7 @@ impl Reading {
     }
 }
 
-fn elapsed_ms(since: Time, now: Time) -> u64 {
+pub(super) fn elapsed_ms(since: Time, now: Time) -> u64 {
     u64::try_from(now.since(since).as_millis()).unwrap_or(u64::MAX)
 }
 
@@ -119,7 +119,7 @@ impl ClusterTime {
             let ends = || loaded.last_stamps().map(|stamp| stamp.ms());
             let is_behind = ends().all(|ms| ms > now.wall_ms.saturating_add(max_skew_ms));
             let ms = ends().max().filter(|_| is_behind).unwrap_or(0);
-            SavedTime { agreed_ms: ms, stamped_ms: ms, confirmed_ms: 0 }
+            SavedTime { agreed_ms: ms, stamped_ms: ms, ..SavedTime::default() }
         });
         let resume = |ms| (ms > 0 && !bug!(TimeForgotten)).then_some(Reading(ms, now.time));
         Self {
@@ -139,6 +139,17 @@ impl ClusterTime {
     /// Records the host's clocks.
     pub(super) const fn tick(&mut self, machine: Now) {
         self.wall = Reading(machine.wall_ms, machine.time);
+    }
+
+    /// Records that the wall clock was corrected. The bounds that came from it move back with it.
+    pub(super) fn correct(&mut self, now: Now) {
+        let before = self.wall.at(now.time).saturating_add(self.max_skew_ms);
+        self.tick(now);
+        for bound in [&mut self.agreed, &mut self.stamped].into_iter().flatten() {
+            if (now.wall_ms..=before).contains(&bound.at(now.time)) {
+                *bound = self.wall;
+            }
+        }
     }
 
     /// Sets the start of the certificate's validity period.
@@ -171,6 +182,11 @@ impl ClusterTime {
     /// How far cluster time is ahead of the wall clock. 0 unless that is more than clocks may differ.
     pub(super) fn lead_ms(&self, time: Time) -> u64 {
         self.now(time).wall_ms - self.wall.at(time)
+    }
+
+    /// The agreed time, as far as this server has reached it. More would keep the servers from slowing down together.
+    pub(super) fn reached_ms(&self, time: Time) -> u64 {
+        self.agreed_ms(time).min(self.now(time).wall_ms)
     }
 
     fn agreed_ms(&self, time: Time) -> u64 {
@@ -211,6 +227,7 @@ impl ClusterTime {
             agreed_ms: self.agreed_ms(time),
             stamped_ms: last.ms().min(limit),
             confirmed_ms: self.confirmed_ms(time),
+            offset_ms: 0,
         }
     }
 

@@ -21,7 +21,7 @@ use crate::types::event::Identity;
 use crate::types::file::FileKey;
 use crate::types::id::{AccountId, EventId, LinkId, RoomId, Slot};
 use crate::types::time::Time;
-use crate::wire::frame::FileClaims;
+use crate::wire::frame::{FileClaims, FileRange};
 
 /// The maximum number of files in a cluster. On every server, each takes about 300 bytes of memory
 /// and 30 more for each peer.
@@ -31,6 +31,9 @@ const UPLOAD_REPEAT: Duration = Duration::from_secs(2);
 /// An upload counts as in progress for this long after a piece arrived. A piece takes a minute at
 /// 70 kbit/s.
 const UPLOAD_LASTS: Duration = Duration::from_secs(60);
+
+/// How long the server at the carrier has to fetch a piece from another site, before this one does so itself.
+const SPARE_AFTER: Duration = Duration::from_mins(10);
 
 /// What one server holds.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
@@ -63,6 +66,8 @@ pub struct WantedFile {
     pub sources: Vec<Slot>,
     /// Whether the sources hold it whole.
     pub is_whole: bool,
+    /// Whether the sources are at another site.
+    pub is_remote: bool,
 }
 
 /// Totals over the files whose messages this server has.
@@ -76,6 +81,8 @@ pub struct FileTotals {
     pub to_fetch: usize,
     /// How many of them neither this server nor a linked one holds whole.
     pub incomplete: usize,
+    /// How many of them stay at other sites until a user reads them. These are not in `to_fetch`.
+    pub elsewhere: usize,
 }
 
 /// The files of the cluster, as far as this server knows.
@@ -106,6 +113,14 @@ pub struct FileLedger {
     fetch_report_at: Time,
     /// Files that are no longer live, until the driver takes them.
     removed: Vec<Identity>,
+    /// The links to other sites, and whether each is a carrier.
+    remote: BTreeMap<LinkId, bool>,
+    /// The parts of each link's list that its peer knows already.
+    known_ranges: BTreeMap<LinkId, Vec<FileRange>>,
+    /// From when files are fetched over spare links.
+    spares_from: Time,
+    /// Whether files are fetched from other sites only for readers.
+    is_on_demand: bool,
     version: u64,
 }
 
@@ -216,10 +231,48 @@ impl FileLedger {
         let (_, held) =
             self.peers.entry(link).or_insert_with(|| (peer.clone(), Holdings::default()));
         held.apply(now, claims);
+        let is_carrier_busy = match self.remote.get(&link) {
+            Some(_) => claims.whole.iter().chain(&claims.receiving).any(|key| !self.is_whole(*key)),
+            None => !claims.fetched.is_empty() && !self.remote.is_empty(),
+        };
+        if is_carrier_busy {
+            self.spares_from = now + SPARE_AFTER;
+        }
         self.version += 1;
     }
 
+    /// Records that a link leads to another site.
+    pub(crate) fn set_remote(&mut self, link: LinkId, is_carrier: bool) {
+        self.remote.insert(link, is_carrier);
+        self.version += 1;
+    }
+
+    pub(crate) fn set_on_demand(&mut self, is_on_demand: bool) {
+        self.version +=
+            u64::from(std::mem::replace(&mut self.is_on_demand, is_on_demand) != is_on_demand);
+    }
+
+    /// Whether files are fetched from other sites only for readers.
+    pub const fn is_on_demand(&self) -> bool {
+        self.is_on_demand
+    }
+
+    /// Whether only servers at other sites hold a message's file.
+    pub fn is_elsewhere(&self, message: &Identity) -> bool {
+        self.is_only_remote(FileKey::of(message))
+    }
+
+    fn is_only_remote(&self, key: FileKey) -> bool {
+        self.is_held(key)
+            && !self.is_whole(key)
+            && self.peers.iter().all(|(link, (_, held))| {
+                self.remote.contains_key(link) || !held.whole.contains(&key)
+            })
+    }
+
     fn link_down(&mut self, link: LinkId) {
+        self.remote.remove(&link);
+        self.known_ranges.remove(&link);
         self.listings.remove(&link);
         if !bug!(ClaimsOutliveLinks) {
             self.version += u64::from(self.peers.remove(&link).is_some());
@@ -281,24 +334,53 @@ impl FileLedger {
 
     /// The files that this server lacks and can get, newest first.
     pub fn all_wanted(&self, now: Time) -> impl Iterator<Item = WantedFile> {
-        self.missing.iter().rev().filter_map(move |key| self.wanted_by_key(now, *key))
+        let has_source =
+            !self.is_on_demand || self.peers.keys().any(|link| !self.remote.contains_key(link));
+        let missing = self.missing.iter().rev().take_while(move |_| has_source);
+        missing
+            .filter_map(move |key| self.wanted_by_key(now, *key))
+            .filter(|it| !it.is_remote || !self.is_on_demand)
     }
 
     fn wanted_by_key(&self, now: Time, key: FileKey) -> Option<WantedFile> {
-        let mut sources: Vec<Slot> =
-            self.peers_where(|held| held.whole.contains(&key)).cloned().collect();
-        let is_whole = !sources.is_empty();
-        if !is_whole {
-            sources.extend(self.peers_where(|held| held.is_receiving(now, key)).cloned());
-        }
-        let (message, _) = *self.live.get(&key).filter(|_| !sources.is_empty())?;
-        Some(WantedFile { message, sources, is_whole })
+        let (message, _) = *self.live.get(&key)?;
+        // This site first, then the carrier, then spare links.
+        let uses_spares = self.is_on_demand || now >= self.spares_from;
+        let kinds =
+            [None, Some(&true), Some(&false)].into_iter().take(2 + usize::from(uses_spares));
+        kinds.flat_map(|kind| [(kind, true), (kind, false)]).find_map(|(kind, is_whole)| {
+            let has = |held: &Holdings| {
+                if is_whole { held.whole.contains(&key) } else { held.is_receiving(now, key) }
+            };
+            let peers = self
+                .peers
+                .iter()
+                .filter(|(link, (_, held))| self.remote.get(link) == kind && has(held));
+            let sources = Vec::from_iter(peers.map(|(_, (peer, _))| peer.slot.clone()));
+            (!sources.is_empty()).then_some(WantedFile {
+                message,
+                sources,
+                is_whole,
+                is_remote: kind.is_some(),
+            })
+        })
     }
 
     /// Counts the files.
     pub fn totals(&self) -> FileTotals {
-        let to_fetch = self.missing.iter().filter(|key| self.is_held(**key)).count();
+        let held = self.missing.iter().filter(|key| self.is_held(**key)).count();
+        let elsewhere = self
+            .missing
+            .iter()
+            .filter(|key| self.is_on_demand && self.is_only_remote(**key))
+            .count();
         let (files, bytes) = (self.live.len(), self.total_bytes);
-        FileTotals { files, bytes, to_fetch, incomplete: self.missing.len() - to_fetch }
+        FileTotals {
+            files,
+            bytes,
+            to_fetch: held - elsewhere,
+            incomplete: self.missing.len() - held,
+            elsewhere,
+        }
     }
 }

@@ -5,18 +5,31 @@
 //! because transport keep-alives prove nothing about the loop. A loop that was itself stalled must
 //! not declare its peers dead, so a gap of over a second between ticks extends all deadlines by
 //! that gap.
+//!
+//! Those timeouts are minimums, and grow with the round trip. Between sites, one end pings every [`SITE_PING_PERIOD`].
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::config::Timing;
+use crate::config::{LinkKind, Timing};
 use crate::types::id::{LinkId, Slot};
+use crate::types::round_trip::RoundTrip;
 use crate::types::server::LinkState;
 use crate::types::time::{Now, Time};
 use crate::wire::frame::Ping;
 
 /// A longer gap between two ticks means that the process was stalled.
 const STALL: Duration = Duration::from_secs(1);
+
+/// Short enough to keep a NAT's mapping, which may last only 30 seconds.
+pub(crate) const SITE_PING_PERIOD: Duration = Duration::from_secs(25);
+/// The other end pings only to measure the round trip and to read the clock.
+const DOWNLINK_PING_PERIOD: Duration = Duration::from_mins(10);
+/// How late a ping between sites may be before the link is suspect, and before it is closed, at least.
+const SITE_SUSPECT_AFTER: Duration = Duration::from_secs(5);
+const SITE_DOWN_AFTER: Duration = Duration::from_secs(15);
+/// The most that a ping may be late. After that, a new connection is quicker than QUIC's retransmissions.
+const LATE_MAX: Duration = Duration::from_secs(35);
 
 /// The health of one link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -27,9 +40,34 @@ struct LinkHealth {
     /// The deadline for disproving the kernel's hint.
     probe_until: Option<Time>,
     suspect: bool,
-    rtt_micros: u64,
+    kind: LinkKind,
+    round_trip: RoundTrip,
     /// The peer's clock and when it was read.
     clock: Option<(u64, Time)>,
+}
+
+impl LinkHealth {
+    fn ping_period(&self, timing: &Timing) -> Duration {
+        match self.kind {
+            LinkKind::Local => self.round_trip.ping_period(timing.ping_period),
+            LinkKind::Uplink => SITE_PING_PERIOD,
+            LinkKind::Downlink => DOWNLINK_PING_PERIOD,
+        }
+    }
+
+    /// The silence after which the link is suspect, and that after which it is closed.
+    fn timeouts(&self, timing: &Timing) -> (Duration, Duration) {
+        let response = self.round_trip.response_time();
+        let (suspect, down) = (response * 3, (response * 12).min(LATE_MAX));
+        if self.kind != LinkKind::Local {
+            return (
+                SITE_PING_PERIOD + SITE_SUSPECT_AFTER + suspect,
+                SITE_PING_PERIOD + down.max(SITE_DOWN_AFTER),
+            );
+        }
+        let period = self.round_trip.ping_period(Duration::ZERO);
+        (timing.suspect_after.max(period + suspect), timing.down_after.max(period + down))
+    }
 }
 
 /// The health of all links.
@@ -58,14 +96,15 @@ impl Health {
     }
 
     /// A link is up.
-    pub fn link_up(&mut self, now: Now, link: LinkId, server_name: Slot) {
+    pub fn link_up(&mut self, now: Now, link: LinkId, server_name: Slot, kind: LinkKind) {
         let health = LinkHealth {
             server_name,
             heard: now.time,
             ping_at: now.time,
             probe_until: None,
             suspect: false,
-            rtt_micros: 0,
+            kind,
+            round_trip: RoundTrip::default(),
             clock: None,
         };
         self.links.insert(link, health);
@@ -103,15 +142,30 @@ impl Health {
     pub fn pong(&mut self, now: Now, link: LinkId, pong: Ping) -> bool {
         let Some(health) = self.links.get_mut(&link) else { return false };
         let rtt = now.time.as_micros().saturating_sub(pong.sent_micros).max(1);
-        let is_fresh = Duration::from_micros(rtt) <= STALL;
+        let rtt = Duration::from_micros(rtt);
+        let is_fresh = rtt <= STALL || health.kind != LinkKind::Local && rtt <= SITE_SUSPECT_AFTER;
         if is_fresh {
             health.clock = Some((pong.clock_ms, now.time));
         }
-        health.rtt_micros = match health.rtt_micros {
-            0 => rtt,
-            smoothed => (smoothed * 7 + rtt) / 8,
-        };
+        health.round_trip.add(rtt);
         is_fresh
+    }
+
+    /// Records a round trip that the transport has measured.
+    pub(crate) fn measured(&mut self, link: LinkId, round_trip: Duration) {
+        if let Some(health) = self.links.get_mut(&link) {
+            health.round_trip.add(round_trip);
+        }
+    }
+
+    /// How long a response on a link may take if no packet is lost.
+    pub(crate) fn response_time(&self, link: LinkId) -> Duration {
+        self.links.get(&link).map_or(Duration::ZERO, |it| it.round_trip.response_time())
+    }
+
+    /// When something last arrived on a link.
+    pub(crate) fn heard_at(&self, link: LinkId) -> Option<Time> {
+        self.links.get(&link).map(|it| it.heard)
     }
 
     /// Handles the kernel's hint that nothing listens at the other end: pings immediately with a
@@ -122,9 +176,9 @@ impl Health {
         if let Some(health) = self.links.get_mut(&link)
             && health.probe_until.is_none()
         {
-            let wait = match health.rtt_micros {
-                0 => unknown,
-                rtt => timeout.max(Duration::from_micros(rtt.saturating_mul(2))),
+            let wait = match health.round_trip.smoothed {
+                Duration::ZERO => unknown,
+                rtt => timeout.max(rtt * 2),
             };
             health.probe_until = Some(now.time + wait);
             health.ping_at = now.time;
@@ -135,7 +189,7 @@ impl Health {
     pub fn link(&self, link: LinkId) -> (LinkState, u64) {
         self.links.get(&link).map_or((LinkState::Down, 0), |health| {
             let state = if health.suspect { LinkState::Suspect } else { LinkState::Up };
-            (state, health.rtt_micros)
+            (state, u64::try_from(health.round_trip.smoothed.as_micros()).unwrap_or(u64::MAX))
         })
     }
 
@@ -155,12 +209,16 @@ impl Health {
         self.links
             .values()
             .flat_map(|health| {
-                let silent = if health.suspect {
-                    health.heard + self.timing.down_after
-                } else {
-                    health.heard + self.timing.suspect_after
-                };
-                [Some(health.ping_at), Some(silent), health.probe_until]
+                let (suspect_after, down_after) = health.timeouts(&self.timing);
+                let silent = health.heard + if health.suspect { down_after } else { suspect_after };
+                // The pause between rare pings must not look like a stall.
+                let is_rare = health.ping_period(&self.timing) > self.timing.ping_period;
+                [
+                    Some(health.ping_at),
+                    Some(silent),
+                    health.probe_until,
+                    is_rare.then(|| self.last_tick + STALL / 2),
+                ]
             })
             .flatten()
             .min()
@@ -172,18 +230,19 @@ impl Health {
         for (link, health) in &mut self.links {
             let silence = now.time.since(health.heard);
             let probed = health.probe_until.is_some_and(|until| until <= now.time);
-            if silence >= self.timing.down_after || probed {
+            let (suspect_after, down_after) = health.timeouts(&self.timing);
+            if silence >= down_after || probed {
                 actions.push(HealthAction::Close(*link));
                 health.probe_until = None;
                 health.heard = now.time; // close only once; the driver sends `LinkDown`
                 continue;
             }
-            if silence >= self.timing.suspect_after && !health.suspect {
+            if silence >= suspect_after && !health.suspect {
                 health.suspect = true;
                 actions.push(HealthAction::Suspect(*link));
             }
             if health.ping_at <= now.time {
-                health.ping_at = now.time + self.timing.ping_period;
+                health.ping_at = now.time + health.ping_period(&self.timing);
                 actions.push(HealthAction::Ping(*link));
             }
         }
@@ -208,7 +267,7 @@ mod tests {
     fn linked() -> Health {
         let mut health = Health::new(Timing::default(), ms(0));
         let Ok(server_name) = Slot::new("s2") else { unreachable!() };
-        health.link_up(ms(0), LINK, server_name);
+        health.link_up(ms(0), LINK, server_name, LinkKind::Local);
         assert_eq!(health.due(ms(0)), [HealthAction::Ping(LINK)]);
         health
     }
@@ -356,5 +415,16 @@ mod tests {
         health.tick(ms(1001));
         assert_eq!(health.due(ms(1001)), [HealthAction::Ping(LINK)], "a probe waits as well");
         assert_eq!(run_ticks(&mut health, 1100, 1300), [(1300, HealthAction::Close(LINK))]);
+    }
+
+    #[test]
+    fn slow_link_gets_more_time() {
+        let mut health = linked();
+        health.measured(LINK, Duration::from_millis(1200));
+        let seen = run_ticks(&mut health, 100, 17_000);
+        assert_eq!(
+            seen,
+            [(6000, HealthAction::Suspect(LINK)), (16_800, HealthAction::Close(LINK))]
+        );
     }
 }

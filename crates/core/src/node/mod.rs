@@ -15,6 +15,9 @@ mod roster;
 mod catch_up;
 mod cluster_time;
 mod date;
+mod drift;
+pub mod sites;
+mod timekeeping;
 pub mod observation;
 pub mod setting_table;
 pub mod settings;
@@ -28,7 +31,7 @@ use std::sync::Arc;
 
 use crate::config::{Config, Members};
 use crate::io::{Output, Peer, Severity};
-use crate::store::{Batch, FeatureVersions, LoadedState};
+use crate::store::{Batch, FeatureVersions, LoadedState, SavedTime};
 use crate::types::file::FileKey;
 use crate::types::id::{LinkId, Log, PersistToken, Slot};
 use crate::types::rng::Rng;
@@ -36,12 +39,12 @@ use crate::types::roster::Stage;
 use crate::types::server::{LinkState, ServerAddr, ServerState};
 use crate::types::time::{Now, Time};
 use crate::types::vector::Vector;
-use crate::wire::frame::{Class, Frame, Leaving, Ping, TIME_PONGS_FROM, TimePong};
+use crate::wire::frame::{Class, Frame, Leaving, SITES_FROM};
 
 use broadcast::Broadcast;
 use catch_up::CatchUp;
 use clock::{Clock, Fence};
-use cluster_time::{Basis, ClusterTime};
+use cluster_time::ClusterTime;
 pub use date::DateConfirmation;
 use date::DateGuard;
 use health::Health;
@@ -62,6 +65,8 @@ pub(crate) struct Node {
     pub(crate) clock: Clock,
     pub(crate) time: ClusterTime,
     date: DateGuard,
+    pub(crate) drift: drift::Drift,
+    pub(crate) link_records: sites::LinkRecords,
     /// Whether the log last said that the wall clock is behind the cluster time.
     logged_behind: bool,
     pub(crate) broadcast: Broadcast,
@@ -114,14 +119,20 @@ impl Node {
         let mut broadcast = Broadcast::new(&config, loaded, rng.bits(), now);
         let membership = Membership::new(&config.me, loaded, &mut broadcast, now.time);
         let max_skew_ms = config.timing.max_skew_ms;
+        let drift = drift::Drift::new(loaded.time.map_or(0, |it| it.offset_ms), now);
+        let now = drift.correct(now);
         let time = ClusterTime::new(loaded, broadcast.members.voters().count(), max_skew_ms, now);
-        let clock = Clock::load(loaded.last_stamps(), max_skew_ms, time.now(now.time));
+        let mut clock = Clock::load(loaded.last_stamps(), max_skew_ms, time.now(now.time));
+        clock.allow_drift(timekeeping::allows_drift(&broadcast));
+        loaded.last_stamps().for_each(|stamp| clock.observe(time.now(now.time), stamp));
         let start = Startup::new(&broadcast.members, now.time);
         Self {
             started: now.time,
             clock,
             time,
             date: DateGuard::new(loaded),
+            drift,
+            link_records: sites::LinkRecords::default(),
             logged_behind: false,
             broadcast,
             membership,
@@ -150,7 +161,8 @@ impl Node {
     /// Records and checks the host's clocks. Returns the cluster time.
     pub(crate) fn tick(&mut self, machine: Now) -> Now {
         self.health.tick(machine);
-        self.time.tick(machine);
+        self.drift.tick(machine);
+        self.time.tick(self.drift.correct(machine));
         self.check_clock(machine);
         self.time.now(machine.time)
     }
@@ -158,8 +170,8 @@ impl Node {
     /// Ends a tick by sending and writing what has accumulated.
     pub(crate) fn flush(&mut self, now: Now) {
         let time = self.time.to_save(now.time, self.clock.last());
-        self.broadcast.save_time(time);
-        if self.date.needs_write(time) {
+        self.broadcast.save_time(SavedTime { offset_ms: self.drift.offset_ms(), ..time });
+        if self.date.needs_write(time) | self.drift.needs_write() {
             self.broadcast.write_time();
         }
         self.send_new_file_claims(now.time);
@@ -199,17 +211,21 @@ impl Node {
             self.emit(Output::Close(link, error));
             return false;
         }
-        self.health.link_up(now, link, peer.slot.clone());
+        self.health.link_up(now, link, peer.slot.clone(), self.members().link_kind(&peer.slot));
+        self.link_records.away_since_ms.remove(&peer.slot);
         self.links.insert(link, peer.clone());
         self.membership.link_up(&mut self.broadcast, link, peer);
         self.broadcast.link_up(peer.clone(), link);
         self.list_files(link);
+        self.clock.allow_drift(timekeeping::allows_drift(&self.broadcast));
         true
     }
 
     /// Removes a link and returns its peer.
     pub(crate) fn link_down(&mut self, now: Now, link: LinkId) -> Option<Peer> {
         let peer = self.links.remove(&link)?;
+        self.record_absence(now, link, &peer.slot);
+        self.drift.link_down(link);
         self.health.link_down(link);
         self.broadcast.link_down(now, link);
         self.forget_file_claims(link);
@@ -249,8 +265,11 @@ impl Node {
     pub(crate) fn frame(&mut self, now: Now, link: LinkId, frame: Frame) -> Result<(), String> {
         match frame {
             Frame::Ping(ping) => self.on_ping(now, link, ping),
-            Frame::Pong(pong) => self.on_pong(now, link, pong.into()),
-            Frame::TimePong(answer) => self.on_pong(now, link, answer),
+            Frame::Pong(pong) => self.on_pong(now, link, pong.into(), 0),
+            Frame::TimePong(answer) => self.on_pong(now, link, answer, 0),
+            Frame::OffsetPong(answer) => self.on_pong(now, link, answer.time, answer.offset_ms),
+            Frame::FileRanges(ranges) => self.on_file_ranges(now.time, link, ranges),
+            Frame::KnownFileRanges(ranges) => self.on_known_file_ranges(link, ranges),
             Frame::Leaving(_) => {
                 let server_name =
                     self.links.get(&link).map_or_else(String::new, |p| p.slot.to_string());
@@ -279,31 +298,6 @@ impl Node {
             }
         }
         Ok(())
-    }
-
-    /// Sends a ping, which measures the round trip and carries this server's time.
-    pub(crate) fn ping(&mut self, now: Now, link: LinkId) {
-        let sent_micros = now.time.as_micros();
-        let clock_ms = self.clock.reading_ms(now);
-        self.send_control(link, Frame::Ping(Ping { sent_micros, clock_ms }));
-    }
-
-    fn on_ping(&mut self, now: Now, link: LinkId, ping: Ping) {
-        let pong = Ping { clock_ms: self.clock.reading_ms(now), ..ping };
-        let is_understood = self.links.get(&link).is_some_and(|peer| peer.minor >= TIME_PONGS_FROM);
-        let answer = self.time.answer(now.time, link, ping, pong).filter(|_| is_understood);
-        self.send_control(link, answer.map_or(Frame::Pong(pong), Frame::TimePong));
-    }
-
-    fn on_pong(&mut self, now: Now, link: LinkId, answer: TimePong) {
-        if self.health.pong(now, link, answer.pong)
-            && let Some(peer) = self.links.get(&link)
-        {
-            let is_voter = self.members().voters().any(|voter| *voter == peer.slot);
-            self.time.report(now.time, link, is_voter, answer);
-        }
-        self.update_link_health(now, link);
-        self.judge_clock(now);
     }
 
     /// Checks the progress of startup and catch-up.
@@ -408,12 +402,14 @@ impl Node {
     /// Whether all servers are linked and everything that they claim is durable here, so that there
     /// is nothing to wait for.
     pub(crate) fn is_fully_synced(&self) -> bool {
-        self.all_peers_announced() && self.broadcast.has_all_claimed()
+        self.all_peers_announced()
+            && self.broadcast.has_all_claimed()
+            && self.members().others().all(|it| self.members().links_with(&it.name))
     }
 
     /// What this server can do now.
     pub fn state(&self) -> ServerState {
-        let is_behind = || self.broadcast.lag() > self.config.limits.attach_lag as u64;
+        let is_behind = || self.broadcast.local_lag() > self.config.limits.attach_lag as u64;
         if self.lifecycle != Lifecycle::Serving || self.departure.is_some() {
             ServerState::Stopping
         } else if self.is_starting() || self.is_joining() || is_behind() {
@@ -441,11 +437,14 @@ impl Node {
         named.into_iter().cloned().collect()
     }
 
-    /// The names of the servers that are not linked, except newcomers, which have no clients.
+    /// The names of the servers that should be linked and are not, except newcomers, which have no clients.
     pub(crate) fn unreachable(&self) -> Vec<Slot> {
         let servers = self.members().stages().filter(|(_, stage)| *stage != Stage::Joining);
         let names = servers.map(|(server, _)| &server.name);
-        names.filter(|server_name| !self.is_reachable(server_name)).cloned().collect()
+        names
+            .filter(|name| !self.is_reachable(name) && self.members().links_with(name))
+            .cloned()
+            .collect()
     }
 
     /// Whether this server and its linked peers are a quorum.
@@ -483,105 +482,8 @@ impl Node {
     pub(crate) fn update_link_health(&mut self, now: Now, link: LinkId) {
         let (state, rtt) = self.health.link(link);
         self.broadcast.set_health(link, state, rtt);
+        self.broadcast.set_response_time(link, self.health.response_time(link));
         self.broadcast.check_feeds(now);
-    }
-
-    fn judge_clock(&mut self, now: Now) {
-        let members = &self.broadcast.members;
-        let voters = members.voters().count();
-        if let Some(ms) = self.time.agree(now.time, voters)
-            && self.broadcast.next_seq() == 1
-        {
-            self.clock.rewind(ms);
-        }
-        let mut clocks = self
-            .health
-            .clocks(now, |server_name| members.voters().any(|voter| voter == server_name));
-        if let Some(estimate) = self.time.estimate_ms(now.time) {
-            // Peers that report less are about to adopt it.
-            clocks.iter_mut().for_each(|ms| *ms = estimate.max(*ms));
-        }
-        // Where most wall clocks agree, one that differs is fenced, even if its cluster time is right.
-        let own = match self.time.basis() {
-            Basis::WallClocks => self.time.machine(now.time),
-            Basis::Unconfirmed | Basis::Estimate => self.time.now(now.time),
-        };
-        let before = self.clock.fence();
-        self.clock.judge(own, &clocks, voters);
-        self.log_fence_change(before);
-    }
-
-    /// Runs the clock checks that need no peers.
-    pub(crate) fn check_clock(&mut self, now: Now) {
-        self.log_lead(now);
-        let before = self.clock.fence();
-        // A server that has met no majority cannot tell how old its disk is, so its estimate is not held against the
-        // certificate.
-        let own = match self.time.basis() {
-            Basis::Unconfirmed | Basis::WallClocks => self.time.machine(now.time),
-            Basis::Estimate => self.time.now(now.time),
-        };
-        let was_set = self.clock.check(own);
-        self.check_date(now.time);
-        self.log_fence_change(before);
-        if was_set {
-            self.judge_clock(now);
-        }
-    }
-
-    fn log_lead(&mut self, now: Now) {
-        let seconds = self.time.lead_ms(now.time) / 1000;
-        match (std::mem::replace(&mut self.logged_behind, seconds > 0), seconds > 0) {
-            (false, true) => {
-                let message = format!(
-                    "this server's clock is {seconds} s behind the cluster time, which it uses \
-                     instead. Set the clock. If it is right, and the clocks were ahead before, see \
-                     `chatty-server reset-clock --help`."
-                );
-                self.log(Severity::Warn, message);
-            }
-            (true, false) => {
-                let message = "this server's clock is no longer behind the cluster time";
-                self.log(Severity::Info, message.into());
-            }
-            (false, false) | (true, true) => {}
-        }
-    }
-
-    fn log_fence_change(&mut self, before: Fence) {
-        let fence = self.clock.fence();
-        if fence == before {
-            return;
-        }
-        match fence {
-            Fence::Skewed => {
-                // Timestamps issued while the clock was ahead stay ahead. The next run starts
-                // without them.
-                let message = "this server's clock is off: it rejects writes until the clock is \
-                            fixed (reads and replication continue). If it was ahead and has been \
-                            corrected, restart the server.";
-                self.log(Severity::Error, message.into());
-            }
-            Fence::Unverified => {
-                let message = "by this server's clock its certificate is not valid, and it reaches \
-                            too few servers to check the clock: it rejects writes. Fix the clock \
-                            if it is wrong; otherwise renew the certificate.";
-                self.log(Severity::Error, message.into());
-            }
-            Fence::Jumped => {
-                let message = "the date is far beyond the last one that the servers agreed on: this \
-                            server rejects writes until it reaches a majority. If the date is \
-                            right and the others stay off, run `chatty-server confirm-date`.";
-                self.log(Severity::Warn, message.into());
-            }
-            Fence::Open if self.logged_behind => {
-                let message = "the servers agree on the cluster time: accepting writes";
-                self.log(Severity::Info, message.into());
-            }
-            Fence::Open => {
-                self.log(Severity::Info, "the clock is correct again: accepting writes".into());
-            }
-        }
     }
 
     /// Checks whether a server may link: it is or becomes the holder of its name, and its version
@@ -590,6 +492,12 @@ impl Node {
     /// # Errors
     /// The reason, and what its operator should do.
     pub fn admits(&self, peer: &Peer) -> Result<(), String> {
+        if self.members().has_sites() && peer.minor < SITES_FROM {
+            return Err(format!(
+                "{} runs a version of chatty-server without sites; upgrade it",
+                peer.slot
+            ));
+        }
         if self.membership.roster().is_some() {
             return self.membership.admits(peer).and_then(|()| self.version.admits(peer));
         }

@@ -6,7 +6,9 @@ use std::time::Duration;
 use super::Node;
 use super::clock::Fence;
 use super::files::FileTotals;
+use super::setting_table::SITE_AWAY_HOURS;
 use super::settings::Settings;
+use super::sites::Traffic;
 use crate::types::disk_health::Standing;
 use crate::types::id::Slot;
 use crate::types::roster::{Roster, Stage};
@@ -54,6 +56,12 @@ pub struct Observation {
     pub time_ms: u64,
     /// Whether the host's clock is behind the cluster time.
     pub is_clock_behind: bool,
+    /// What it adds to its host's clock.
+    pub clock_offset_ms: i64,
+    /// Whether it is outside the main site and has no vote.
+    pub may_be_away: bool,
+    /// How long a site may be away before that is a problem, or zero for ever.
+    pub away_limit: Duration,
     /// Whether the date is far beyond the last one that was vouched for.
     pub is_date_unconfirmed: bool,
     /// When its certificate expires, in Unix milliseconds.
@@ -81,6 +89,16 @@ pub struct PeerObservation {
     pub minor: Option<u16>,
     /// Its settings, while it is linked.
     pub settings: Option<Settings>,
+    /// Whether the two should be linked.
+    pub is_link_expected: bool,
+    /// Since when it has been away, if that is normal because it or this server is at a site without a vote.
+    pub away_since_ms: Option<u64>,
+    /// What the two have exchanged.
+    pub traffic: Traffic,
+    /// Events on this disk that it is not known to have.
+    pub to_send: u64,
+    /// Events that it holds and this disk lacks.
+    pub to_receive: u64,
 }
 
 impl Node {
@@ -108,6 +126,11 @@ impl Node {
             fence: self.clock.fence(),
             time_ms: self.clock.client_time_ms(now),
             is_clock_behind: self.time.lead_ms(now.time) > 0,
+            clock_offset_ms: self.drift.offset_ms(),
+            may_be_away: members.may_be_away(&members.me),
+            away_limit: Duration::from_hours(
+                self.settings.effective().number(SITE_AWAY_HOURS).unwrap_or(0),
+            ),
             is_date_unconfirmed: self.time.is_date_unconfirmed(now.time),
             certificate_ends_ms: self.certificate_ends_ms,
             is_outdated: self.version.is_behind,
@@ -116,7 +139,7 @@ impl Node {
         }
     }
 
-    fn observe_peer(&self, server: &ServerAddr, stage: Stage) -> PeerObservation {
+    pub(crate) fn observe_peer(&self, server: &ServerAddr, stage: Stage) -> PeerObservation {
         let linked = self.links.iter().find(|(_, peer)| peer.slot == server.name);
         let (link, micros) = linked.map_or((LinkState::Down, 0), |(id, _)| self.health.link(*id));
         PeerObservation {
@@ -126,6 +149,13 @@ impl Node {
             round_trip: Duration::from_micros(micros),
             settings: linked.and(self.settings.peers.get(&server.name)).copied(),
             minor: self.broadcast.last_minor_version(&server.name),
+            is_link_expected: self.members().links_with(&server.name),
+            away_since_ms: self.away_since_ms(&server.name).filter(|_| {
+                [&server.name, &self.members().me].iter().any(|it| self.members().may_be_away(it))
+            }),
+            traffic: self.link_records.traffic.get(&server.name).copied().unwrap_or_default(),
+            to_send: self.broadcast.missing_on(&server.name, self.broadcast.durable()),
+            to_receive: linked.map_or(0, |(link, _)| self.broadcast.behind(*link)),
         }
     }
 }

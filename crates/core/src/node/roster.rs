@@ -42,6 +42,10 @@ impl Node {
         for (link, reason) in self.membership.persisted(&mut self.broadcast, batch) {
             self.cut_off(now, link, reason);
         }
+        for link in self.broadcast.moved_links() {
+            self.cut_off(now, link, "reconnecting after a change of site".into());
+        }
+        self.clock.allow_drift(super::timekeeping::allows_drift(&self.broadcast));
         // The voters may have changed.
         self.judge_clock(now);
     }

@@ -113,7 +113,7 @@ impl Node {
         if is_full || self.settling.pending.contains_key(&event) || bug!(SettledAtOnce) {
             return;
         }
-        let answers = self.links.iter().filter(|(_, peer)| peer.minor >= SETTLES_FROM);
+        let answers = self.local_links().filter(|(_, peer)| peer.minor >= SETTLES_FROM);
         let silent: BTreeSet<LinkId> = answers.map(|(link, _)| *link).collect();
         let slowest = silent.iter().map(|link| self.round_trip(*link)).max().unwrap_or_default();
         for link in &silent {

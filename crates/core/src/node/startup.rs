@@ -1,4 +1,4 @@
-//! Startup: a new run accepts clients once it has what its peers held when it started.
+//! Startup: a new run accepts clients once it has what the peers at its site held when it started.
 
 use std::time::Duration;
 
@@ -49,7 +49,8 @@ impl Node {
         if let Startup::AwaitingPeers(until) = self.start
             && (self.broadcast.all_announced() || until <= now.time)
         {
-            self.start = Startup::Fetching(self.broadcast.claimed().without_imports(), None);
+            self.start =
+                Startup::Fetching(self.broadcast.claimed_locally().without_imports(), None);
         }
         if let Startup::Fetching(target, lost) = &mut self.start {
             let (durable, broadcast) = (self.broadcast.durable(), &self.broadcast);

@@ -12,7 +12,7 @@ use crate::store::{FeatureVersions, LoadedState};
 use crate::types::event::Change;
 use crate::types::id::{AccountId, LinkId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
-use crate::wire::frame::{CHANGES_FROM, Events, Frame, Range};
+use crate::wire::frame::{CHANGES_FROM, Events, Frame, Range, SITES_FROM};
 
 /// What the servers of this cluster must be able to read.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -96,7 +96,8 @@ impl Node {
 
     /// Checks that every server has this minor version.
     pub(crate) fn require_version(&self, needed: u16) -> Result<(), String> {
-        if self.version.needed >= needed {
+        // Sites keep older servers out, and two of them may never have met.
+        if self.version.needed >= needed || self.members().has_sites() && needed <= SITES_FROM {
             return Ok(());
         }
         let others = self.members().others().map(|server| &server.name);

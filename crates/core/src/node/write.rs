@@ -63,7 +63,10 @@ impl Node {
     /// right clock, may be far ahead of it. It may then be up to [`OUTAGE_MAX_MS`] ahead, but not beyond
     /// the end of the certificate.
     pub(crate) fn latest_id_ms(&self, now: Now) -> u64 {
-        let latest = self.clock.client_time_ms(now).saturating_add(self.config.timing.max_skew_ms);
+        let latest = self
+            .clock
+            .client_time_ms(now)
+            .saturating_add(self.config.timing.max_skew_ms + self.drift.client_lead_ms(now.time));
         let is_estimate = self.time.lead_ms(now.time) > 0;
         let limit = |ends: u64| ends.clamp(latest, latest.saturating_add(OUTAGE_MAX_MS));
         self.certificate_ends_ms.filter(|_| is_estimate).map_or(latest, limit)

@@ -99,7 +99,9 @@ impl Replica {
     /// # Errors
     /// What they still wait for.
     pub fn check_stored(&self, events: &Vector) -> Result<(), ImportBlocked> {
-        let (broadcast, behind) = (&self.node.broadcast, self.servers_behind(events));
+        let (broadcast, mut behind) = (&self.node.broadcast, self.servers_behind(events));
+        // A site fetches an import at the speed of its link.
+        behind.retain(|name| self.members().relies_on(name));
         if events.iter().any(|(log, _)| broadcast.is_forked(log)) {
             Err(ImportBlocked::Refused("a server is running twice (its machine was cloned)".into()))
         } else if !broadcast.durable().covers_all(events) {

@@ -69,6 +69,6 @@ impl Replica {
     }
 
     fn importer<'a>(&'a self, now: Now, source: &'a str) -> Importer<'a> {
-        Importer { chat: &self.chat, node: &self.node, now: self.node.time.at(now), source }
+        Importer { chat: &self.chat, node: &self.node, now: self.node.cluster_time(now), source }
     }
 }

@@ -94,6 +94,8 @@ pub struct SavedTime {
     /// The date that the operator confirmed or a sole voter reached without a jump, advanced by the
     /// monotonic clock.
     pub confirmed_ms: u64,
+    /// What this server adds to its host's wall clock.
+    pub offset_ms: i64,
 }
 
 impl SavedTime {

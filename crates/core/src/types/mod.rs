@@ -17,6 +17,8 @@ pub mod problem;
 pub mod push;
 pub mod rng;
 pub mod roster;
+pub(crate) mod round_trip;
+pub mod site;
 pub mod secret;
 pub mod server;
 pub(crate) mod small_map;

@@ -178,7 +178,7 @@ pub struct Address {
 pub struct ClusterView {
     /// The roster.
     pub roster: Arc<Roster>,
-    /// The addresses that changed after their members joined.
+    /// The addresses that changed after their members joined, and the members' [sites](Self::site).
     pub addresses: BTreeMap<ServerId, Address>,
 }
 

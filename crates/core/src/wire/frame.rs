@@ -108,6 +108,14 @@ wire! {
         22 => Vote(VoteMessage),
         /// Which files the sender holds.
         23 => Files(FileClaims),
+/// Whether this link carries the events and files between the sender's site and the receiver's.
+24 => Carrier(bool),
+/// Replaces `Pong` while the sender corrects its clock, or the clocks differ.
+25 => OffsetPong(OffsetPong),
+/// A summary of the sender's whole files, before it lists them.
+26 => FileRanges(Vec<FileRange>),
+/// The ranges in that summary that need no listing.
+27 => KnownFileRanges(Vec<FileRange>),
     }
 }
 
@@ -136,6 +144,29 @@ pub const FILES_FROM: u16 = 4;
 
 /// The first minor version that knows of visitors and confirms the barriers of gateway sessions.
 pub const GATEWAYS_FROM: u16 = 4;
+
+/// The first minor version that knows of sites, and corrects its clock.
+pub const SITES_FROM: u16 = 5;
+
+/// The files that a server holds whole between two keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct FileRange {
+    /// The first key.
+    pub first: FileKey,
+    /// The last key.
+    pub last: FileKey,
+    /// A hash of all keys.
+    pub hash: u64,
+}
+
+/// The answer to a ping from a server that may correct its clock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct OffsetPong {
+    /// Its corrected clocks.
+    pub time: TimePong,
+    /// What it adds to its host's wall clock.
+    pub offset_ms: i64,
+}
 
 /// Changes to what a server holds of files. The first frames on a link list all whole files.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]

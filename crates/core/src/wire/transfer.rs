@@ -36,6 +36,12 @@ wire! {
     }
 }
 
+/// The reasons with which a poll is refused as unavailable, although the whole file is stored.
+pub const STORED_WITHOUT_MAJORITY: &str =
+    "it has the file, but can't reach a majority of the servers";
+/// See [`STORED_WITHOUT_MAJORITY`].
+pub const STORED_AT_SITE: &str = "it has the file, and will pass it on to the main site";
+
 /// A part and its contents.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PartData {

@@ -19,8 +19,8 @@ use super::{NotAMember, config, read};
 use crate::pki::Identity;
 use crate::tls::{ALPN_ENROLMENT, ALPN_SERVER, ALPN_TRANSFER, ServerTls};
 
-/// The handshake timeout: several round trips around the world, allowing for packet loss.
-const HANDSHAKE_LIMIT: Duration = Duration::from_secs(5);
+/// The handshake timeout: several round trips over a satellite, allowing for packet loss and queues.
+const HANDSHAKE_LIMIT: Duration = Duration::from_secs(20);
 /// The same refusal is logged at most once in this interval.
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// The maximum number of distinct refusals logged in that interval.
@@ -197,7 +197,10 @@ fn begin(
     transfers: Option<Handle>,
 ) -> Result<Connecting, ConnectionError> {
     let Some(config) = config::accepting_transfer(tls, &incoming.orig_dst_cid()) else {
-        return incoming.accept();
+        return match config::accepting_slow(tls, &incoming.orig_dst_cid()) {
+            Some(config) => incoming.accept_with(Arc::new(config)),
+            None => incoming.accept(),
+        };
     };
     let _entered = transfers.as_ref().map(Handle::enter);
     incoming.accept_with(Arc::new(config))

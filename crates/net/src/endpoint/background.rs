@@ -3,6 +3,8 @@
 //! A loss-based controller fills the queue at the path's bottleneck, and every message then waits in
 //! that queue. This one watches the round-trip time instead, like LEDBAT (RFC 6817), and keeps the
 //! queue short. It adjusts its window once per round trip.
+//!
+//! Slow links between servers use it too, with a higher target, so that files yield to them.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -14,6 +16,13 @@ use quinn_proto::RttEstimator;
 /// The queueing delay to aim for is half of the empty path's round trip, within these bounds.
 const TARGET_MIN: Duration = Duration::from_micros(250);
 const TARGET_MAX: Duration = Duration::from_millis(25);
+/// A path with this round trip is probably wireless. One packet may take longer than the usual target, and most losses are not congestion.
+pub const LONG_PATH: Duration = Duration::from_millis(300);
+const LONG_TARGET_MAX: Duration = Duration::from_millis(650);
+/// How much higher the target of a link is.
+const LINK_MARGIN: Duration = Duration::from_millis(250);
+/// On a long path, a lost byte shrinks the window by this many. That outweighs its growth from 3% loss on.
+const LOSS_WEIGHT: u64 = 4;
 /// The shortest round trip is forgotten after one to two of these, since the route may change.
 const BASE_PERIOD: Duration = Duration::from_mins(5);
 /// The window's bounds. A receiver acknowledges every second packet at once.
@@ -22,17 +31,26 @@ const PACKETS_INITIAL: u64 = 4;
 pub(super) const WINDOW_MAX: u32 = 4 << 20;
 
 /// Creates the controller of each connection.
-pub(super) struct BackgroundFactory;
+pub(super) enum BackgroundFactory {
+    Files,
+    Link,
+}
 
 impl ControllerFactory for BackgroundFactory {
     fn build(self: Arc<Self>, now: Instant, mtu: u16) -> Box<dyn Controller> {
-        Box::new(Background::new(now, mtu))
+        let margin = match *self {
+            Self::Files => Duration::ZERO,
+            Self::Link => LINK_MARGIN,
+        };
+        Box::new(Background { margin, ..Background::new(now, mtu) })
     }
 }
 
 #[derive(Clone)]
 struct Background {
     mtu: u64,
+    /// What is added to the target.
+    margin: Duration,
     window: u64,
     /// Whether it has not met a queue or a loss yet.
     is_starting: bool,
@@ -53,6 +71,7 @@ impl Background {
     fn new(now: Instant, mtu: u16) -> Self {
         Self {
             mtu: mtu.into(),
+            margin: Duration::ZERO,
             window: PACKETS_INITIAL * u64::from(mtu),
             is_starting: true,
             base: [Duration::MAX; 2],
@@ -68,6 +87,10 @@ impl Background {
         let round_trip = now.saturating_duration_since(sent);
         if now.saturating_duration_since(self.period_start) >= BASE_PERIOD {
             (self.base, self.period_start) = ([Duration::MAX, self.base[0]], now);
+            if self.is_window_used {
+                // Empty the queue, or it would pass for part of the route and grow with each period.
+                self.set_window(self.window / 2);
+            }
         }
         self.base[0] = self.base[0].min(round_trip);
         self.round_min = self.round_min.min(round_trip);
@@ -80,7 +103,8 @@ impl Background {
 
     fn end_round(&mut self) {
         let base = self.base[0].min(self.base[1]);
-        let goal = base + (base / 2).clamp(TARGET_MIN, TARGET_MAX);
+        let target_max = if base >= LONG_PATH { LONG_TARGET_MAX } else { TARGET_MAX };
+        let goal = base + (base / 2).clamp(TARGET_MIN, target_max) + self.margin;
         // At the current rate, this window would give exactly the round trip that is the goal.
         let fitting = (self.window as f64 * goal.div_duration_f64(self.round_min)) as u64;
         if self.round_min > goal {
@@ -105,8 +129,17 @@ impl Controller for Background {
         self.on_sample(now, sent, !app_limited);
     }
 
-    fn on_congestion_event(&mut self, now: Instant, sent: Instant, is_persistent: bool, _: u64) {
-        if sent > self.recovery_start {
+    fn on_congestion_event(
+        &mut self,
+        now: Instant,
+        sent: Instant,
+        is_persistent: bool,
+        lost_bytes: u64,
+    ) {
+        if (LONG_PATH..Duration::MAX).contains(&self.base[0].min(self.base[1])) && !is_persistent {
+            self.is_starting &= lost_bytes <= self.mtu;
+            self.set_window(self.window - (lost_bytes * LOSS_WEIGHT).min(self.window / 6));
+        } else if sent > self.recovery_start {
             (self.recovery_start, self.is_starting) = (now, false);
             self.set_window(if is_persistent { 0 } else { self.window / 2 });
         }

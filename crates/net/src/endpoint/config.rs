@@ -29,6 +29,11 @@ const SOCKET_BUFFER_BYTES: usize = 4 << 20;
 const IDLE_MAX: Duration = Duration::from_secs(10);
 /// Short enough that three lost keep-alives in a row do not end a connection.
 const KEEP_ALIVE: Duration = Duration::from_millis(2500);
+/// The same for connections that are meant to be quiet, where the application pings instead.
+const QUIET_IDLE_MAX: Duration = Duration::from_secs(70);
+const QUIET_KEEP_ALIVE: Duration = Duration::from_secs(30);
+/// The round trip that a slow path is assumed to have at first. With quinn's 333 ms, each handshake packet is sent three times.
+const SLOW_ROUND_TRIP: Duration = Duration::from_secs(1);
 /// The receive window of a stream: 100 Mbit/s at 100 ms. Together with the stream count, it bounds
 /// the memory of a connection.
 const STREAM_BYTES: u32 = 1_250_000;
@@ -66,6 +71,10 @@ const SERVER_SEND_BYTES: u64 = 8 * STREAM_BYTES as u64;
 /// The first connection ID of a file transfer starts with these bytes. A server must choose the
 /// congestion controller and the thread before the handshake reveals the protocol.
 const TRANSFER_PREFIX: &[u8; 6] = b"chatty";
+/// The same for a link over a slow path.
+const SLOW_PREFIX: &[u8; 6] = b"remote";
+/// The same for a quiet session.
+const QUIET_PREFIX: &[u8; 6] = b"silent";
 /// How many files one connection transfers at once.
 const TRANSFER_STREAMS: u32 = 16;
 /// A transfer moves to another server after this long without a packet.
@@ -172,8 +181,23 @@ fn connection_ids(secret: &hmac::Key) -> u64 {
 /// The configuration for incoming connections. It has client limits until the peer proves to be a
 /// server.
 pub(super) fn accepting(tls: &ServerTls) -> ServerConfig {
+    accepting_with(tls, transport())
+}
+
+/// The configuration for an incoming connection with this first ID, if it asks for a slow link or a quiet session.
+pub(super) fn accepting_slow(tls: &ServerTls, id: &ConnectionId) -> Option<ServerConfig> {
+    if id.starts_with(QUIET_PREFIX) {
+        let mut transport = transport();
+        make_quiet(&mut transport);
+        return Some(accepting_with(tls, transport));
+    }
+    id.starts_with(SLOW_PREFIX).then(|| accepting_with(tls, slow_transport()))
+}
+
+fn accepting_with(tls: &ServerTls, mut transport: TransportConfig) -> ServerConfig {
     let mut config = ServerConfig::with_crypto(tls.accept.clone());
-    let mut transport = transport();
+    // The dialling side sends those.
+    transport.keep_alive_interval(None);
     transport.max_concurrent_bidi_streams(CLIENT_STREAMS.into());
     transport.max_concurrent_uni_streams(0_u32.into());
     transport.receive_window(CLIENT_RECEIVE_BYTES.into());
@@ -197,8 +221,49 @@ pub fn shrink_send_window(connection: &Connection) {
 /// The configuration for outgoing connections. The remote side is a server, and is authenticated
 /// before it can open a stream.
 pub(super) fn dialling(tls: Arc<QuicClientConfig>) -> ClientConfig {
-    let mut config = ClientConfig::new(tls);
+    dialling_with(tls, transport())
+}
+
+/// The same for a client's session, which sends too little to be worth probing for larger packets.
+pub(super) fn dialling_session(tls: Arc<QuicClientConfig>, is_quiet: bool) -> ClientConfig {
     let mut transport = transport();
+    transport.mtu_discovery_config(None);
+    if !is_quiet {
+        return dialling_with(tls, transport);
+    }
+    make_quiet(&mut transport);
+    let mut config = dialling_with(tls, transport);
+    config.initial_dst_cid_provider(Arc::new(|| first_id(QUIET_PREFIX)));
+    config
+}
+
+/// The same for a link over a slow or metered path.
+pub(super) fn dialling_slow(tls: Arc<QuicClientConfig>) -> ClientConfig {
+    let mut config = dialling_with(tls, slow_transport());
+    config.initial_dst_cid_provider(Arc::new(|| first_id(SLOW_PREFIX)));
+    config
+}
+
+fn first_id(prefix: &[u8]) -> ConnectionId {
+    ConnectionId::new(&[prefix, &RandomConnectionIdGenerator::new(14).generate_cid()].concat())
+}
+
+fn make_quiet(transport: &mut TransportConfig) -> &mut TransportConfig {
+    transport
+        .max_idle_timeout(QUIET_IDLE_MAX.try_into().ok())
+        .keep_alive_interval(Some(QUIET_KEEP_ALIVE))
+}
+
+fn slow_transport() -> TransportConfig {
+    let mut transport = TransportConfig::default();
+    make_quiet(&mut transport).initial_rtt(SLOW_ROUND_TRIP).mtu_discovery_config(None);
+    transport.stream_receive_window(STREAM_BYTES.into()).datagram_receive_buffer_size(None);
+    transport.congestion_controller_factory(Arc::new(BackgroundFactory::Link));
+    transport
+}
+
+fn dialling_with(tls: Arc<QuicClientConfig>, mut transport: TransportConfig) -> ClientConfig {
+    let mut config = ClientConfig::new(tls);
     transport.max_concurrent_bidi_streams(0_u32.into());
     transport.max_concurrent_uni_streams(SERVER_STREAMS.into());
     transport.send_window(SERVER_SEND_BYTES);
@@ -210,32 +275,33 @@ pub(super) fn dialling(tls: Arc<QuicClientConfig>) -> ClientConfig {
 pub(super) fn accepting_transfer(tls: &ServerTls, id: &ConnectionId) -> Option<ServerConfig> {
     id.starts_with(TRANSFER_PREFIX).then(|| {
         let mut config = ServerConfig::with_crypto(tls.accept.clone());
-        config.transport_config(transfer_transport(TRANSFER_STREAMS));
+        config.transport_config(transfer_transport(TRANSFER_STREAMS, true));
         config
     })
 }
 
 /// The configuration for outgoing file transfers.
-pub(super) fn dialling_transfer(tls: Arc<QuicClientConfig>) -> ClientConfig {
-    let first_id = || {
-        let random = RandomConnectionIdGenerator::new(14).generate_cid();
-        ConnectionId::new(&[TRANSFER_PREFIX, &random[..]].concat())
-    };
+pub(super) fn dialling_transfer(tls: Arc<QuicClientConfig>, is_quiet: bool) -> ClientConfig {
     let mut config = ClientConfig::new(tls);
-    config.transport_config(transfer_transport(0)).initial_dst_cid_provider(Arc::new(first_id));
+    config
+        .transport_config(transfer_transport(0, is_quiet))
+        .initial_dst_cid_provider(Arc::new(|| first_id(TRANSFER_PREFIX)));
     config
 }
 
-fn transfer_transport(streams: u32) -> Arc<TransportConfig> {
+fn transfer_transport(streams: u32, is_quiet: bool) -> Arc<TransportConfig> {
     let mut transport = transport();
     transport.max_idle_timeout(TRANSFER_IDLE_MAX.try_into().ok());
     transport.keep_alive_interval(Some(TRANSFER_KEEP_ALIVE));
+    if is_quiet {
+        make_quiet(&mut transport);
+    }
     transport.max_concurrent_bidi_streams(streams.into());
     transport.max_concurrent_uni_streams(0_u32.into());
     transport.stream_receive_window(WINDOW_MAX.into());
     transport.receive_window(WINDOW_MAX.into());
     transport.send_window(WINDOW_MAX.into());
-    transport.congestion_controller_factory(Arc::new(BackgroundFactory));
+    transport.congestion_controller_factory(Arc::new(BackgroundFactory::Files));
     // The controller needs prompt acknowledgements, also when its window is a few packets.
     transport.ack_frequency_config(None);
     Arc::new(transport)

@@ -626,6 +626,13 @@ is_up: boolean,
 is_current: boolean,
 };
 
+export type SiteAway = {
+/** Its name, or "the main site". */
+name: string,
+/** Since when, in Unix milliseconds. */
+since_ms: number,
+};
+
 export type Snapshot = {
 /** The user's nickname. */
 me: string,
@@ -635,6 +642,8 @@ chat: ChatSummary,
 offers_password: boolean,
 /** The state of the connection to the cluster. */
 connection: ConnectionState,
+/** The sites that are out of reach, which is normal. */
+sites_away: Array<SiteAway>,
 /** The cluster's servers, sorted by name. */
 servers: Array<ServerStatus>,
 /** What is wrong with the servers. Empty unless the user is the owner. */

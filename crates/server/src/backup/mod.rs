@@ -185,7 +185,8 @@ pub enum BackupError {
     /// The server is in a roster, whose members get their data from each other.
     #[error(
         "{name} gets its data from the other servers, so it needs no backup: replace it with `chatty-server join \
-         --replace {name}`. If all servers are lost, run `chatty-server recover --new-keys --from BACKUP`, or without --new-keys if the backup has the keys"
+         --replace {name}`. If all servers are lost, run `chatty-server recover --new-keys --from \
+         BACKUP`, or without --new-keys if the backup has the keys"
     )]
     HasRoster {
         /// The server's name.

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::home::Home;
 use super::install::install;
-use super::options::{ClusterOptions, ProxyOptions};
+use super::options::{ClusterOptions, ProxyOptions, SiteOptions};
 use super::{Address, DEFAULT_PORT, Outcome, any_ip, members, server_name, service};
 use crate::config::{self, Config};
 use crate::control::{self, RosterCommand};
@@ -43,7 +43,7 @@ pub(crate) struct Join {
     /// it when asked, or to pipe it in.
     link: Option<String>,
     /// The address at which clients and other servers reach this machine [default: the IP address that the cluster
-    /// sees, and the first free UDP port from 7400].
+    /// sees or, with --site, this machine's own, and the first free UDP port from 7400].
     #[arg(long, value_name = "HOST[:PORT]")]
     address: Option<Address>,
     /// This server's name [default: the first free one of s1, s2, …].
@@ -57,6 +57,8 @@ pub(crate) struct Join {
     web_port: Option<u16>,
     #[command(flatten)]
     proxy: ProxyOptions,
+    #[command(flatten)]
+    pub(super) site: SiteOptions,
     /// Set the server up in this folder and run it in the background, without a service [default: as for `new`].
     #[arg(long)]
     dir: Option<PathBuf>,
@@ -151,6 +153,7 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
     }
     let config = service::start(&home)?;
     if let Some((link, proof)) = enrolled
+        && join.site.site().is_none()
         && let Err(CallError::Refused(reason)) = call_any(&link, &Request::DialBack { proof })
     {
         print_err(format!(
@@ -227,7 +230,10 @@ pub(super) fn enrol(join: &Join, home: &Home, link: &JoinLink) -> Outcome<Option
         (Some(address), _) => {
             address.check_free().map(|()| (Some(address.host.clone()), address.port))?
         }
-        (None, _) => (None, free_port(previous.as_ref().map(|old| old.listen.port()))?),
+        (None, _) => (
+            join.site.site().and_then(|_| local_host(link)),
+            free_port(previous.as_ref().map(|old| old.listen.port()))?,
+        ),
     };
     service::prepare(home)?;
     let Pending { proof, key } = Pending::load_or_create(home)?;
@@ -244,7 +250,11 @@ pub(super) fn enrol(join: &Join, home: &Home, link: &JoinLink) -> Outcome<Option
         previous_data: data_dir::owner(&home.data())?,
     };
 
-    let outcome = call_any(link, &Request::Join(request))?;
+    let request = match join.site.site() {
+        Some(site) => Request::JoinSite { site, request },
+        None => Request::Join(request),
+    };
+    let outcome = call_any(link, &request)?;
     let is_new = match serde_json::from_str(&outcome)? {
         JoinOutcome::StillMember => false,
         JoinOutcome::Admitted(mut grant) => {
@@ -267,6 +277,14 @@ pub(super) fn enrol(join: &Join, home: &Home, link: &JoinLink) -> Outcome<Option
     let pending = Pending::file(home);
     files::remove(&pending).map_err(FileError::new(&pending, "deleting"))?;
     Ok(is_new.then_some(proof))
+}
+
+/// This machine's address on its own network, which is the one that a site's users reach.
+fn local_host(link: &JoinLink) -> Option<String> {
+    let socket = UdpSocket::bind((any_ip(), 0)).ok()?;
+    link.addresses.iter().find(|address| socket.connect(address.as_str()).is_ok())?;
+    let ip = socket.local_addr().ok()?.ip().to_canonical();
+    Some(if ip.is_ipv6() { format!("[{ip}]") } else { ip.to_string() })
 }
 
 /// The first UDP port that is free on all addresses, trying `preferred` first.

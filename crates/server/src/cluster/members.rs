@@ -28,7 +28,7 @@ pub(super) fn fingerprint(config: &Config) -> Outcome<Fingerprint> {
 pub(crate) fn url(config: &Config) -> Outcome<String> {
     let authority = fingerprint(config)?;
     Ok(match roster_file::read(&config.data)? {
-        Some(stored) => owner_link::cluster_url(&stored.view, authority),
+        Some(stored) => owner_link::cluster_url(&stored.view, &config.name, authority),
         None => owner_link::url(&config.servers, authority),
     })
 }
@@ -36,8 +36,14 @@ pub(crate) fn url(config: &Config) -> Outcome<String> {
 /// Says what browsers need in order to fail over to a new server.
 pub(super) fn print_web_advice(config: &Config) -> Outcome {
     let (name, Address { host, .. }) = (&config.name, config.address().parse()?);
-    let public = roster_file::read(&config.data)?.and_then(|it| it.view.roster.public_name.clone());
-    if let Some(public) = &public {
+    let view = roster_file::read(&config.data)?.map(|it| it.view);
+    let public = view.as_ref().and_then(|it| it.roster.public_name.clone());
+    if let Some(site) = view.and_then(|it| it.site_name(it.roster.named(name)?.disk)) {
+        print_err(format!(
+            "Users at {site} open the web app at {host}. Their terminals use {}",
+            url(config)?
+        ));
+    } else if let Some(public) = &public {
         print_err(format!(
             "Add this machine's address to the DNS name {public}, if it is not there yet."
         ));
@@ -162,4 +168,10 @@ pub(crate) fn set_address(running: &[Config], name: &Slot, address: &Address) ->
         }
     }
     Ok(print_out(done)?)
+}
+
+/// Moves a server to a site.
+pub(crate) fn set_site(config: &Config, name: Slot, site: Slot, is_voter: bool) -> Outcome {
+    let site = super::options::site_of(site, is_voter);
+    Ok(print_out(execute(config, RosterCommand::SetSite { name, site })?)?)
 }

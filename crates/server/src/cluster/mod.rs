@@ -19,7 +19,7 @@ pub(crate) mod join;
 pub(crate) mod lifecycle;
 pub(crate) mod members;
 pub(crate) mod new;
-mod options;
+pub(crate) mod options;
 mod probe;
 pub(crate) mod recover;
 pub(crate) mod refound;
@@ -90,7 +90,13 @@ impl Address {
     }
 
     fn resolve(&self) -> Outcome<Vec<SocketAddr>> {
-        let found = self.to_string().to_socket_addrs().map_err(|error| format!("{} does not resolve ({error}); check its spelling, add it to DNS first, or use an IP address", self.host))?;
+        let found = self.to_string().to_socket_addrs().map_err(|error| {
+            format!(
+                "{} does not resolve ({error}); check its spelling, add it to DNS first, \
+             or use an IP address",
+                self.host
+            )
+        })?;
         Ok(found.collect())
     }
 

@@ -3,6 +3,8 @@
 use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::path::PathBuf;
 
+use chatty_core::id::Slot;
+use chatty_core::types::site::{MAIN_SITE, Site};
 use clap::Args;
 use serde::{Deserialize, Serialize};
 
@@ -156,4 +158,29 @@ impl ClusterOptions {
         settings.acme_authority = self.acme_authority.as_deref().map(files::read).transpose()?;
         Ok(settings)
     }
+}
+
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct SiteOptions {
+    /// The site at which this server is, if a slow or metered link separates it from the others. It can be behind NAT or away for
+    /// months, and keeps its users.
+    #[arg(long, value_name = "NAME", value_parser = site_name)]
+    site: Option<Slot>,
+    /// Let it vote although it is at another site. It must then reach all other voters, and stores all files.
+    #[arg(long, requires = "site")]
+    voter: bool,
+}
+
+impl SiteOptions {
+    pub(super) fn site(&self) -> Option<Site> {
+        site_of(self.site.clone()?, self.voter)
+    }
+}
+
+pub(crate) fn site_name(text: &str) -> Result<Slot, &'static str> {
+    Slot::new(text).map_err(|_| "a site's name has 1 to 32 of a-z, 0-9 and '-', as in ship")
+}
+
+pub(super) fn site_of(name: Slot, is_voter: bool) -> Option<Site> {
+    (name.as_str() != MAIN_SITE).then_some(Site { name, is_voter })
 }

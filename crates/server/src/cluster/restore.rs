@@ -106,7 +106,10 @@ fn open(from: &Path, home: &Home) -> io::Result<File> {
 
 /// Checks that the cluster can start again under its own keys, and says what that means.
 fn check_same_keys(summary: &Summary, is_repeated: bool) -> Outcome<String> {
-    let (setup, keys) = summary.setup.as_ref().and_then(|it| Some((it, it.keys.as_ref()?))).ok_or("this backup was taken without --with-keys; add --new-keys, after which everyone has to log in again")?;
+    let (setup, keys) = summary.setup.as_ref().and_then(|it| Some((it, it.keys.as_ref()?))).ok_or(
+        "this backup was taken without --with-keys; add --new-keys, after which \
+         everyone has to log in again",
+    )?;
     let taken = utc_minute(summary.taken_ms);
     if unix_ms(SystemTime::now()) < summary.taken_ms {
         return Err(format!("the backup is from {taken}, which this machine's clock has not reached; correct the clock").into());
@@ -118,7 +121,12 @@ fn check_same_keys(summary: &Summary, is_repeated: bool) -> Outcome<String> {
             enrolment::call(&server.addr, authority, &Request::Inspect, |_| {}),
             Err(CallError::Dial(_))
         ) {
-            return Err(format!("{} still answers at {}, and has newer data than the backup. Run `chatty-server recover` there, or stop it first", server.name, server.addr).into());
+            return Err(format!(
+                "{} still answers at {}, and has newer data than the backup. Run \
+                 `chatty-server recover` there, or stop it first",
+                server.name, server.addr
+            )
+            .into());
         }
     }
     Ok(format!(

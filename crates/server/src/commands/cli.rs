@@ -109,6 +109,22 @@ enum Command {
         #[command(flatten)]
         server: AnyServer,
     },
+    /// Say at which site a server is.
+    ///
+    /// A server outside the main site gives up its vote, keeps its users, and uses its link sparingly.
+    SetSite {
+        /// The server's name, such as s4.
+        #[arg(value_parser = server_name)]
+        name: Slot,
+        /// The site's name, such as ship, or main.
+        #[arg(value_parser = cluster::options::site_name)]
+        site: Slot,
+        /// Let it vote although it is at another site.
+        #[arg(long)]
+        voter: bool,
+        #[command(flatten)]
+        server: AnyServer,
+    },
     /// Convert a cluster made by `init` or by an earlier release, so that its servers can change.
     ///
     /// Run it once, with --dir, on the machine that has the cluster's folder, after upgrading all servers. They get the
@@ -432,6 +448,9 @@ fn execute(command: Command) -> CommandResult {
         Command::Stop { server } => cluster::lifecycle::stop(&server.config()?),
         Command::Invite { revoke, server } => members::invite(&server.first()?, revoke),
         Command::Remove { name, server } => members::remove(&server.running()?, &name),
+        Command::SetSite { name, site, voter, server } => {
+            members::set_site(&server.first()?, name, site, voter)
+        }
         Command::SetAddress { name, address, server } => {
             members::set_address(&server.running()?, &name, &address)
         }

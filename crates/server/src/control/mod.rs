@@ -100,6 +100,8 @@ pub(crate) enum RosterCommand {
     Remove { name: Slot },
     /// Correct a server's host:port.
     SetAddress { name: Slot, address: String },
+    /// Move a server to a site, or to the main one.
+    SetSite { name: Slot, site: Option<chatty_core::types::site::Site> },
     /// Start a new era without these servers.
     Recover { lost: Vec<Slot> },
     /// Wait until this server is a full member that accepts clients.

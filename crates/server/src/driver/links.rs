@@ -31,7 +31,7 @@ impl Driver {
             self.log(severity, format!("refused {} ({}): {error}", peer.slot, peer.server));
             tokio::spawn(async move {
                 if has_roster {
-                    tokio::time::sleep(REFUSAL_DELAY).await;
+                    tokio::time::sleep(REFUSAL_DELAY + ready.connection.min_rtt() * 4).await;
                 }
                 close::close(&ready.connection, REFUSED, &error);
             });
@@ -65,7 +65,7 @@ impl Driver {
     }
 
     pub(super) fn link(&mut self, ready: PendingLink) {
-        let settings = ready.settings;
+        let (settings, round_trip) = (ready.settings, ready.connection.min_rtt());
         let Admission::Link(link, peer, old) = self.links.admit(ready, &self.sender) else {
             return;
         };
@@ -79,6 +79,9 @@ impl Driver {
         }
         self.replica.set_peer_settings(peer.slot.clone(), settings);
         self.handle(Input::LinkUp(link, peer));
+        if round_trip >= chatty_net::endpoint::LONG_PATH {
+            self.replica.set_round_trip(link, round_trip);
+        }
     }
 
     pub(super) fn on_link_lost(&mut self, link: LinkId, lost: &CloseReason) {

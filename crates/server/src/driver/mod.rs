@@ -57,6 +57,8 @@ const ACK_LIMIT: Duration = Duration::from_millis(250);
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// The maximum number of messages remembered for that.
 const LOGGED_MAX: usize = 64;
+/// How often the links' traffic is counted.
+const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The monotonic and wall clocks, in the replica's types.
 #[derive(Clone, Copy, Debug)]
@@ -120,6 +122,7 @@ pub(crate) struct Driver {
     stage: Stage,
     /// When to close the sessions that have not left after a drain redirected them.
     hand_over_at: Option<Instant>,
+    traffic_due: Instant,
     heartbeat: Heartbeat,
     probe: Probe,
     recent_logs: BTreeMap<String, Instant>,
@@ -203,6 +206,7 @@ impl Driver {
             writing: Writing::No,
             stage: Stage::Running,
             hand_over_at: None,
+            traffic_due: Instant::now(),
             heartbeat,
             probe,
             recent_logs: BTreeMap::new(),
@@ -309,6 +313,10 @@ impl Driver {
         self.pushes.send_pending(&mut self.replica);
         let now = Instant::now();
         self.pacer.end_tick(now);
+        if now >= self.traffic_due {
+            self.traffic_due = now + TRAFFIC_INTERVAL;
+            self.links.count_traffic(&mut self.replica.link_records().traffic);
+        }
         self.probe.tick_ended(&self.replica, now);
         if self.hand_over_at.take_if(|at| *at <= now).is_some() {
             self.sessions.values().for_each(SessionQueue::finish);
@@ -401,6 +409,10 @@ impl Driver {
                     }
                     Input::SessionDown(id) => drop(self.sessions.remove(id)),
                     Input::Frame(link, CoreFrame::Pong(pong)) => self.on_pong(*link, *pong),
+                    Input::Frame(link, CoreFrame::TimePong(it)) => self.on_pong(*link, it.pong),
+                    Input::Frame(link, CoreFrame::OffsetPong(it)) => {
+                        self.on_pong(*link, it.time.pong)
+                    }
                     _ => {}
                 }
                 self.handle(input);

@@ -133,9 +133,12 @@ impl Peers {
         let (_, connection) = endpoint.dial_name(address, &trust, DIAL_LIMIT).await?;
         let request =
             Request::Discover(Proved { proof: self.proof(&connection, CALLER)?.into(), body });
-        let reply = tokio::time::timeout(DIAL_LIMIT, exchange(&connection, &request, |_| {}))
-            .await
-            .map_err(|_| "it does not answer")??;
+        let reply = tokio::time::timeout(
+            chatty_net::endpoint::patience(connection.min_rtt(), DIAL_LIMIT),
+            exchange(&connection, &request, |_| {}),
+        )
+        .await
+        .map_err(|_| "it does not answer")??;
         Ok(self.verify(&connection, RESPONDER, serde_json::from_str(&reply)?)?)
     }
 }

@@ -9,12 +9,14 @@ mod client;
 pub(crate) mod discovery;
 mod peer_watch;
 pub(crate) mod join_link;
+pub(crate) mod relay;
 mod server;
 pub(crate) mod settings;
 
 use chatty_core::id::{ClusterId, ServerId, Slot};
 use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
+use chatty_core::types::site::Site;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use client::{CallError, call, call_checked};
@@ -27,6 +29,10 @@ use settings::Settings;
 pub(crate) enum Request {
     /// Admit a new server. The final reply is a [`JoinOutcome`] in JSON.
     Join(JoinRequest),
+    /// The same for a server at another site. Older servers refuse it, instead of ignoring the site.
+    JoinSite { site: Site, request: JoinRequest },
+    /// Query a linked server. The reply is that server's items.
+    Relay { server: Slot, query: relay::Query },
     /// Dial the member that this [`JoinRequest::proof`] belongs to, to see if it can be reached.
     DialBack { proof: Secret },
     /// Prove the secret of `serve`, and say whether this server is a member. See [`discovery`].

@@ -85,11 +85,15 @@ impl PeerWatch {
         let mut reported = BTreeSet::new();
         while let Ok(stored) = stored_roster(&self.inbox).await {
             let (view, missing) = (&stored.view, self.missing.borrow().clone());
+            // Another site may be away for months, or behind a metered link.
             let linked = Vec::from_iter(
                 view.roster
                     .members
                     .iter()
-                    .filter(|it| !missing.contains_key(&it.disk))
+                    .filter(|it| {
+                        !missing.contains_key(&it.disk)
+                            || view.site_name(it.disk) != view.site_name(self.disk)
+                    })
                     .map(|it| view.address(it).to_owned()),
             );
             let mut strangers = BTreeSet::new();

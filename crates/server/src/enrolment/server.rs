@@ -7,6 +7,8 @@ use std::time::Duration;
 use chatty_core::id::ServerId;
 use chatty_core::node::membership::{Candidate, RosterChange};
 use chatty_core::types::roster::{ClusterView, JoinTicket, Member};
+use chatty_core::types::site::Site;
+use chatty_net::endpoint::patience;
 use chatty_net::pki::NO_EXPIRY;
 use chatty_net::{Authority, Connection, Endpoint, Identity, SendStream, Trust, is_address};
 use tokio::sync::{Semaphore, watch};
@@ -15,6 +17,7 @@ use tokio::time::timeout;
 use super::changes::{STOPPING, apply, await_link, stored_roster};
 use super::discovery::Peers;
 use super::peer_watch::PeerWatch;
+use super::relay::Relay;
 use super::settings::Settings;
 use super::{Grant, JoinOutcome, JoinRequest, Request, adoption, disk_of};
 use crate::config::Config;
@@ -45,18 +48,20 @@ pub(crate) struct Enrolments {
     reloader: CertificateReloader,
     inbox: InboxSender,
     callers: Arc<Semaphore>,
+    relay: Relay,
     /// Set if the server runs under `serve`.
     peers: Arc<OnceLock<PeerWatch>>,
 }
 
 impl Enrolments {
-    pub(crate) fn new(reloader: CertificateReloader, inbox: InboxSender) -> Self {
+    pub(crate) fn new(reloader: CertificateReloader, inbox: InboxSender, relay: Relay) -> Self {
         Self {
             config: reloader.config(),
             reloader,
             inbox,
             callers: Arc::new(Semaphore::new(CALLERS_MAX)),
             peers: Arc::default(),
+            relay,
         }
     }
 
@@ -70,8 +75,20 @@ impl Enrolments {
         respond(connection, |request, mut caller| async move {
             let outcome = match request {
                 Request::Join(join) => {
-                    this.join(join, connection.remote_address(), &mut caller).await
+                    this.join(join, None, connection.remote_address(), &mut caller).await
                 }
+                Request::JoinSite { site, request } => {
+                    this.join(request, Some(site), connection.remote_address(), &mut caller).await
+                }
+                Request::Relay { server, query } => match this.authority() {
+                    Ok(authority) => {
+                        this.relay
+                            .forward(authority.fingerprint(), &server, query, &mut caller)
+                            .await;
+                        Ok(String::new())
+                    }
+                    Err(reason) => Err(reason),
+                },
                 Request::DialBack { proof } => this.dial_back(disk_of(&proof)).await,
                 Request::Inspect => adoption::inspect(&this.config, &this.inbox).await,
                 Request::Adopt { key, view } => {
@@ -113,6 +130,7 @@ impl Enrolments {
     async fn join(
         &self,
         request: JoinRequest,
+        site: Option<Site>,
         from: SocketAddr,
         caller: &mut SendStream,
     ) -> Result<String, String> {
@@ -145,6 +163,9 @@ impl Enrolments {
                 return Err(reason);
             }
         }
+        if site.is_some() {
+            self.inbox.request(|it, _| it.check_sites_supported()).await.ok_or(STOPPING)??;
+        }
         let seen = SocketAddr::new(from.ip().to_canonical(), request.port);
         let old =
             request.name.as_ref().filter(|_| request.replace).or(request.previous_name.as_ref());
@@ -163,12 +184,16 @@ impl Enrolments {
         let mut name = request.name.clone().or(unused);
         // Unless it is named, only a member that ran in the same folder at the same address is replaced.
         let is_replaced = request.replace || old_addr == Some(&addr);
+        let site = site.or_else(|| stored.view.site(old.filter(|_| is_replaced)?.disk));
         if let Some(old) = old.filter(|old| is_replaced && old.disk != disk) {
             name = name.or(Some(old.name.clone()));
             self.make_room(old, ticket, caller).await?;
         }
         let candidate = Candidate { name, disk, addr, ticket };
         apply(&self.inbox, RosterChange::Add(candidate), caller).await?;
+        if site.is_some() {
+            apply(&self.inbox, RosterChange::SetSite(disk, site), caller).await?;
+        }
         let view = stored_roster(&self.inbox).await?.view.clone();
         let grant = self.grant(&authority, view, disk, &request.public_key);
         encode(&JoinOutcome::Admitted(grant.map_err(|error| error.to_string())?))
@@ -249,7 +274,9 @@ pub(crate) async fn respond<F>(
         let (send, mut receive) = connection.accept_bi().await.ok()?;
         Some((send, receive.read_to_end(REQUEST_BYTES).await.ok()?))
     };
-    if let Ok(Some((caller, request))) = timeout(CALLER_LIMIT, read).await {
+    if let Ok(Some((caller, request))) =
+        timeout(patience(connection.min_rtt(), CALLER_LIMIT), read).await
+    {
         let (outcome, mut caller) = match serde_json::from_slice(&request) {
             Ok(request) => handle(request, caller).await,
             Err(_) => {
@@ -259,7 +286,7 @@ pub(crate) async fn respond<F>(
         let reply = outcome.map_or_else(Reply::Error, Reply::Done);
         // The caller closes the connection once it has the reply.
         let finish = async { (reply.send(&mut caller).await, connection.closed().await) };
-        let _ = timeout(CALLER_LIMIT, finish).await;
+        let _ = timeout(patience(connection.min_rtt(), CALLER_LIMIT), finish).await;
     }
     close::close(connection, DONE, "");
 }

@@ -12,7 +12,7 @@ use chatty_core::event::Identity;
 use chatty_core::id::Slot;
 use chatty_core::node::files::WantedFile;
 use chatty_core::store::files::FileLookup;
-use chatty_core::types::file::Attachment;
+use chatty_core::types::file::{Attachment, Part};
 use chatty_core::types::file_ticket::{Bearer, FileTicket};
 use chatty_net::transfer::{Requester, TransferError};
 use chatty_net::{Connection, DialError, Endpoint};
@@ -35,7 +35,9 @@ const RETRIES_MAX: usize = 1024;
 /// The delay after a failure doubles between these.
 const RETRY_MIN: Duration = Duration::from_millis(100);
 const RETRY_MAX: Duration = Duration::from_secs(10);
-const DIAL_LIMIT: Duration = Duration::from_secs(5);
+const DIAL_LIMIT: Duration = Duration::from_secs(10);
+/// How often the ledger is asked without a change, since it may have given up on another server's fetch.
+const RECHECK: Duration = Duration::from_secs(60);
 
 #[derive(Debug, thiserror::Error)]
 enum FetchError {
@@ -78,6 +80,8 @@ struct Fetcher {
     connections: BTreeMap<SocketAddr, SharedConnection>,
     /// The number of attempts so far, which spreads them over the sources.
     started: usize,
+    /// Whether files are fetched from other sites only for readers.
+    is_on_demand: bool,
 }
 
 pub(super) async fn run(
@@ -88,7 +92,16 @@ pub(super) async fn run(
 ) {
     let mut ledger = files.0.services.ledger.clone();
     let (tasks, attempts, connections) = (JoinSet::new(), BTreeMap::new(), BTreeMap::new());
-    let mut fetcher = Fetcher { files, endpoint, gates, tasks, attempts, connections, started: 0 };
+    let mut fetcher = Fetcher {
+        files,
+        endpoint,
+        gates,
+        tasks,
+        attempts,
+        connections,
+        started: 0,
+        is_on_demand: false,
+    };
     let mut demanded = Vec::new();
     loop {
         ledger.mark_unchanged();
@@ -100,7 +113,7 @@ pub(super) async fn run(
             Ok(()) = ledger.changed() => {}
             1.. = demands.recv_many(&mut demanded, DEMANDED_FETCHES_MAX) => {}
             Some(ended) = fetcher.tasks.join_next_with_id() => fetcher.on_ended(ended),
-            () = sleep_until(retry_at.unwrap_or_else(Instant::now)), if retry_at.is_some() => {}
+            () = sleep_until(retry_at.unwrap_or_else(|| Instant::now() + RECHECK)) => {}
         }
     }
 }
@@ -111,7 +124,7 @@ impl Fetcher {
     async fn schedule(&mut self, demanded: BTreeSet<Identity>) -> Option<()> {
         let known: Vec<Identity> = self.attempts.keys().copied().collect();
         let requested: Vec<Identity> = demanded.iter().copied().collect();
-        let (current, next) = (self.files.0.services.inbox)
+        let (current, next, is_on_demand) = (self.files.0.services.inbox)
             .request(move |replica, now| {
                 let ledger = replica.files();
                 let of = |message: &Identity| Some((*message, ledger.wanted(now.time, message)?));
@@ -120,9 +133,10 @@ impl Fetcher {
                 let new =
                     ledger.all_wanted(now.time).filter(|it| !current.contains_key(&it.message));
                 let next: Vec<WantedFile> = new.take(FETCHES_MAX).collect();
-                (current, next)
+                (current, next, ledger.is_on_demand())
             })
             .await?;
+        self.is_on_demand = is_on_demand;
         let (now, linked) = (Instant::now(), self.gates.linked());
         self.attempts.retain(|message, attempt| match (&attempt.state, current.get(message)) {
             (AttemptState::Running(task), wanted) => {
@@ -139,8 +153,9 @@ impl Fetcher {
         });
         for message in demanded {
             // If no server has all of a file, each may still have the part that a reader needs.
-            let sources = linked.keys().cloned().collect();
-            let anywhere = WantedFile { message, sources, is_whole: false };
+            let members = self.files.0.services.cluster.borrow().members.clone();
+            let sources = linked.keys().filter(|it| !members.is_remote(it)).cloned().collect();
+            let anywhere = WantedFile { message, sources, is_whole: false, is_remote: false };
             self.start(current.get(&message).unwrap_or(&anywhere), &linked, DEMANDED_FETCHES_MAX);
         }
         let new = next.iter().take(RETRIES_MAX.saturating_sub(self.attempts.len()));
@@ -187,10 +202,11 @@ impl Fetcher {
         self.connections.retain(|at, it| is_open(it) && linked.values().any(|link| link == at));
         let connection = self.connections.entry(*address).or_default().clone();
         let (files, endpoint, address) = (self.files.clone(), self.endpoint.clone(), *address);
+        let is_on_demand = wanted.is_remote && self.is_on_demand;
         let task = self.tasks.spawn(async move {
             let fetched = async {
                 let dial = || endpoint.dial_peer_for_transfers(address, DIAL_LIMIT);
-                fetch(&files, connection.get_or_try_init(dial).await?, message).await
+                fetch(&files, connection.get_or_try_init(dial).await?, message, is_on_demand).await
             };
             (message, fetched.await)
         });
@@ -203,6 +219,9 @@ impl Fetcher {
         let Some(attempt) = self.attempts.get_mut(&message) else { return };
         if !matches!(&attempt.state, AttemptState::Running(task) if task.id() == id) {
             return;
+        }
+        if result.is_ok() && attempt.wanted.is_remote && self.is_on_demand {
+            return drop(self.attempts.remove(&message));
         }
         let mut delay = RETRY_MIN.saturating_mul(1 << attempt.failures.min(16)).min(RETRY_MAX);
         match result {
@@ -238,6 +257,7 @@ async fn fetch(
     files: &Files,
     connection: &Connection,
     message: Identity,
+    is_on_demand: bool,
 ) -> Result<(), FetchError> {
     let (FileLookup::Live(_, attachment), file) = files.open(message).await? else { return Ok(()) };
     let attachment = Arc::<Attachment>::from(attachment);
@@ -245,12 +265,16 @@ async fn fetch(
     let mut stream = Requester::over_quic(connection).await?;
     let status = stream.open(&ticket.seal(&files.0.services.token_key)).await?;
     let lacking = BTreeSet::from_iter(status.missing);
+
     let mut requested = VecDeque::new();
     loop {
+        // Showing a thumbnail must not bring the whole file over a metered link.
+        let wants_pieces = !is_on_demand || file.has_reader();
         while requested.len() < PIPELINE_PARTS
             && let Some(part) = file
                 .next_to_fetch(|part| !requested.contains(part) && !lacking.contains(part))
                 .or_else(|| file.next_to_fetch(|part| !requested.contains(part)))
+            && (wants_pieces || !matches!(part, Part::Piece(_)))
         {
             stream.request_part(part).await?;
             requested.push_back(part);

@@ -68,6 +68,7 @@ pub(crate) struct FileServices {
     pub(crate) token_key: TokenKey,
     pub(crate) store: FjallReader,
     pub(crate) inbox: InboxSender,
+    pub(crate) cluster: crate::runtime::cluster_state::ClusterWatch,
     /// Changes with [`chatty_core::node::files::FileLedger::version`].
     pub(crate) ledger: watch::Receiver<u64>,
 }

@@ -83,12 +83,16 @@ impl StoredFile {
         lock(&self.urgent).insert(part);
     }
 
+    /// Whether a user has asked for a piece that was missing.
+    pub(super) fn has_reader(&self) -> bool {
+        lock(&self.urgent).iter().any(|part| matches!(part, Part::Piece(_)))
+    }
+
     /// The missing part to fetch next, among those that `is_eligible`.
     pub(super) fn next_to_fetch(&self, is_eligible: impl Fn(&Part) -> bool) -> Option<Part> {
-        let (mut urgent, missing) = (lock(&self.urgent), self.missing.borrow());
-        urgent.retain(|part| missing.contains(part));
+        let (urgent, missing) = (lock(&self.urgent), self.missing.borrow());
         let first = missing.get(&Part::Hashes).into_iter();
-        first.chain(urgent.iter()).chain(missing.iter()).copied().find(is_eligible)
+        first.chain(urgent.intersection(&missing)).chain(missing.iter()).copied().find(is_eligible)
     }
 
     /// Examines the disk, unless that has been done. A whole file's pieces are checked only when they

@@ -7,7 +7,9 @@ use chatty_core::event::Identity;
 use chatty_core::store::files::FileLookup;
 use chatty_core::types::file::{Attachment, FileState, Part};
 use chatty_core::types::file_ticket::{Bearer, FileTicket};
-use chatty_core::wire::transfer::{RefusalCode, TransferRefusal, TransferStatus};
+use chatty_core::wire::transfer::{
+    RefusalCode, STORED_AT_SITE, STORED_WITHOUT_MAJORITY, TransferRefusal, TransferStatus,
+};
 use tokio::time::{Instant, timeout};
 
 use super::Files;
@@ -15,6 +17,8 @@ use super::stored_file::{StoredFile, WriteError};
 
 /// How long a user waits for a part that is on its way.
 const READ_WAIT: Duration = Duration::from_secs(20);
+/// The same if it comes from another site.
+const REMOTE_READ_WAIT: Duration = chatty_net::transfer::STALL_LIMIT.saturating_sub(READ_WAIT);
 /// How long a user waits for a part that no server is known to have. Each linked one is asked.
 const SEARCH_WAIT: Duration = Duration::from_secs(3);
 /// How long another server waits for a part, before it tries elsewhere.
@@ -124,6 +128,28 @@ impl Transfer {
         is_same.then_some(()).ok_or_else(|| unavailable("the message's file has changed"))
     }
 
+    async fn is_elsewhere(&self) -> bool {
+        let message = self.ticket.message;
+        self.files.0.services.inbox.request(move |it, _| it.files().is_elsewhere(&message)).await
+            == Some(true)
+    }
+
+    /// Why a file that is stored here won't be replicated soon, if it won't.
+    pub(crate) async fn replication_delay(&self) -> Option<&'static str> {
+        self.files
+            .0
+            .services
+            .inbox
+            .request(|replica, _| {
+                if replica.members().may_be_away(&replica.members().me) {
+                    Some(STORED_AT_SITE)
+                } else {
+                    (!replica.has_quorum()).then_some(STORED_WITHOUT_MAJORITY)
+                }
+            })
+            .await?
+    }
+
     /// Reads a verified part. If it is missing or damaged here, waits while it is fetched.
     pub(crate) async fn read(&self, part: Part) -> Result<Vec<u8>, TransferRefusal> {
         if self.attachment.part_len(part).is_none() {
@@ -146,7 +172,9 @@ impl Transfer {
                 let reason =
                     "the upload was not finished, or the servers that have the file are down";
                 return Err(TransferRefusal::new(RefusalCode::Incomplete, reason));
-            } else if waited >= READ_WAIT {
+            } else if waited >= READ_WAIT
+                && (waited >= REMOTE_READ_WAIT || !self.is_elsewhere().await)
+            {
                 return Err(unavailable("the file has not reached this server yet"));
             } else {
                 self.file.prioritize(part);
@@ -200,7 +228,10 @@ impl Transfer {
             ledger.mark_unchanged();
             let status = self.status().await?;
             let is_settled = status.state == FileState::Replicated || !status.missing.is_empty();
-            if is_settled || started.elapsed() >= POLL_WAIT {
+            if is_settled
+                || started.elapsed() >= POLL_WAIT
+                || self.files.0.services.inbox.request(|it, _| it.has_quorum()).await == Some(false)
+            {
                 return Ok(status);
             }
             let _ = timeout(RECHECK, ledger.changed()).await;

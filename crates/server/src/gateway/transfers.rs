@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use chatty_core::types::file::FileState;
 use chatty_core::wire::transfer::{
     PartData, RefusalCode, TransferRefusal, TransferRequest, TransferResponse,
 };
@@ -118,7 +119,18 @@ async fn respond(transfer: &Transfer, stream: &mut Responder) -> Result<(), Tran
             TransferRequest::Get(part) => {
                 Some(TransferResponse::Data(PartData { part, bytes: transfer.read(part).await? }))
             }
-            TransferRequest::Poll(()) => Some(TransferResponse::Status(transfer.poll().await?)),
+            TransferRequest::Poll(()) => {
+                let status = transfer.poll().await?;
+                if status.state == FileState::Stored
+                    && status.missing.is_empty()
+                    && let Some(reason) = transfer.replication_delay().await
+                {
+                    // The requester may be gone.
+                    let _ = stream.send(&TransferResponse::Status(status)).await;
+                    return Err(TransferRefusal::new(RefusalCode::Unavailable, reason));
+                }
+                Some(TransferResponse::Status(status))
+            }
             TransferRequest::Open(_) => {
                 return Err(TransferRefusal::new(RefusalCode::Invalid, "a stream is for one file"));
             }

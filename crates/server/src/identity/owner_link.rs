@@ -6,10 +6,11 @@
 
 use std::time::SystemTime;
 
-use chatty_core::id::ClusterId;
+use chatty_core::config::Members;
+use chatty_core::id::{ClusterId, Slot};
 use chatty_core::session::ServerAddr;
 use chatty_core::token::TokenKey;
-use chatty_core::types::roster::{ClusterView, Stage};
+use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::{LinkPurpose, OwnerPass, link, parts};
 use chatty_net::Fingerprint;
@@ -28,11 +29,14 @@ pub(crate) fn url(servers: &[ServerAddr], authority: Fingerprint) -> String {
 }
 
 /// Builds the current URL of a cluster with a roster: its public name, then its serving members.
-pub(crate) fn cluster_url(view: &ClusterView, authority: Fingerprint) -> String {
-    let serving = view.roster.members.iter().filter(|member| member.stage == Stage::Full);
-    let mut addresses: Vec<String> = serving.map(|member| view.address(member).into()).collect();
+/// The URL that a server gives out leads only to its own site.
+pub(crate) fn cluster_url(view: &ClusterView, me: &Slot, authority: Fingerprint) -> String {
+    let members = Members::of(me.clone(), view);
+    let mut addresses: Vec<String> = members.serving().map(|it| it.addr.clone()).collect();
     let port = addresses.first().and_then(|address| address.rsplit_once(':'));
-    if let (Some(name), Some((_, port))) = (&view.roster.public_name, port) {
+    if let (Some(name), Some((_, port))) = (&view.roster.public_name, port)
+        && members.site(me).is_none()
+    {
         let public = format!("{name}:{port}");
         addresses.retain(|address| *address != public);
         addresses.insert(0, public);

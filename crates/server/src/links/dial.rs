@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use chatty_core::rng::Rng;
 use chatty_core::session::ServerAddr;
-use chatty_net::endpoint::{can_reach, canonical};
+use chatty_net::endpoint::{LONG_PATH, can_reach, canonical};
 use chatty_net::{Connection, ConnectionError, Endpoint, Identity};
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio::task::{AbortHandle, JoinSet};
@@ -20,10 +20,16 @@ use crate::transport::close;
 const BACKOFF_MIN: Duration = Duration::from_millis(200);
 /// The maximum delay. Up to half is subtracted at random, so that servers do not retry in lockstep.
 const BACKOFF_MAX: Duration = Duration::from_secs(5);
+/// The same on a slow path, and after [`LONG_OUTAGE`].
+const SLOW_BACKOFF_MAX: Duration = Duration::from_secs(30);
+const LONG_OUTAGE: Duration = Duration::from_mins(5);
+/// The same after such an outage, while another server of its site is linked. These dials are what a metered link is charged for.
+const SPARE_BACKOFF_MAX: Duration = Duration::from_mins(10);
 /// A link that lasts this long resets the backoff.
 const STABLE_AFTER: Duration = Duration::from_secs(10);
-/// A handshake may take this long.
+/// The time for the first answer, and the same on a slow path.
 const LIMIT: Duration = Duration::from_secs(4);
+const SLOW_LIMIT: Duration = Duration::from_secs(10);
 /// The most dials at the same time.
 const PARALLEL: usize = 8;
 /// The most addresses of one name that are tried.
@@ -52,8 +58,9 @@ pub(crate) async fn dial_all(endpoint: Endpoint, greeter: Greeter, mut rng: Rng)
     let mut tasks = JoinSet::new();
     let mut running: BTreeMap<ServerAddr, AbortHandle> = BTreeMap::new();
     loop {
-        let others: Vec<ServerAddr> =
-            cluster.borrow_and_update().members.others().cloned().collect();
+        let members = cluster.borrow_and_update().members.clone();
+        let others =
+            Vec::from_iter(members.others().filter(|it| members.relies_on(&it.name)).cloned());
         running.extract_if(.., |to, _| !others.contains(to)).for_each(|(_, task)| task.abort());
         while tasks.try_join_next().is_some() {}
         for to in others {
@@ -67,6 +74,9 @@ pub(crate) async fn dial_all(endpoint: Endpoint, greeter: Greeter, mut rng: Rng)
                     redial: gate.redial,
                     parallel: parallel.clone(),
                     rng: Rng::new(rng.bits()),
+                    is_path_long: false,
+                    failing_since: None,
+                    spare_since: None,
                 };
                 tasks.spawn(dialler.run())
             });
@@ -86,6 +96,11 @@ struct Dialler {
     redial: Arc<Notify>,
     parallel: Arc<Semaphore>,
     rng: Rng,
+    /// Whether the last handshake had a long round trip.
+    is_path_long: bool,
+    failing_since: Option<Instant>,
+    /// Since when dials have failed although another site is linked.
+    spare_since: Option<Instant>,
 }
 
 impl Dialler {
@@ -126,10 +141,12 @@ impl Dialler {
             match (self.dial(reason, known).await, reason) {
                 (Ok(connection), _) => {
                     known = Some(connection.remote_address());
+                    (self.failing_since, self.spare_since) = (None, None);
                     open = Some(connection);
                 }
                 (Err(error), DialReason::NotLinked) => {
                     self.log_once(&mut last_error, error);
+                    self.dial_public().await;
                     self.back_off(&mut wait, &mut last_error).await;
                 }
                 (Err(error), DialReason::NewCertificate) => tracing::warn!(
@@ -141,12 +158,73 @@ impl Dialler {
     }
 
     async fn back_off(&mut self, wait: &mut Duration, last_error: &mut String) {
-        tokio::time::sleep(self.jittered(*wait)).await;
-        *wait = (*wait * 2).min(BACKOFF_MAX);
+        // A long pause ends if the link that made it possible is lost.
+        let until = tokio::time::Instant::now() + self.jittered(*wait);
+        while tokio::time::timeout(SLOW_BACKOFF_MAX, tokio::time::sleep_until(until)).await.is_err()
+            && self.is_spare()
+        {}
+        let is_long = |since: &mut Option<Instant>| {
+            since.get_or_insert_with(Instant::now).elapsed() > LONG_OUTAGE
+        };
+        if !self.is_spare() {
+            self.spare_since = None;
+        }
+        let max = if is_long(&mut self.spare_since) {
+            SPARE_BACKOFF_MAX
+        } else if is_long(&mut self.failing_since) || self.is_slow() {
+            SLOW_BACKOFF_MAX
+        } else {
+            BACKOFF_MAX
+        };
+        *wait = (*wait * 2).min(max);
         if self.is_linked() {
+            (self.failing_since, self.spare_since) = (None, None);
             *wait = BACKOFF_MIN;
             last_error.clear();
         }
+    }
+
+    fn is_remote(&self) -> bool {
+        self.greeter.cluster.borrow().members.is_remote(&self.to.name)
+    }
+
+    fn is_slow(&self) -> bool {
+        self.is_path_long || self.is_remote()
+    }
+
+    /// Whether the server is at another site, to which there is another link.
+    fn is_spare(&self) -> bool {
+        let (linked, members) =
+            (self.greeter.gates.linked(), self.greeter.cluster.borrow().members.clone());
+        self.is_remote() && linked.keys().any(|it| members.site(it) == members.site(&self.to.name))
+    }
+
+    /// The public name, if this dialler tries it in case all addresses have changed.
+    fn public_address(&self) -> Option<String> {
+        let cluster = self.greeter.cluster.borrow().clone();
+        let members = &cluster.members;
+        let first = members
+            .others()
+            .find(|it| members.is_remote(&it.name) && members.relies_on(&it.name))?;
+        let (name, (_, port)) = (
+            cluster.roster.as_ref()?.view.roster.public_name.as_ref()?,
+            first.addr.rsplit_once(':')?,
+        );
+        (*first == self.to && members.site(&members.me).is_some() && !self.is_spare())
+            .then(|| format!("{name}:{port}"))
+    }
+
+    /// Links with whichever server answers at the public name. Its hello has the current addresses.
+    async fn dial_public(&self) -> Option<()> {
+        let mut addresses =
+            resolve(&self.public_address()?, None, self.endpoint.local_addr().ok()).await.ok()?;
+        let members = self.greeter.cluster.borrow().members.clone();
+        for server in &members.all {
+            let known = resolve(&server.addr, None, None).await.unwrap_or_default();
+            addresses.retain(|it| !known.contains(it));
+        }
+        let (connection, identity) = self.dial_first(&addresses).await.ok()?;
+        self.greeter.introduce(connection, identity, self.greeter.me.server).await.ok()
     }
 
     fn is_linked(&self) -> bool {
@@ -162,17 +240,25 @@ impl Dialler {
     }
 
     async fn dial(
-        &self,
+        &mut self,
         reason: DialReason,
         known: Option<SocketAddr>,
     ) -> Result<Connection, String> {
-        let _permit = self.parallel.acquire().await.map_err(|_| "stopping")?;
-        let needless = || reason == DialReason::NotLinked && self.is_linked();
+        let _permit = self.parallel.clone().acquire_owned().await.map_err(|_| "stopping")?;
+        let linked = self.linked.clone();
+        let needless = || reason == DialReason::NotLinked && *linked.borrow() != Linked::No;
         if needless() {
             return Err("linked meanwhile".into());
         }
         let addresses = resolve(&self.to.addr, known, self.endpoint.local_addr().ok()).await?;
         let (connection, identity) = self.dial_first(&addresses).await?;
+        let was_slow = self.is_slow();
+        self.is_path_long = connection.min_rtt() >= LONG_PATH;
+        if self.is_path_long && !was_slow {
+            let reason = "reconnecting with the settings for a slow link";
+            close::close(&connection, close::DONE, reason);
+            return Err(reason.into());
+        }
         if identity.slot != self.to.name {
             let reason = format!(
                 "{} answered at that address; compare the [[servers]] lists, or correct it with `chatty-server set-address`",
@@ -197,7 +283,13 @@ impl Dialler {
         let mut failed = Vec::new();
         for address in addresses {
             self.endpoint.expect_peer(self.to.name.as_str(), *address);
-            match self.endpoint.dial_peer(*address, LIMIT).await {
+            let is_patient = self.is_slow()
+                || self.failing_since.is_some_and(|it| it.elapsed() > SLOW_BACKOFF_MAX);
+            match self
+                .endpoint
+                .dial_link(*address, if is_patient { SLOW_LIMIT } else { LIMIT }, self.is_slow())
+                .await
+            {
                 Ok(dialled) => return Ok(dialled),
                 Err(error) => failed.push(error.to_string()),
             }

@@ -17,6 +17,7 @@ use chatty_core::node::membership::Greeting;
 use chatty_core::node::settings::Settings;
 use chatty_core::wire::Wire;
 use chatty_core::wire::frame::{Class, Frame, Hello, SERVER_MINOR, SharedConfig};
+use chatty_net::endpoint::patience;
 use chatty_net::frame::FrameError;
 use chatty_net::link::{self, LinkError, LinkStreams};
 use chatty_net::{Connection, Identity};
@@ -29,7 +30,7 @@ use crate::runtime::inbox::{InboxEvent, InboxSender, PendingLink, Streams};
 use crate::system::wall_clock::unix_ms;
 use crate::transport::close::{self, CONFIG_MISMATCH, CloseReason, DUPLICATE, PROTOCOL, REFUSED};
 
-/// The longest time from the handshake to the other side's hello.
+/// The longest time from the handshake to the other side's hello, on a fast network.
 const LIMIT: Duration = Duration::from_secs(5);
 
 /// What the tasks that link with one server share.
@@ -92,7 +93,7 @@ pub(crate) enum GreetError {
     NotAllowed(String),
     #[error("{0}")]
     ConfigMismatch(String),
-    #[error("no hello in {LIMIT:?}")]
+    #[error("no hello arrived in time")]
     TimedOut,
     #[error("its first frame is not a hello")]
     NoHello,
@@ -147,10 +148,13 @@ impl Greeter {
     ) -> Result<PendingLink, GreetError> {
         let allowed = may_link(&self.cluster.borrow(), &self.me, &other);
         let done = match allowed {
-            Ok(()) => tokio::time::timeout(LIMIT, self.exchange(&connection, dialled_by, linked))
-                .await
-                .unwrap_or(Err(GreetError::TimedOut))
-                .and_then(|done| self.compare(&other, &done.0).map(|()| done)),
+            Ok(()) => tokio::time::timeout(
+                patience(connection.rtt(), LIMIT),
+                self.exchange(&connection, dialled_by, linked),
+            )
+            .await
+            .unwrap_or(Err(GreetError::TimedOut))
+            .and_then(|done| self.compare(&other, &done.0).map(|()| done)),
             Err(cause) => Err(GreetError::NotAllowed(cause)),
         };
         match done {

@@ -1,6 +1,8 @@
 //! The links to the other servers: one to each, whichever side dialled.
 //!
-//! Both sides keep dialling. Of two simultaneous connections, the side with the smaller
+//! A site without a vote is never dialled, so it can be behind NAT.
+//!
+//! Otherwise both sides keep dialling. Of two simultaneous connections, the side with the smaller
 //! [`ServerId`] picks one, and says hello on the other only if that one fails (`handshake`), so no
 //! link is established just to be dropped. If both become ready anyway, both sides keep the one
 //! that the smaller server dialled.
@@ -10,6 +12,7 @@
 //! same name; an older one is refused before it changes anything. Another run with the same server
 //! ID waits until the old run is known to be dead ([`duplicate_run`]).
 
+pub(crate) mod absences;
 mod announcements;
 mod config_check;
 mod duplicate_run;
@@ -25,8 +28,9 @@ use std::time::{Duration, Instant};
 
 use chatty_core::id::{LinkId, Origin, ServerId, Slot};
 use chatty_core::io::Peer;
+use chatty_core::node::sites::Traffic;
 use chatty_core::wire::frame::Class;
-use chatty_net::endpoint::canonical;
+use chatty_net::endpoint::{canonical, patience};
 use chatty_net::{Connection, Identity};
 
 pub(crate) use announcements::{Announced, AnnouncementWatch, Announcements, Topic};
@@ -57,6 +61,8 @@ pub(crate) struct LinkInfo {
     run: Origin,
     dialled_by: ServerId,
     since: Instant,
+    /// The round trip during the handshake.
+    round_trip: Duration,
     /// The other end's address, which is known to work from here.
     address: SocketAddr,
 }
@@ -65,7 +71,8 @@ impl LinkInfo {
     /// Whether the link stays although there is another connection to that run: both were dialled at the same moment,
     /// and this one by the server with the smaller id.
     fn stays(&self, run: Origin, dialled_by: ServerId, smaller: ServerId) -> bool {
-        let race = self.since.elapsed() < RACE && self.dialled_by != dialled_by;
+        let race =
+            self.since.elapsed() < patience(self.round_trip, RACE) && self.dialled_by != dialled_by;
         self.run == run && race && self.dialled_by == smaller
     }
 }
@@ -84,6 +91,8 @@ struct Link {
     info: LinkInfo,
     connection: Connection,
     queues: [Arc<SendQueue>; 4],
+    /// Its traffic at the last count.
+    counted: Traffic,
 }
 
 /// The outcome for a new connection.
@@ -150,9 +159,19 @@ impl Links {
         self.announcements.link_up(id, peer.clone(), Class::Control.of(queues.each_ref()).clone());
         streams::start(id, &connection, outgoing, &queues, incoming, inbox, &self.announcements);
         let address = connection.remote_address();
-        let info = LinkInfo { id, run: peer.origin, dialled_by, since: Instant::now(), address };
+        let info = LinkInfo {
+            id,
+            run: peer.origin,
+            dialled_by,
+            since: Instant::now(),
+            address,
+            round_trip: connection.min_rtt(),
+        };
         self.publish(&peer.slot, Linked::Yes(info));
-        self.live.insert(id, Link { peer: peer.clone(), info, connection, queues });
+        self.live.insert(
+            id,
+            Link { peer: peer.clone(), info, connection, queues, counted: Traffic::default() },
+        );
         Admission::Link(id, peer, old)
     }
 
@@ -163,6 +182,27 @@ impl Links {
     /// Who is at the other end and for how long, if the link is there.
     pub(crate) fn peer(&self, link: LinkId) -> Option<(&Peer, Duration)> {
         self.live.get(&link).map(|link| (&link.peer, link.info.since.elapsed()))
+    }
+
+    /// Adds what each link has carried since the last call.
+    pub(crate) fn count_traffic(&mut self, totals: &mut BTreeMap<Slot, Traffic>) {
+        for link in self.live.values_mut() {
+            let header_bytes = if canonical(link.info.address).is_ipv4() { 28 } else { 48 };
+            let stats = link.connection.stats();
+            let [sent_bytes, received_bytes] =
+                [stats.udp_tx, stats.udp_rx].map(|it| it.bytes + it.datagrams * header_bytes);
+            let before =
+                std::mem::replace(&mut link.counted, Traffic { sent_bytes, received_bytes });
+            let total = totals.entry(link.peer.slot.clone()).or_default();
+            total.sent_bytes += sent_bytes - before.sent_bytes;
+            total.received_bytes += received_bytes - before.received_bytes;
+            // A NAT may have given the peer another port.
+            if std::mem::replace(&mut link.info.address, link.connection.remote_address())
+                != link.info.address
+            {
+                self.gates.of(&link.peer.slot).linked.send_replace(Linked::Yes(link.info));
+            }
+        }
     }
 
     /// Queues a frame.
@@ -222,6 +262,7 @@ mod tests {
     fn simultaneous_dials_keep_the_smaller_servers_connection() {
         let (small, large, run) = (ServerId::new(1), ServerId::new(2), Origin::new(7));
         let link = |dialled_by| LinkInfo {
+            round_trip: Duration::ZERO,
             id: LinkId(1),
             run,
             dialled_by,

@@ -32,6 +32,7 @@ codes! {
     ClockWrong = "clock_wrong",
     DateUnconfirmed = "date_unconfirmed",
     ServerUnreachable = "server_unreachable",
+    SiteAway = "site_away",
     DiskNearlyFull = "disk_nearly_full",
     NoSpaceForFiles = "no_space_for_files",
     FilesBehind = "files_behind",

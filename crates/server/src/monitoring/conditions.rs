@@ -103,7 +103,7 @@ impl Search<'_> {
 
     fn links(&mut self) {
         let (server, me, first) = (self.server, self.me, self.prerequisite());
-        if !server.has_quorum {
+        if !server.has_quorum && !server.may_be_away {
             let summary = format!(
                 "{me} can't reach a majority of the servers, so new messages are not replicated."
             );
@@ -114,8 +114,21 @@ impl Search<'_> {
             self.add(Code::NoQuorum, summary, action).grace = LINK_GRACE;
         }
         let members = server.peers.iter().filter(|peer| peer.stage != Stage::Joining);
-        for peer in members.filter(|peer| peer.link == LinkState::Down) {
+        for peer in members.filter(|peer| peer.link == LinkState::Down && peer.is_link_expected) {
             let name = &peer.name;
+            if let Some(since_ms) = peer.away_since_ms {
+                if !server.away_limit.is_zero()
+                    && Duration::from_millis(server.time_ms.saturating_sub(since_ms))
+                        > server.away_limit
+                {
+                    let summary =
+                        format!("{me} has not reached {name} since {}.", utc_minute(since_ms));
+                    let action = "Check the link between the sites. If such an absence is normal, raise the \
+                                  setting `sites.away_hours`.";
+                    self.add(Code::SiteAway, summary, action).about(name);
+                }
+                continue;
+            }
             let action = format!(
                 "Start {name}, or check its log and its network. If it is permanently gone, run \
                  {first}`chatty-server remove {name}`."
@@ -341,7 +354,9 @@ impl Search<'_> {
             );
             self.add(Code::RosterConflict, summary, action);
         }
-        for peer in server.peers.iter().filter(|peer| peer.stage == Stage::Joining) {
+        for peer in
+            server.peers.iter().filter(|peer| peer.stage == Stage::Joining && peer.is_link_expected)
+        {
             let name = &peer.name;
             let action = format!(
                 "Check the log, disk and network of {name}, and run `chatty-server join` there again. To give \
@@ -382,8 +397,11 @@ impl Search<'_> {
 
     fn versions(&mut self) {
         let (server, me) = (self.server, self.me);
-        let older =
-            server.peers.iter().filter(|peer| peer.minor.is_some_and(|it| it < SERVER_MINOR));
+        let older = server.peers.iter().filter(|peer| {
+            peer.is_link_expected
+                && peer.stage != Stage::Joining
+                && peer.minor.is_some_and(|it| it < SERVER_MINOR)
+        });
         for name in server.is_outdated.then_some(me).into_iter().chain(older.map(|peer| &peer.name))
         {
             let summary =

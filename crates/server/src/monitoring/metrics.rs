@@ -9,6 +9,7 @@ use chatty_core::time::Now;
 use chatty_core::types::problem::Problem;
 use chatty_core::types::server::{LinkState, ServerState};
 use prometheus_client::encoding::prometheus_text;
+use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
@@ -112,12 +113,42 @@ impl Metrics {
         let is_changing = roster.is_some_and(|roster| roster.next_voters.is_some());
         self.gauge("roster_changing", "Whether the voters are being changed", is_changing.into());
 
-        let peers = || server.peers.iter().map(|peer| (peer.name.as_str(), peer));
+        let peers = || {
+            server
+                .peers
+                .iter()
+                .filter(|it| it.is_link_expected)
+                .map(|peer| (peer.name.as_str(), peer))
+        };
         let links = peers().map(|(name, peer)| (name, f64::from(peer.link == LinkState::Up)));
         self.gauges("link_up", "Whether the peer is linked and responds", "peer", links);
         let measured = peers().filter(|(_, peer)| !peer.round_trip.is_zero());
         let times = measured.map(|(name, peer)| (name, peer.round_trip.as_secs_f64()));
         self.gauges("link_round_trip_seconds", "Smoothed round-trip time", "peer", times);
+        let backlog = peers().map(|(name, peer)| (name, peer.to_send as f64));
+        self.gauges(
+            "link_to_send_events",
+            "Events that the peer is not known to have",
+            "peer",
+            backlog,
+        );
+        let backlog = peers().map(|(name, peer)| (name, peer.to_receive as f64));
+        self.gauges(
+            "link_to_receive_events",
+            "Events of the peer that this disk lacks",
+            "peer",
+            backlog,
+        );
+        let [sent, received] = [(); 2].map(|()| Family::<[(&str, String); 1], Counter>::default());
+        for (name, peer) in peers() {
+            let label = [("peer", name.to_owned())];
+            sent.get_or_create(&label).inc_by(peer.traffic.sent_bytes);
+            received.get_or_create(&label).inc_by(peer.traffic.received_bytes);
+        }
+        self.0.register("link_sent_bytes", "IP packets to the peer, without files", sent);
+        self.0.register("link_received_bytes", "IP packets from the peer, without files", received);
+        let offset = ConstGauge::new(server.clock_offset_ms as f64 / 1000.0);
+        self.0.register("clock_offset_seconds", "What the server adds to its host's clock", offset);
     }
 
     fn traffic(&mut self, scrape: &Scrape, measured: &Measurements) {

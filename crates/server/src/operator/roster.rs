@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use chatty_core::config::Members;
 use chatty_core::id::Slot;
 use chatty_core::node::membership::{MemberStatus, Progress, RosterChange};
 use chatty_core::replica::Replica;
 use chatty_core::session::ServerState;
 use chatty_core::types::roster::{ClusterView, JoinTicket, Member, Stage};
 use chatty_core::types::secret::Secret;
+use chatty_core::types::site::MAIN_SITE;
 use tokio::io::AsyncWrite;
 
 use super::OperatorContext;
@@ -42,6 +44,8 @@ pub(super) async fn execute(
                 Secret::of(&JoinTicket { id, epoch, expires_ms, places }.seal(&stored.key));
             // This server is running, so it comes first.
             let mut servers = view.servers();
+            let members = Members::of(config.name.clone(), view);
+            servers.retain(|it| members.relies_on(&it.name));
             servers.sort_by_key(|server| server.name != config.name);
             let addresses = servers.into_iter().map(|server| server.addr).collect();
             tracing::info!("created a join link");
@@ -62,11 +66,45 @@ pub(super) async fn execute(
             };
             Ok(format!("{name} is now at {address}.{note}"))
         }
+        RosterCommand::SetSite { name, site } => {
+            let site_name = site.as_ref().map_or(MAIN_SITE, |it| it.name.as_str()).to_owned();
+            apply(inbox, RosterChange::SetSite(member(view, &name)?.disk, site), caller).await?;
+            Ok(format!(
+                "{name} is now at the site {site_name}. {}",
+                summary(&stored_roster(inbox).await?.view)
+            ))
+        }
         RosterCommand::AwaitReady => {
             follow(inbox, caller, |replica, _| readiness(replica)).await?;
-            Ok(summary(&stored_roster(inbox).await?.view))
+            let view = &stored_roster(inbox).await?.view;
+            warn_of_unlinked_voters(view, context, caller).await?;
+            Ok(summary(view))
         }
     }
+}
+
+/// Names the voters at other sites that this voter has no link to.
+async fn warn_of_unlinked_voters(
+    view: &ClusterView,
+    context: &OperatorContext,
+    caller: &mut (impl AsyncWrite + Unpin),
+) -> Result<(), String> {
+    let members = Members::of(context.reloader.config().name.clone(), view);
+    let me = &members.me;
+    for Member { name, disk, .. } in &view.roster.members {
+        if members.counts(me)
+            && members.counts(name)
+            && members.is_remote(name)
+            && !await_link(&context.inbox, *disk, true, LINK_WAIT * 4).await
+        {
+            let warning = format!(
+                "warning: {me} and {name} both vote, but can't link. Open the UDP port of one, or take \
+                 its vote with `chatty-server set-site`."
+            );
+            Reply::Progress(warning).send(caller).await.map_err(|error| error.to_string())?;
+        }
+    }
+    Ok(())
 }
 
 fn member<'a>(view: &'a ClusterView, name: &Slot) -> Result<&'a Member, String> {
@@ -171,7 +209,11 @@ fn readiness(replica: &Replica) -> Progress {
 
 /// Names the servers, and says how many may fail.
 pub(super) fn summary(view: &ClusterView) -> String {
-    let names: Vec<&str> = view.roster.members.iter().map(|it| it.name.as_str()).collect();
+    let name = |it: &Member| {
+        view.site_name(it.disk)
+            .map_or_else(|| it.name.to_string(), |site| format!("{} ({site})", it.name))
+    };
+    let names = Vec::from_iter(view.roster.members.iter().map(name));
     let tolerance = match view.roster.voters.len().saturating_sub(1) / 2 {
         0 => "It takes three to survive the loss of one.".to_owned(),
         spare => format!("It survives the loss of {spare}."),

@@ -19,6 +19,8 @@ use crate::system::file_owner::as_owner_of;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long other servers have to store what this one holds.
 const REPLICATION_LIMIT: Duration = Duration::from_secs(15);
+/// The same with sites, which report that only with their pings.
+const SITE_REPLICATION_LIMIT: Duration = Duration::from_secs(60);
 /// How long the replica has to scan its disk for what is expired or deleted.
 const SCAN_LIMIT: Duration = Duration::from_mins(30);
 
@@ -38,8 +40,10 @@ impl LocalPurge {
         self.wait_for_scan(|replica| !replica.is_applying_retention()).await?;
         let held = Arc::new(self.request(|replica, _| replica.broadcast().held()).await?);
         let events = held.clone();
-        self.wait(REPLICATION_LIMIT, move |replica| replica.servers_behind(&events).is_empty())
-            .await?;
+        self.wait(self.replication_limit().await?, move |replica| {
+            replica.servers_behind(&events).is_empty()
+        })
+        .await?;
         let behind = self.request(move |replica, _| replica.servers_behind(&held)).await?;
         if behind.is_empty() {
             return Ok(String::new());
@@ -92,11 +96,18 @@ impl LocalPurge {
         if problems.is_empty() { Ok(done) } else { Err(format!("{done}. {}", problems.join(". "))) }
     }
 
+    async fn replication_limit(&self) -> Result<Duration, String> {
+        self.request(|it, _| {
+            if it.members().has_sites() { SITE_REPLICATION_LIMIT } else { REPLICATION_LIMIT }
+        })
+        .await
+    }
+
     /// Has the replica erase what is deleted or expired. Returns whether that included all of it.
     async fn erase(&self) -> Result<bool, String> {
         let held = Arc::new(self.request(|replica, _| replica.broadcast().held()).await?);
         let events = held.clone();
-        self.wait(REPLICATION_LIMIT, move |replica| {
+        self.wait(self.replication_limit().await?, move |replica| {
             let can_wait = replica.has_quorum() && replica.broadcast().not_replicated(&events) > 0;
             replica.durable().covers_all(&events) && !can_wait
         })

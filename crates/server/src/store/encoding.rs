@@ -316,15 +316,21 @@ pub(super) fn read_health(value: &[u8]) -> Result<Standing, StoreError> {
 }
 
 pub(super) fn time_value(time: SavedTime) -> Vec<u8> {
-    chatty_core::types::to_bytes(&(time.agreed_ms, time.stamped_ms, time.confirmed_ms))
+    chatty_core::types::to_bytes(&(
+        time.agreed_ms,
+        time.stamped_ms,
+        time.confirmed_ms,
+        time.offset_ms,
+    ))
 }
 
 pub(super) fn read_time(value: &[u8]) -> Result<SavedTime, StoreError> {
     let ((agreed_ms, stamped_ms), rest) = postcard::take_from_bytes(value)
         .map_err(|_| StoreError::Corrupt("the saved cluster time does not parse".into()))?;
     // Rows of earlier versions end here.
-    let confirmed_ms = postcard::from_bytes(rest).unwrap_or(0);
-    Ok(SavedTime { agreed_ms, stamped_ms, confirmed_ms })
+    let (confirmed_ms, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+    let offset_ms = postcard::from_bytes(rest).unwrap_or(0);
+    Ok(SavedTime { agreed_ms, stamped_ms, confirmed_ms, offset_ms })
 }
 
 pub(super) fn sum_key(room: RoomId) -> [u8; 17] {

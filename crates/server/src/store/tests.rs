@@ -136,6 +136,7 @@ fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
             .slot
             .map(|(slot, _)| [Standing::Lossy, Standing::Sound][usize::from(slot % 2)]),
         time: draft.slot.map(|(slot, _)| SavedTime {
+            offset_ms: -7,
             agreed_ms: slot.into(),
             stamped_ms: 1 << 40,
             confirmed_ms: 7,

@@ -22,6 +22,8 @@ pub struct Snapshot {
     pub offers_password: bool,
     /// The state of the connection to the cluster.
     pub connection: ConnectionState,
+    /// The sites that are out of reach, which is normal.
+    pub sites_away: Vec<SiteAway>,
     /// The cluster's servers, sorted by name.
     pub servers: Vec<ServerStatus>,
     /// What is wrong with the servers. Empty unless the user is the owner.
@@ -116,4 +118,15 @@ pub struct Notification {
     pub text: String,
     /// The message's time in unix milliseconds. A push for the same message has the same time.
     pub time_ms: u64,
+}
+
+/// A site that the user's server can't reach.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct SiteAway {
+    /// Its name, or "the main site".
+    pub name: String,
+    /// Since when, in Unix milliseconds.
+    pub since_ms: u64,
 }

@@ -27,6 +27,7 @@ impl View {
             offers_password: self.account.should_offer_password(),
             connection: self.session.connection_state(),
             servers: self.session.server_statuses(),
+            sites_away: self.session.sites_away(),
             problems: self.account.state().problems.clone(),
             conversations: self.conversation_list(),
             active: self

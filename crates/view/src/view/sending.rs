@@ -149,8 +149,16 @@ impl View {
         };
         let caption = match self.parse(&message.caption) {
             ParsedInput::Text(text) | ParsedInput::Marked(Manner::Said, text) => text,
-            ParsedInput::Nothing | ParsedInput::Hashtag(_) | ParsedInput::Marked(..) => message.caption.clone(),
-            _ => return self.trouble("The file was not sent, because its caption is a command. Start it with two slashes to send it as text.".into()),
+            ParsedInput::Nothing | ParsedInput::Hashtag(_) | ParsedInput::Marked(..) => {
+                message.caption.clone()
+            }
+            _ => {
+                return self.trouble(
+                    "The file was not sent, because its caption is a command. Start it with \
+                 two slashes to send it as text."
+                        .into(),
+                );
+            }
         };
         let conv = message.conversation;
         let reply = if message.in_thread {

@@ -63,13 +63,20 @@ pub(super) fn the_importing_clock_is_ahead(context: &mut ScenarioContext<'_>) ->
     let future = Import::archive(room, context.wall_ms() + 60_000, 1);
     let outcome = context.try_import(&mut import, &future[0]);
     context.require("a future message is refused", outcome == Ok(ImportOutcome::Future))?;
-    context.world.servers[A].skew_ms = 800;
-    let ahead_ms = context.wall_ms() + 700;
+    let writer = context.guest(B)?;
+    // A larger difference would be corrected.
+    context.world.servers[A].skew_ms = 450;
+    context.advance(Duration::from_secs(1))?;
+    let ahead_ms = context.wall_ms() + 400;
     let messages = Import::archive(room, ahead_ms, 1);
     context.continue_import(&mut import, &messages)?;
     context.expect_imported(&[B], &messages)?;
-    let time_ms = context.replica(B).map(|replica| replica.time_ms(context.world.now_of(B)));
-    context.require("no clock follows an import", time_ms.is_some_and(|ms| ms < ahead_ms))?;
+    let (mid, to) = (context.mid(), chatty_core::session::Target::Room("present".into()));
+    let sent = context.send_message(writer.id, &to, "now", mid)?;
+    context.require(
+        "no clock follows an import",
+        matches!(sent, chatty_core::session::Item::Sent(it) if it.key.hlc.ms() < ahead_ms),
+    )?;
     context.world.servers[A].skew_ms = 0;
     Ok(())
 }

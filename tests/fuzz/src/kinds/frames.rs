@@ -12,9 +12,9 @@ use chatty_core::types::roster::{
 };
 use chatty_core::wire::Wire as _;
 use chatty_core::wire::frame::{
-    Digest, EphemeralBatch, Events, FileClaims, Frame, Have, Haves, Hello, Lagging, Leaving, Load,
-    Logs, Ping, PresenceUpdate, Push, Range, RawEphemeral, RolledBack, SERVER_MINOR, Settle,
-    Settled, SharedConfig, TimePong, Want,
+    Digest, EphemeralBatch, Events, FileClaims, FileRange, Frame, Have, Haves, Hello, Lagging,
+    Leaving, Load, Logs, OffsetPong, Ping, PresenceUpdate, Push, Range, RawEphemeral, RolledBack,
+    SERVER_MINOR, Settle, Settled, SharedConfig, TimePong, Want,
 };
 use chatty_core::wire::membership::{Mark, VoteMessage, VoteStep};
 
@@ -141,6 +141,10 @@ fn others() -> Vec<Frame> {
         Frame::Settle(Settle { event }),
         Frame::Settled(Settled { event, own: 2 }),
         Frame::TimePong(TimePong { pong: ping, wall_ms: 4, agreed_ms: 6 }),
+        Frame::Carrier(true),
+        Frame::OffsetPong(OffsetPong { time: ping.into(), offset_ms: -7 }),
+        Frame::FileRanges(vec![FileRange { first: file, last: file, hash: 8 }]),
+        Frame::KnownFileRanges(vec![FileRange { first: file, last: file, hash: 8 }]),
         Frame::Files(FileClaims { whole: vec![file], has_more: true, ..FileClaims::default() }),
         Frame::Files(FileClaims {
             gone: vec![file],

@@ -83,7 +83,7 @@ fn write(db: &Path) {
         disks: vec![(ServerId::new(2), LOG, 1)],
         slots: vec![holder("s1", 1), holder("s2", 2)],
         disk_health: Some(Standing::Lossy),
-        time: Some(SavedTime { agreed_ms: 5, stamped_ms: 6, confirmed_ms: 7 }),
+        time: Some(SavedTime { agreed_ms: 5, stamped_ms: 6, confirmed_ms: 7, offset_ms: -8 }),
         ..Batch::default()
     };
     store.commit(&batch).expect("a commit");

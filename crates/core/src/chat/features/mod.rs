@@ -307,6 +307,8 @@ updates! {
     64 => admin::roster::ServerRoster,
     65 => admin::cluster_settings::ClusterSettingList,
     66 => admin::cluster_settings::ErasureWarning,
+    67 => admin::sites::SitesUpdate,
+    68 => admin::sites::NetworkStatus,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.

@@ -209,3 +209,23 @@ fn timer_jitter_grants_no_grace() {
     };
     assert!(left <= at(2020), "left at {left:?}");
 }
+
+#[test]
+fn background_client_pings_rarely_until_it_is_looked_at() {
+    let (mut client, _) = attached();
+    client.set_background(at(0), true);
+    assert_eq!(client.next_deadline(), Some(at(25_000)));
+    client.set_background(at(20_000), false);
+    assert_eq!(client.next_deadline(), Some(at(20_500)));
+}
+
+#[test]
+fn background_client_still_leaves_a_silent_server() {
+    let (mut client, _) = attached();
+    client.set_background(at(0), true);
+    [25_000, 35_000].into_iter().for_each(|ms| client.handle_timeout(at(ms)));
+    assert_eq!(
+        events(&mut client),
+        [ClientEvent::Lost { server: server_name("s1"), why: LostWhy::Silent }]
+    );
+}

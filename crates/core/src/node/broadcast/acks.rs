@@ -5,7 +5,8 @@
 
 use std::sync::Arc;
 
-use super::{Broadcast, Frame, Now, Output, Peer};
+use super::sites::ANNOUNCE_AFTER;
+use super::{Broadcast, Frame, Link, Now, Output, Peer};
 use crate::bugs::bug;
 use crate::io::{Severity, Standing};
 use crate::store::{Batch, Compaction, Entry, NameHolder, RetentionCutoffs, SweepAfter};
@@ -16,6 +17,9 @@ use crate::types::id::{
 use crate::types::time::{Key, Time};
 use crate::types::vector::Vector;
 use crate::wire::frame::{HAVES_MAX, Have, Haves};
+
+/// How many logs a token names only because another site may lack them.
+const TOKEN_SITE_LOGS_MAX: usize = 8;
 
 impl Broadcast {
     /// Hands the next batch to the disk if it is idle. The next batch accumulates while an fsync
@@ -54,11 +58,15 @@ impl Broadcast {
             }
             for link in self.links.values_mut() {
                 link.unannounced.insert(*log);
-                if link.is_own(*log) {
+                let is_awaited = !link.is_remote() || self.members.counts(&self.members.me);
+                if link.is_own(*log) && is_awaited {
                     link.ack_at.get_or_insert(now.time + self.timing.ack_tick);
                 } else if link.announce_at.is_none() {
-                    link.announce_at = Some(now.time + self.timing.have_tick);
-                    link.piggyback_from = now.time + self.timing.have_tick / 2;
+                    let is_urgent =
+                        !link.is_remote() || is_awaited && self.members.counts(&link.peer.slot);
+                    let delay = if is_urgent { self.timing.have_tick } else { ANNOUNCE_AFTER };
+                    link.announce_at = Some(now.time + delay);
+                    link.piggyback_from = now.time + delay / 2;
                 }
             }
         }
@@ -78,17 +86,21 @@ impl Broadcast {
         let mut announcing: Vec<(LinkId, Vec<Log>)> = Vec::new();
         for (id, link) in &mut self.links {
             let goes = std::mem::take(&mut link.touched) || due(link.ack_at);
-            let logs: Vec<Log> =
-                if due(link.announce_at) || (goes && link.piggyback_from <= now.time) {
-                    (link.announce_at, link.ack_at) = (None, None);
-                    std::mem::take(&mut link.unannounced).into_iter().collect()
-                } else if goes {
-                    link.ack_at = None;
-                    let origin = link.peer.origin;
-                    link.unannounced.extract_if(.., |log| log.origin == origin).collect()
-                } else {
-                    continue;
-                };
+            // A private message is replicated only with the access changes that it names.
+            let is_site_waiting = link.is_remote() && goes && link.ack_at.is_some();
+            let logs: Vec<Log> = if due(link.announce_at)
+                || is_site_waiting
+                || (goes && link.piggyback_from <= now.time)
+            {
+                (link.announce_at, link.ack_at) = (None, None);
+                std::mem::take(&mut link.unannounced).into_iter().collect()
+            } else if goes {
+                link.ack_at = None;
+                let origin = link.peer.origin;
+                link.unannounced.extract_if(.., |log| log.origin == origin).collect()
+            } else {
+                continue;
+            };
             if !logs.is_empty() {
                 announcing.push((*id, logs));
             }
@@ -231,11 +243,17 @@ impl Broadcast {
 
     /// What this server holds and not every server is known to hold: what a token must carry.
     pub fn not_everywhere(&self) -> Vector {
-        let all = &self.members.all;
-        self.durable
-            .iter()
-            .filter(|(log, upto)| all.iter().any(|s| self.on_disk_of(&s.name, *log) < *upto))
-            .collect()
+        let lacking = |is_remote: bool| {
+            self.durable.iter().filter(move |(log, upto)| {
+                let mut names = self.members.all.iter().map(|it| &it.name);
+                names.any(|it| {
+                    self.members.is_remote(it) == is_remote && self.on_disk_of(it, *log) < *upto
+                })
+            })
+        };
+        // Logs sort by the start of their run.
+        let remote = Vec::from_iter(lacking(true).filter(|(log, _)| !log.origin.is_import()));
+        lacking(false).chain(remote.into_iter().rev().take(TOKEN_SITE_LOGS_MAX)).collect()
     }
 
     /// Whether the log is known here from any source.
@@ -253,14 +271,27 @@ impl Broadcast {
         self.links.values().filter(|link| link.has_announced).count()
     }
 
-    /// Whether as many peers have announced as there are other servers.
+    /// Whether as many peers have announced as there are other servers that this one relies on.
     pub(crate) fn all_announced(&self) -> bool {
-        self.links_announced() >= self.members.others().count()
+        let announced = self
+            .links
+            .values()
+            .filter(|it| it.has_announced && self.members.relies_on(&it.peer.slot));
+        announced.count()
+            >= self.members.others().filter(|it| self.members.relies_on(&it.name)).count()
     }
 
     /// Everything that live peers claim to hold, except forked logs, which are not fetched.
     pub fn claimed(&self) -> Vector {
-        let claimed = self.links.values().flat_map(|link| link.has.iter().map(|(l, u)| (*l, *u)));
+        self.claimed_where(|_| true)
+    }
+
+    pub(super) fn claimed_where(&self, includes: impl Fn(&Link) -> bool) -> Vector {
+        let claimed = self
+            .links
+            .values()
+            .filter(|link| includes(link))
+            .flat_map(|link| link.has.iter().map(|(l, u)| (*l, *u)));
         claimed.filter(|(log, _)| self.logs.get(log).is_none_or(|state| !state.forked)).collect()
     }
 

@@ -165,12 +165,12 @@ impl Broadcast {
         self.disk_health
     }
 
-    /// Marks a damaged disk as healthy once all other servers have announced what they hold and it
+    /// Marks a damaged disk as healthy once all servers that it relies on have announced what they hold and it
     /// has all of that. Events that only this disk held are lost.
     pub fn check_repaired(&mut self) {
         if self.disk_health == Standing::Lossy
             && self.all_announced()
-            && self.durable.covers_all(&self.claimed())
+            && self.durable.covers_all(&self.claimed_by_relied())
         {
             self.set_disk_health(Standing::Sound);
             let message = "the damaged disk has caught up with all other servers, and counts toward the majority again";

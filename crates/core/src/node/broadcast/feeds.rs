@@ -223,12 +223,16 @@ impl Broadcast {
         {
             return;
         }
-        let live = |link: &LinkId| self.links.get(link).is_some_and(|l| !l.suspect);
-        let pushing = self.links.keys().filter(|l| live(l) && !feeding.is_silent(**l)).count();
-        if pushing >= max {
-            return;
-        }
-        let best = feeding.silent().filter(live).min_by_key(|id| self.rank(*id, log));
+        let live =
+            |link: &LinkId| self.links.get(link).is_some_and(|l| !l.suspect && !l.is_spare());
+        // Another site only returns what this one has sent it, and a carrier has no substitute.
+        let is_pushing =
+            |link: &&LinkId| live(link) && !feeding.is_silent(**link) && !self.is_remote(**link);
+        let has_enough = self.links.keys().filter(is_pushing).count() >= max;
+        let best = feeding
+            .silent()
+            .filter(|link| live(link) && (!has_enough || self.is_remote(*link)))
+            .min_by_key(|id| self.rank(*id, log));
         let Some(best) = best else { return };
         let Some(state) = self.logs.get_mut(&log) else { return };
         state.feeding.regraft_at = now.time + self.timing.prune_period;
@@ -240,10 +244,10 @@ impl Broadcast {
         self.send_control(best, Frame::Want(want));
     }
 
-    /// Ranks a link as a source of a log. Lower is better: alive, then direct, then near.
-    pub(crate) fn rank(&self, id: LinkId, log: Log) -> (bool, bool, u64, LinkId) {
-        self.links.get(&id).map_or((true, true, u64::MAX, id), |link| {
-            (link.suspect, link.peer.origin != log.origin, link.rtt_micros, id)
+    /// Ranks a link as a source of a log. Lower is better: alive, then at this site, then direct, then near.
+    pub(crate) fn rank(&self, id: LinkId, log: Log) -> (bool, bool, bool, u64, LinkId) {
+        self.links.get(&id).map_or((true, true, true, u64::MAX, id), |link| {
+            (link.suspect, link.is_remote(), link.peer.origin != log.origin, link.rtt_micros, id)
         })
     }
 

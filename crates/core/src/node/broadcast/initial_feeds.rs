@@ -36,7 +36,7 @@ impl Broadcast {
     /// Applies the plan to a new link and its log: mutes the links that the plan does not push to,
     /// and marks as idle those that it does not receive from.
     pub(super) fn plan(&mut self, link: LinkId, known: LogKnown) {
-        if self.start == InitialPush::Flooded {
+        if self.start == InitialPush::Flooded || self.members.has_sites() {
             return;
         }
         let Some(peer) = self.links.get(&link).map(|link| link.peer.clone()) else { return };

@@ -2,19 +2,33 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 #[cfg(any(test, feature = "models"))]
 use super::lossy::Confirmation;
 use super::serve::ServeQueue;
+use crate::config::LinkKind;
 use crate::io::Peer;
 use crate::types::id::Log;
 use crate::types::time::Time;
 use crate::types::vector::Vector;
 
+/// A link whose responses take longer is slow.
+const SLOW_FROM: Duration = Duration::from_millis(250);
+/// How long one frame of events may take to arrive.
+const FRAME_TIME_MAX: Duration = Duration::from_secs(30);
+
 /// One link to another server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Link {
     pub(super) peer: Peer,
+    pub(super) kind: LinkKind,
+    /// Whether it is the link that carries events between two sites.
+    pub(super) is_carrier: bool,
+    /// How long a response may take if no packet is lost.
+    pub(super) response_time: Duration,
+    /// Until when requested events may still be on their way, if the link is slow.
+    pub(super) busy_until: Time,
     /// What the peer holds, durably or not, according to its announcements and pushes.
     pub(super) has: BTreeMap<Log, u64>,
     /// Logs whose durable prefix has grown since the last announcement.
@@ -51,6 +65,31 @@ pub(super) struct Link {
 }
 
 impl Link {
+    pub(super) fn is_remote(&self) -> bool {
+        self.kind != LinkKind::Local
+    }
+
+    /// Whether it leads to another site, whose events take another link.
+    pub(super) fn is_spare(&self) -> bool {
+        self.is_remote() && !self.is_carrier
+    }
+
+    /// How long a frame of events may take, or zero if repeating a request costs little.
+    pub(super) fn frame_time(&self) -> Duration {
+        match self.response_time {
+            _ if self.is_remote() => FRAME_TIME_MAX,
+            time if time >= SLOW_FROM => (time * 16).min(FRAME_TIME_MAX),
+            _ => Duration::ZERO,
+        }
+    }
+
+    /// Records that events were requested or have arrived.
+    pub(super) fn set_busy(&mut self, now: Time) {
+        if !self.frame_time().is_zero() {
+            self.busy_until = now + self.frame_time();
+        }
+    }
+
     /// Whether the peer is the origin of the log.
     pub(super) fn is_own(&self, log: Log) -> bool {
         self.peer.origin == log.origin

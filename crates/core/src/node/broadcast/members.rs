@@ -8,7 +8,7 @@ use crate::config::Members;
 use crate::io::{Output, Severity, Standing};
 use crate::store::NameHolder;
 use crate::types::id::{LinkId, Log, ServerId};
-use crate::types::roster::{Roster, Stage, StoredRoster};
+use crate::types::roster::{ClusterView, Stage, StoredRoster};
 use crate::types::vector::Vector;
 use crate::wire::frame::ROSTERS_FROM;
 
@@ -19,9 +19,11 @@ impl Broadcast {
     }
 
     /// Counts by this roster from now on. Its disks hold their names, whatever held them before.
-    pub(crate) fn set_members(&mut self, members: Members, roster: &Roster) {
-        self.members = members;
-        for member in &roster.members {
+    pub(crate) fn set_view(&mut self, view: &ClusterView) {
+        self.members = Members::of(self.members.me.clone(), view);
+        self.files
+            .set_on_demand(!view.may_vote(self.server) && !self.members.counts(&self.members.me));
+        for member in &view.roster.members {
             if self.name_holders.get(&member.name).is_none_or(|old| old.server != member.disk) {
                 self.set_holder(NameHolder {
                     slot: member.name.clone(),

@@ -18,6 +18,7 @@
 //! - `write_queue.rs`: batches on their way to disk
 //! - `acks.rs`: what is durable, here and on peers
 //! - `data_loss_detection.rs`: detecting disks that lost data
+//! - `sites.rs`: links between sites
 //! - `members.rs`: what the roster protocol needs
 //!
 //! These need the `models` feature, which no released program enables:
@@ -40,6 +41,7 @@ mod push;
 mod receive;
 mod repair;
 mod serve;
+mod sites;
 #[cfg(any(test, feature = "models"))]
 mod inspect;
 mod data_loss_detection;
@@ -50,6 +52,7 @@ mod write_queue;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::config::{Config, Feeds, InitialPush, Limits, Members, Timing};
 use crate::io::{Output, Peer, Standing};
@@ -132,6 +135,8 @@ pub struct Broadcast {
     /// The link that each pending read serves.
     reads: BTreeMap<ReadToken, LinkId>,
     digest_at: Time,
+    /// When a backlog last grew shorter without a spare link, if there are sites.
+    repaired_at: Time,
     /// The state for lossy links.
     #[cfg(any(test, feature = "models"))]
     losses: LossyState,
@@ -178,6 +183,7 @@ impl Broadcast {
             last_read: 0,
             reads: BTreeMap::new(),
             digest_at: now.time,
+            repaired_at: Time::default(),
             #[cfg(any(test, feature = "models"))]
             losses: LossyState::new(config, now),
             buffers_bytes: 0,
@@ -253,6 +259,10 @@ impl Broadcast {
         self.links.insert(
             link,
             Link {
+                kind: self.members.link_kind(&peer.slot),
+                is_carrier: false,
+                response_time: Duration::ZERO,
+                busy_until: Time::default(),
                 peer,
                 has: BTreeMap::new(),
                 unannounced: BTreeSet::new(),
@@ -349,8 +359,15 @@ impl Broadcast {
                 self.on_rolled_back(&server_name.unwrap_or_default(), lost);
                 Ok(())
             }
+            Frame::Carrier(is_carrier) => {
+                self.set_carrier(now.time, link, is_carrier);
+                Ok(())
+            }
             Frame::Hello(_)
             | Frame::Ping(_)
+            | Frame::OffsetPong(_)
+            | Frame::FileRanges(_)
+            | Frame::KnownFileRanges(_)
             | Frame::Pong(_)
             | Frame::TimePong(_)
             | Frame::Roster(_)
@@ -378,6 +395,7 @@ impl Broadcast {
 
     /// Ends a tick: pushes applied events, announces durable ones and starts a write.
     pub fn flush(&mut self, now: Now) {
+        self.choose_carrier(now.time);
         for pushing in std::mem::take(&mut self.pushing) {
             self.push(&pushing);
         }
@@ -401,6 +419,13 @@ impl Broadcast {
         if let Some(link) = self.links.get_mut(&link) {
             link.suspect = state != LinkState::Up;
             link.rtt_micros = rtt_micros;
+        }
+    }
+
+    /// Updates how long a response on a link may take.
+    pub(crate) fn set_response_time(&mut self, link: LinkId, time: Duration) {
+        if let Some(link) = self.links.get_mut(&link) {
+            link.response_time = time;
         }
     }
 
@@ -462,7 +487,9 @@ impl Broadcast {
         if self.digest_at <= now.time {
             self.digest_at = now.time + self.timing.digest_period;
             let nth = self.rng.below(self.links.len() as u64) as usize;
-            if let Some(link) = self.links.keys().nth(nth).copied() {
+            if let Some(link) = self.links.keys().nth(nth).copied()
+                && (!self.is_remote(link) || self.rng.one_in(sites::DIGEST_ONE_IN))
+            {
                 self.send_digest(link);
             }
         }

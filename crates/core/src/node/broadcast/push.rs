@@ -41,6 +41,7 @@ impl Broadcast {
             .filter(|(id, link)| {
                 Some(**id) != *from
                     && !state.feeding.is_muted(**id)
+                    && !link.is_spare()
                     && link.peer.origin != log.origin
                     && link.has(*log) < last.event.seq
             })

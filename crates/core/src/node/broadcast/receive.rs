@@ -32,7 +32,9 @@ impl Broadcast {
         let Events { log, base, hops, events, chain } = frame;
         let last = self.check(log, base, &events)?;
         self.link_has(link, log, last);
-        self.feed(now, link, log, hops);
+        if !self.is_remote(link) {
+            self.feed(now, link, log, hops);
+        }
         self.receive(now, link, log, Chunk { base, events, chain, hops: hops.saturating_add(1) });
         Ok(())
     }
@@ -40,6 +42,7 @@ impl Broadcast {
     /// Handles requested events.
     pub(super) fn on_range(&mut self, now: Now, link: LinkId, frame: Range) -> Result<(), String> {
         let Range { log, base, events, chain, done } = frame;
+        self.links.entry(link).and_modify(|it| it.set_busy(now.time));
         let answer = match (done, events.is_empty()) {
             (_, true) => RangeStatus::Empty,
             (true, false) => RangeStatus::Done,
@@ -138,6 +141,10 @@ impl Broadcast {
         }
         self.drain_buffer(now, log, hops, link);
         self.progressed(now, log);
+        self.postpone_repair(now, link, log);
+        if hops == u8::MAX && self.members.has_sites() && !self.is_spare(link) {
+            self.repaired_at = now.time;
+        }
     }
 
     /// Applies the next event of a log.

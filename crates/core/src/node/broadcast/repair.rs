@@ -3,11 +3,12 @@
 //! A `Want` is sent for announced events that no push delivered within `ihave_timeout`, and for
 //! holes before pushed events after `gap_delay`. There is one request per log at a time. An
 //! unanswered request goes to another link after the first link's round trip plus 100 ms, doubling
-//! up to 2 s, as long as any live peer claims the events.
+//! up to 2 s, as long as any live peer claims the events. A slow link is left to finish while it delivers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::sites::SPARE_AFTER;
 use super::{Broadcast, Frame, LogState, Now, Time};
 use crate::bugs::bug;
 use crate::types::id::{LinkId, Log, SEQ_MAX};
@@ -15,6 +16,9 @@ use crate::wire::frame::{Digest, HAVES_MAX, Have, Push, Want};
 
 /// A server that lacks fewer events of a log than this asks for that log to be pushed again.
 const NEAR_EVENTS: u64 = 1000;
+
+/// How often to reconsider a request that waits for a slow link.
+const RECHECK: Duration = Duration::from_millis(500);
 
 /// What is known to be missing of one log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
@@ -25,6 +29,8 @@ pub(super) struct Repair {
     hole: Option<(Time, LinkId)>,
     /// The outstanding request.
     pending: Option<PendingWant>,
+    /// Since when only spare links have had the next event, and its number.
+    spare_since: Option<(Time, u64)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -32,6 +38,8 @@ struct PendingWant {
     link: LinkId,
     until: Time,
     backoff: Duration,
+    /// Whether the link is slow, and has not finished its response.
+    is_slow: bool,
 }
 
 /// How a `Range` relates to the request.
@@ -95,7 +103,7 @@ impl Broadcast {
             return Err("an invalid log prefix".into());
         }
         let Some(from) = self.links.get(&link) else { return Ok(()) };
-        let server = from.peer.server;
+        let (server, in_flight) = (from.peer.server, from.frame_time() / 4);
         for have in haves {
             if !self.ensure_log(have.log) {
                 return Err(format!("more than {} logs", super::LOGS_MAX));
@@ -119,7 +127,7 @@ impl Broadcast {
             // Request what a new peer holds immediately. Incrementally announced events are
             // probably in flight.
             let delay = match announcement {
-                Announcement::Incremental => self.timing.ihave_timeout,
+                Announcement::Incremental => self.timing.ihave_timeout + in_flight,
                 Announcement::Full => Duration::ZERO,
             };
             let at = now.time + delay;
@@ -222,6 +230,25 @@ impl Broadcast {
         self.note_timers(log);
     }
 
+    /// Gives a slow link that is delivering a log the time for its next frame.
+    pub(super) fn postpone_repair(&mut self, now: Now, link: LinkId, log: Log) {
+        let time = self.links.get(&link).map(|it| it.frame_time() / 2).filter(|it| !it.is_zero());
+        let announced = self.logs.get_mut(&log).and_then(|it| it.repair.announced.as_mut());
+        if let (Some(time), Some((due, _))) = (time, announced) {
+            *due = now.time + time;
+        }
+    }
+
+    /// Whether a new request would only repeat what a slow link is sending.
+    fn is_response_coming(&self, now: Now, log: Log, pending: PendingWant) -> bool {
+        let is_quick_source = |link: &super::Link| {
+            link.frame_time().is_zero() && !link.suspect && link.has(log) > self.held_of(log)
+        };
+        pending.is_slow
+            && self.links.get(&pending.link).is_some_and(|it| now.time < it.busy_until)
+            && !self.links.values().any(is_quick_source)
+    }
+
     fn note_timers(&mut self, log: Log) {
         match self.logs.get(&log).and_then(|state| state.repair.deadline()) {
             Some(_) => self.waiting.insert(log),
@@ -237,7 +264,16 @@ impl Broadcast {
     /// Handles a log's repair timer by requesting what is missing.
     pub(super) fn repair(&mut self, now: Now, log: Log) {
         let (furthest, full) = (self.furthest_held(log), self.is_full());
+        let coming = self
+            .logs
+            .get(&log)
+            .and_then(|it| it.repair.pending)
+            .filter(|it| self.is_response_coming(now, log, *it));
         let Some(state) = self.logs.get_mut(&log) else { return };
+        if let Some(pending) = coming {
+            state.repair.pending = Some(PendingWant { until: now.time + RECHECK, ..pending });
+            return;
+        }
         let last = state.repair.pending.take();
         state.repair.announced = None;
         let hole = state.repair.hole.take();
@@ -261,6 +297,20 @@ impl Broadcast {
         let next = state.next;
         let mut able: Vec<LinkId> =
             self.links.iter().filter(|(_, l)| l.has(log) >= next).map(|(id, _)| *id).collect();
+        let is_spare = |id: &LinkId| self.links.get(id).is_some_and(super::Link::is_spare);
+        if able.iter().all(is_spare) {
+            state.repair.spare_since.take_if(|(_, seq)| *seq != next);
+            let (since, _) = *state.repair.spare_since.get_or_insert((now.time, next));
+            if now.time < since.max(self.repaired_at) + SPARE_AFTER {
+                state.repair.announced = Some((now.time + RECHECK, next));
+                return self.note_timers(log);
+            }
+        } else {
+            // Only a link that fails to answer is replaced by a spare.
+            let has_failed =
+                last.is_some_and(|it| it.is_slow || it.backoff >= self.timing.want_retry_max);
+            able.retain(|id| has_failed || !is_spare(id));
+        }
         able.sort_by_key(|id| self.rank(*id, log));
         // Request a hole from the link that revealed it, and retry a failed request elsewhere.
         let best = able.first().copied();
@@ -282,7 +332,9 @@ impl Broadcast {
         let jitter = Duration::from_micros(
             self.rng.below(u64::try_from(backoff.as_micros()).unwrap_or(u64::MAX) / 4 + 1),
         );
-        let Some(to) = self.links.get(&link).map(|l| l.has(log)) else { return };
+        let Some(source) = self.links.get_mut(&link) else { return };
+        source.set_busy(now.time);
+        let (to, is_slow) = (source.has(log), !source.frame_time().is_zero());
         let until = now.time + self.round_trip(link) + backoff + jitter;
         let Some(state) = self.logs.get_mut(&log) else { return };
         let from = state.next;
@@ -292,7 +344,7 @@ impl Broadcast {
         } else {
             Push::Unchanged
         };
-        state.repair.pending = Some(PendingWant { link, until, backoff });
+        state.repair.pending = Some(PendingWant { link, until, backoff, is_slow });
         self.counts.wants += 1;
         self.send_control(link, Frame::Want(Want { log, from, to, push }));
         self.waiting.insert(log);
@@ -334,7 +386,8 @@ impl Broadcast {
         } else if furthest >= next {
             // Other peers have more, this one sent nothing, or the disk must catch up first.
             if let Some(state) = self.logs.get_mut(&log) {
-                state.repair.pending = Some(PendingWant { until: now.time + retry, ..pending });
+                state.repair.pending =
+                    Some(PendingWant { until: now.time + retry, is_slow: false, ..pending });
             }
         } else if let Some(state) = self.logs.get_mut(&log) {
             state.repair.pending = None;
@@ -370,7 +423,7 @@ impl Broadcast {
         self.sum_claimed(|log, upto| self.lacking(log, upto))
     }
 
-    fn sum_claimed(&self, of: impl Fn(Log, u64) -> u64) -> u64 {
+    pub(super) fn sum_claimed(&self, of: impl Fn(Log, u64) -> u64) -> u64 {
         let mut furthest: BTreeMap<Log, u64> = BTreeMap::new();
         for link in self.links.values() {
             for (log, upto) in &link.has {
@@ -392,7 +445,7 @@ impl Broadcast {
         self.behind_by(log, upto, LogState::held)
     }
 
-    fn lag_of(&self, log: Log, upto: u64) -> u64 {
+    pub(super) fn lag_of(&self, log: Log, upto: u64) -> u64 {
         if log.origin.is_import() && !bug!(ImportIsLag) { 0 } else { self.unsaved_of(log, upto) }
     }
 

@@ -23,7 +23,7 @@ fn boot_with(loaded: &LoadedState, wall_ms: u64) -> ClusterTime {
 }
 
 fn boot(wall_ms: u64, agreed_ms: u64, stamped_ms: u64) -> ClusterTime {
-    let time = Some(SavedTime { agreed_ms, stamped_ms, confirmed_ms: 0 });
+    let time = Some(SavedTime { agreed_ms, stamped_ms, ..SavedTime::default() });
     boot_with(&LoadedState { time, ..LoadedState::default() }, wall_ms)
 }
 
@@ -94,7 +94,7 @@ fn timestamps_of_an_isolated_clock_that_was_ahead_are_not_adopted() {
     assert_eq!(corrected.now(START).wall_ms, T + DAY, "alone it cannot tell");
     assert_eq!(meet([&mut right, &mut corrected], START), [T; 2]);
     let saved = corrected.to_save(START, Hlc::at_ms(T + DAY));
-    assert_eq!(saved, SavedTime { agreed_ms: T, stamped_ms: T + SKEW, confirmed_ms: 0 });
+    assert_eq!(saved, SavedTime { agreed_ms: T, stamped_ms: T + SKEW, ..SavedTime::default() });
 
     let mut wrong_again = boot(EPOCH, T, T + DAY);
     assert_eq!(meet([&mut boot(T, T, T), &mut wrong_again], START), [T, T + DAY]);

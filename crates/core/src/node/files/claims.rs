@@ -3,6 +3,8 @@
 //! Claims go through the broadcast layer's control queue, which orders them with rosters and marks.
 //! A new link gets the list of all whole files one frame at a time, each when the peer asks for it.
 //! The list can have megabytes, and would otherwise delay acknowledgements and pings.
+//!
+//! Another site first gets hashes of ranges of the list. Where they match its own list of live files, the keys are not sent.
 
 use std::ops::Bound;
 use std::time::Duration;
@@ -12,10 +14,17 @@ use crate::node::Node;
 use crate::types::file::FileKey;
 use crate::types::id::LinkId;
 use crate::types::time::Time;
-use crate::wire::frame::{FILE_KEYS_MAX, FILES_FROM, FileClaims, Frame};
+use crate::wire::frame::{FILE_KEYS_MAX, FILES_FROM, FileClaims, FileRange, Frame};
 
 /// The shortest interval between reports of what the fetcher has received.
 const FETCH_REPORT_GAP: Duration = Duration::from_secs(1);
+
+/// How many keys one hash covers, and one frame lists for another site.
+const RANGE_KEYS: usize = 256;
+
+fn hash(keys: &[FileKey]) -> u64 {
+    crate::types::event::first_eight(&blake3::hash(&crate::types::to_bytes(&keys)))
+}
 
 impl FileLedger {
     /// Whether a link still lacks a part of the list of whole files.
@@ -26,8 +35,19 @@ impl FileLedger {
     /// The next part of a link's list. The newest files are first, since users wait for those.
     fn next_listed(&mut self, link: LinkId) -> Option<FileClaims> {
         let below = self.listings.remove(&link)?;
-        let mut keys = self.own.whole.range((Bound::Unbounded, below)).rev().copied();
-        let whole: Vec<FileKey> = keys.by_ref().take(FILE_KEYS_MAX).collect();
+        let known = self.known_ranges.get(&link).map_or(&[][..], Vec::as_slice);
+        let is_known = |key: &FileKey| {
+            known.get(known.partition_point(|it| it.last < *key)).is_some_and(|it| it.first <= *key)
+        };
+        let mut keys = self
+            .own
+            .whole
+            .range((Bound::Unbounded, below))
+            .rev()
+            .copied()
+            .filter(|key| !is_known(key));
+        let count = if self.remote.contains_key(&link) { RANGE_KEYS } else { FILE_KEYS_MAX };
+        let whole: Vec<FileKey> = keys.by_ref().take(count).collect();
         let has_more = keys.next().is_some();
         if let Some(last) = whole.last().filter(|_| has_more) {
             self.listings.insert(link, Bound::Excluded(*last));
@@ -66,13 +86,49 @@ fn in_frames<T: Clone>(items: &[T], frame: impl Fn(Vec<T>) -> FileClaims) -> Vec
 impl Node {
     /// Starts telling a new link which files this server holds.
     pub(in crate::node) fn list_files(&mut self, link: LinkId) {
+        let is_remote = self.broadcast.is_remote(link);
         let ledger = &mut self.broadcast.files;
+        if is_remote {
+            ledger.set_remote(link, false);
+        }
         if !ledger.own.whole.is_empty()
             && self.links.get(&link).is_some_and(|it| it.minor >= FILES_FROM)
         {
             ledger.listings.insert(link, Bound::Unbounded);
-            self.continue_listing(link);
+            if !is_remote || ledger.own.whole.len() < RANGE_KEYS {
+                return self.continue_listing(link);
+            }
+            let keys = Vec::from_iter(ledger.own.whole.iter().copied());
+            let ranges = keys.chunks(RANGE_KEYS).filter_map(|keys| {
+                Some(FileRange { first: *keys.first()?, last: *keys.last()?, hash: hash(keys) })
+            });
+            self.broadcast.send_control(link, Frame::FileRanges(ranges.collect()));
         }
+    }
+
+    /// Takes the ranges that match the live files as claimed, and confirms them.
+    pub(in crate::node) fn on_file_ranges(
+        &mut self,
+        now: Time,
+        link: LinkId,
+        mut ranges: Vec<FileRange>,
+    ) {
+        ranges.truncate(super::FILES_MAX / RANGE_KEYS + 1);
+        ranges.retain(|range| {
+            let live = self.broadcast.files.live.range(range.first..).map(|(key, _)| *key);
+            let whole = Vec::from_iter(live.take_while(|key| *key <= range.last).take(RANGE_KEYS));
+            let matches = hash(&whole) == range.hash;
+            if matches {
+                self.on_file_claims(now, link, &FileClaims { whole, ..FileClaims::default() });
+            }
+            matches
+        });
+        self.broadcast.send_control(link, Frame::KnownFileRanges(ranges));
+    }
+
+    pub(in crate::node) fn on_known_file_ranges(&mut self, link: LinkId, ranges: Vec<FileRange>) {
+        self.broadcast.files.known_ranges.insert(link, ranges);
+        self.continue_listing(link);
     }
 
     fn continue_listing(&mut self, link: LinkId) {

@@ -95,7 +95,7 @@ impl Node {
 
     /// The linked servers that lack files which this one held when its drain started, and how many.
     pub(crate) fn undrained_files(&self) -> Vec<(Slot, u64)> {
-        let missing = self.links.iter().map(|(link, peer)| {
+        let missing = self.relied_links().map(|(link, peer)| {
             (peer.slot.clone(), self.broadcast.files.missing_on(*link, &self.drained_files))
         });
         missing.filter(|(_, files)| *files > 0).collect()

@@ -135,7 +135,9 @@ impl Membership {
         let next = if let Some(next_voters) = &roster.next_voters {
             self.close_or_revert(broadcast, now, roster, next_voters)
         } else if me.stage == Stage::Joining {
-            self.check_marked_files(broadcast, |key| broadcast.files.is_whole(key));
+            self.check_marked_files(broadcast, |key| {
+                broadcast.files.is_whole(key) || !state.view.may_vote(me.disk)
+            });
             self.promotion(broadcast, now, roster)
         } else {
             silent_joiner.map(|disk| without(roster, disk))
@@ -172,7 +174,8 @@ impl Membership {
                 && broadcast.durable().covers_all(&self.marks.events(broadcast, |it| it == voter))
         };
         let has_caught_up = roster.members.iter().any(|member| has_mark_of(member.disk))
-            && broadcast.lag() <= PROMOTION_LAG_MAX
+            && broadcast.claimed_by_relied().without_imports().ahead_of(broadcast.durable())
+                <= PROMOTION_LAG_MAX
             && (self.marks.files.count() == 0 || bug!(PromotedWithoutFiles));
         if !has_caught_up && !bug!(PromotedAtOnce)
             || self.changing.was_reverted(now, self.me.server)
@@ -180,7 +183,7 @@ impl Membership {
             return None;
         }
         let mut next = roster.clone();
-        if roster.voters.len() < VOTERS_MAX {
+        if roster.voters.len() < VOTERS_MAX && self.may_vote(self.me.server) {
             let voters = roster.voters.iter().chain([&self.me.slot]);
             next.next_voters = Some(voters.cloned().collect());
         } else {
@@ -204,7 +207,12 @@ impl Membership {
             || bug!(MinorityOfMarks);
         let is_early = now.since(self.changing.since) < MARK_WAIT && !bug!(MinorityOfMarks);
         let is_awaited = |disk| match has_majorities {
-            true => is_early && self.is_linked(disk) && !self.marks.has(disk),
+            true => {
+                is_early
+                    && self.needs_mark(roster, disk)
+                    && self.is_linked(disk)
+                    && !self.marks.has(disk)
+            }
             false => !counts(disk),
         };
         let awaited = roster.members.iter().filter(|member| is_awaited(member.disk));

@@ -11,7 +11,7 @@ use super::{MarkedFiles, MemberStatus, Membership};
 use crate::bugs::bug;
 use crate::node::broadcast::Broadcast;
 use crate::types::id::{LinkId, Log, ServerId};
-use crate::types::roster::Stage;
+use crate::types::roster::{Member, Roster, Stage};
 use crate::types::vector::Vector;
 use crate::wire::frame::Frame;
 use crate::wire::membership::Mark;
@@ -85,6 +85,15 @@ impl Marks {
 }
 
 impl Membership {
+    /// Whether a change copies what this member holds. The backlog of a site that stays and has no vote is not waited for.
+    pub(super) fn needs_mark(&self, roster: &Roster, disk: ServerId) -> bool {
+        let takes_part = |it: &Member| {
+            it.stage == Stage::Leaving
+                || roster.next_voters.iter().any(|next| next.contains(&it.name))
+        };
+        self.may_vote(disk) || roster.is_voter(disk) || roster.member(disk).is_some_and(takes_part)
+    }
+
     /// Sends this server's mark to the peers that lack it, if the roster calls for marks.
     pub(super) fn send_marks(&mut self, broadcast: &mut Broadcast) {
         let Some(roster) = self.settled_roster() else { return };

@@ -26,13 +26,14 @@ use std::sync::Arc;
 
 use super::broadcast::Broadcast;
 use crate::bugs::bug;
-use crate::config::{Members, ServerIdentity};
+use crate::config::ServerIdentity;
 use crate::io::{Peer, Severity};
 use crate::store::{Batch, LoadedState};
 use crate::types::id::{LinkId, ServerId, Slot};
 use crate::types::rng::Rng;
 use crate::types::roster::RosterId;
 use crate::types::roster::{ClusterView, Roster, SignedRoster, Stage, StoredRoster, Vote};
+use crate::types::site::site_key;
 use crate::types::time::Time;
 use crate::wire::frame::Frame;
 
@@ -117,7 +118,7 @@ impl Membership {
             check_at: None,
         };
         if let Some(state) = &loaded.roster {
-            broadcast.set_members(Members::of(me.slot.clone(), &state.view), &state.view.roster);
+            broadcast.set_view(&state.view);
             if membership.status() == MemberStatus::Member(Stage::Joining) {
                 // The folder may come from an earlier membership, even from another era.
                 broadcast.forget_peer_disks();
@@ -243,7 +244,11 @@ impl Membership {
                     },
                 );
             }
-            Frame::Mark(mark) if self.roster().is_some_and(|roster| roster.id == mark.roster) => {
+            Frame::Mark(mark)
+                if self
+                    .roster()
+                    .is_some_and(|it| it.id == mark.roster && self.needs_mark(it, peer.server)) =>
+            {
                 self.marks.receive(broadcast, link, peer.server, mark);
             }
             Frame::Vote(message) => self.on_vote(broadcast, now, Some(link), message),
@@ -328,7 +333,7 @@ impl Membership {
                 addresses.insert(*disk, address.clone());
             }
         }
-        addresses.retain(|disk, _| roster.member(*disk).is_some());
+        addresses.retain(|key, _| roster.member(*key).or(roster.member(site_key(*key))).is_some());
         if state != *old {
             self.apply(broadcast, now, state);
         }
@@ -337,7 +342,7 @@ impl Membership {
     /// Makes a new view take effect.
     fn apply(&mut self, broadcast: &mut Broadcast, now: Time, state: StoredRoster) {
         let (old, new) = (self.roster().cloned(), state.view.roster.clone());
-        broadcast.set_members(Members::of(self.me.slot.clone(), &state.view), &new);
+        broadcast.set_view(&state.view);
         self.store(broadcast, state);
         if old.as_ref().is_some_and(|old| old.id == new.id) {
             return;
@@ -377,6 +382,10 @@ impl Membership {
             at.peer.server == disk && at.is_healthy == Some(true) && !broadcast.is_suspect(*link)
         };
         !broadcast.is_rolled_back(disk) && self.peers.iter().any(is_up)
+    }
+
+    fn may_vote(&self, disk: ServerId) -> bool {
+        self.state.as_ref().is_none_or(|state| state.view.may_vote(disk))
     }
 
     /// Whether this disk is this server's own, or that of a linked server.

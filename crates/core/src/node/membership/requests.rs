@@ -15,6 +15,7 @@ use crate::types::roster::{
     Address, ClusterView, Era, JoinTicket, LinkUse, MEMBERS_MAX, Member, Roster, RosterId, Stage,
     VOTERS_MAX,
 };
+use crate::types::site::Site;
 use crate::types::time::{Now, Time};
 
 /// How long after its expiry a join link's uses are remembered, for servers with slow clocks.
@@ -44,6 +45,8 @@ pub enum RosterChange {
     Remove(ServerId),
     /// This member has this host:port. It needs no quorum.
     SetAddress(ServerId, String),
+    /// This member is at this site, and votes accordingly. `None` is the main site.
+    SetSite(ServerId, Option<Site>),
     /// The join links of this [`Roster::link_epoch`] are invalid.
     RevokeLinks(u32),
     /// The cluster has this public name.
@@ -73,7 +76,7 @@ impl RosterChange {
     fn is_under_way(&self, roster: &Roster) -> bool {
         match self {
             Self::Remove(disk) => roster.member(*disk).is_some_and(|it| it.stage == Stage::Leaving),
-            Self::Recover { .. } => true,
+            Self::Recover { .. } | Self::SetSite(..) => true,
             _ => false,
         }
     }
@@ -85,6 +88,9 @@ impl RosterChange {
             Self::Remove(disk) => roster.member(*disk).is_none(),
             Self::SetAddress(disk, addr) => {
                 roster.member(*disk).is_some_and(|member| view.address(member) == addr)
+            }
+            Self::SetSite(disk, site) => {
+                view.site(*disk) == *site && voters_at(roster, *disk, site.as_ref()).is_none()
             }
             Self::RevokeLinks(epoch) => roster.link_epoch > *epoch,
             Self::SetPublicName(name) => roster.public_name == *name,
@@ -136,6 +142,16 @@ impl Membership {
                 self.learn(broadcast, now.time, &view);
                 return Ok("saving the address".into());
             }
+            // The vote changes first, because a new site reopens the member's links.
+            (RosterChange::SetSite(disk, site), _)
+                if voters_at(roster, *disk, site.as_ref()).is_none() =>
+            {
+                roster.member(*disk).ok_or("that server is not a member of this cluster")?;
+                let mut view = view.clone();
+                view.set_site(*disk, site.as_ref(), now.wall_ms);
+                self.learn(broadcast, now.time, &view);
+                return Ok("saving the site".into());
+            }
             (RosterChange::Recover { era, lost }, _) if roster.id.era.counter <= *era => {
                 let roster = self.recovery(broadcast, roster, lost)?;
                 self.decided(broadcast, now.time, Arc::new(roster));
@@ -158,6 +174,13 @@ impl Membership {
             (RosterChange::Add(candidate), None) => with_candidate(view, now, candidate)?,
             (RosterChange::Remove(disk), None) => {
                 self.removal(broadcast, now.time, roster, *disk)?
+            }
+            (RosterChange::SetSite(disk, site), None) => {
+                let voters = voters_at(roster, *disk, site.as_ref()).filter(|it| !it.is_empty());
+                Roster {
+                    next_voters: Some(voters.ok_or("that is the only voter; add --voter")?),
+                    ..roster.clone()
+                }
             }
             (RosterChange::RevokeLinks(_), None) => Roster {
                 link_epoch: roster.link_epoch.saturating_add(1),
@@ -200,6 +223,12 @@ impl Membership {
         if remaining.is_empty() {
             return Err(format!("{name} is the only server; add another one first"));
         }
+        remaining.retain(|it| roster.is_voter(it.disk) || self.may_vote(it.disk));
+        if remaining.is_empty() {
+            return Err(format!(
+                "{name} is the only voter; first give another server a vote with `chatty-server set-site`"
+            ));
+        }
         let voters = remaining.iter().take(VOTERS_MAX).map(|member| member.name.clone()).collect();
         let mut next = Roster { next_voters: Some(voters), ..roster.clone() };
         set_stage(&mut next, disk, Stage::Leaving);
@@ -225,6 +254,7 @@ impl Membership {
         for Member { name, disk, .. } in &members {
             match (lost.contains(disk), self.is_linked(*disk)) {
                 (true, true) => return Err(format!("{name} is running, so it is not lost")),
+                (false, false) if !self.may_vote(*disk) && !roster.is_voter(*disk) => {}
                 (false, false) => {
                     return Err(format!("{name} is unreachable; start it, or name it as lost"));
                 }
@@ -232,10 +262,14 @@ impl Membership {
             }
         }
         members.retain(|member| !lost.contains(&member.disk));
-        let has_full = members.iter().any(|member| member.stage != Stage::Joining);
+        let has_full =
+            members.iter().any(|it| it.stage != Stage::Joining && self.is_linked(it.disk));
         let promoted = members.iter_mut().filter(|it| it.stage == Stage::Leaving || !has_full);
         promoted.for_each(|member| member.stage = Stage::Full);
-        let voters = members.iter().filter(|member| member.stage == Stage::Full).take(VOTERS_MAX);
+        let present =
+            members.iter().filter(|it| it.stage == Stage::Full && self.is_linked(it.disk));
+        let has_voter = present.clone().any(|it| self.may_vote(it.disk));
+        let voters = present.filter(|it| self.may_vote(it.disk) || !has_voter).take(VOTERS_MAX);
         let voters: BTreeSet<Slot> = voters.map(|member| member.name.clone()).collect();
         let era = Era { counter: roster.id.era.counter.saturating_add(1), id: self.rng.bits() };
         let next = Roster {
@@ -370,4 +404,15 @@ fn with_candidate(view: &ClusterView, now: Now, candidate: &Candidate) -> Result
         first_address: addr.clone(),
     });
     Ok(next)
+}
+
+/// The voters once a member is at this site, if they must change. A newcomer takes its vote by itself.
+fn voters_at(roster: &Roster, disk: ServerId, site: Option<&Site>) -> Option<BTreeSet<Slot>> {
+    let name = &roster.member(disk).filter(|it| it.stage == Stage::Full)?.name;
+    let mut voters = roster.voters.clone();
+    let has_changed = match site.is_none_or(|it| it.is_voter) {
+        true => voters.len() < VOTERS_MAX && voters.insert(name.clone()),
+        false => voters.remove(name),
+    };
+    has_changed.then_some(voters)
 }

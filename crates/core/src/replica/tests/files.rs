@@ -90,3 +90,40 @@ fn drain_waits_for_a_majority_to_have_an_upload_even_without_links() {
     assert_eq!(replica.drain().files_not_replicated, 0);
     assert_eq!(replica.file_state(at(3), &message(1)), Some((FileState::Stored, 1)));
 }
+
+#[test]
+fn another_site_is_sent_only_the_part_of_the_list_that_it_does_not_know() {
+    let [mut main, mut ship] = [(1, 2600), (4, 2590)].map(|(n, files)| {
+        let row = FileRow { bytes: 1, event: EventId { log: Log::of(Origin::new(5)), seq: 1 } };
+        let (files, roster) = (
+            (0..files).map(|ms| (message(ms), row)).collect(),
+            Some(crate::kit::roster_with_site(4)),
+        );
+        Replica::new(
+            config(n, 4),
+            &LoadedState { files, roster, ..LoadedState::default() },
+            1,
+            at(0),
+        )
+    });
+    (0..2600).for_each(|ms| main.set_file_whole(&message(ms), true));
+    outputs(&mut main);
+    main.handle(at(1), Input::LinkUp(LINK, peer(4)));
+    ship.handle(at(1), Input::LinkUp(LINK, peer(1)));
+    let mut listed = 0;
+    let mut pass = |from: &mut Replica, to: &mut Replica| {
+        for (_, frame) in frames(&outputs(from)) {
+            if let Frame::Files(claims) = &frame {
+                listed += claims.whole.len();
+            }
+            to.handle(at(2), Input::Frame(LINK, frame));
+        }
+    };
+    for _ in 0..3 {
+        pass(&mut main, &mut ship);
+        pass(&mut ship, &mut main);
+    }
+    assert_eq!(listed, 40);
+    let totals = ship.files().totals();
+    assert_eq!((totals.elsewhere, totals.to_fetch, totals.incomplete), (2590, 0, 0));
+}

@@ -127,9 +127,9 @@ fn clock_skew_and_correction_are_logged_once() {
         logged(&emitted).iter().map(|(severity, _)| *severity).collect::<Vec<_>>()
     };
     let wall = at(0).wall_ms;
-    assert_eq!(report_clock(&mut replica, 10, wall - 9000), [Severity::Error]);
+    assert_eq!(report_clock(&mut replica, 10, wall - 9_000_000), [Severity::Error]);
     assert_eq!(replica.state(), ServerState::Fenced);
-    assert_eq!(report_clock(&mut replica, 11, wall - 9000), []);
+    assert_eq!(report_clock(&mut replica, 11, wall - 9_000_000), []);
     assert_eq!(report_clock(&mut replica, 12, wall), [Severity::Info]);
     assert_eq!(replica.state(), ServerState::Ready);
 }

@@ -66,7 +66,10 @@ async fn a_peer_without_a_certificate_never_reaches_accept() {
     let client = Endpoint::client().unwrap();
     let bare = crate::tls::tests::peer_without_certificate(authority.fingerprint());
 
-    let connection = client.connect(address, config::dialling(bare), ANY_SERVER).await.unwrap();
+    let connection = client
+        .connect(address, config::dialling(bare), ANY_SERVER, Duration::from_secs(5))
+        .await
+        .unwrap();
     let error = await_admission(address, &connection).await.unwrap_err();
 
     let DialError::Refused { code: 2, reason, .. } = error else { panic!("{error:?}") };
@@ -86,7 +89,10 @@ async fn peer_with_a_foreign_certificate_learns_why_it_is_refused() {
     let dial = crate::tls::tests::dial_as(&credentials, ours.cert_pem());
     let name = crate::pki::dns_name(ours.cluster());
 
-    let error = match stranger.connect(address, config::dialling(dial), &name).await {
+    let error = match stranger
+        .connect(address, config::dialling(dial), &name, Duration::from_secs(5))
+        .await
+    {
         Ok(connection) => await_admission(address, &connection).await.unwrap_err(),
         Err(error) => error,
     };

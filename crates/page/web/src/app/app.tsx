@@ -22,7 +22,7 @@ import type { Shortcut } from "./input/shortcuts";
 import { Sidebar } from "./layout/sidebar";
 import { Timeline } from "./timeline/timeline";
 import { totalMentions } from "./util/unread-counts";
-import { NotificationBanner, ConnectionBanner } from "./layout/banners";
+import { NotificationBanner, ConnectionBanner, SitesNote } from "./layout/banners";
 import { HealthBanner } from "./layout/health-banner";
 import { type DialogState, ActiveDialog } from "./dialogs/active-dialog";
 import { localSettings } from "./local-settings";
@@ -290,6 +290,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           />
         )}
         <ConnectionBanner connectionState={connectionState} sinceMs={outage} />
+        <SitesNote away={snapshot.sites_away} />
         <HealthBanner problems={snapshot.problems} />
         {snapshot.offers_password && !(connectionState !== "connected" && "closed" in connectionState) && (
           <PasswordReminder isOwner={isOwner} onAccept={() => setOpen({ kind: "account" })} />

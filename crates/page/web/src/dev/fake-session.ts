@@ -176,6 +176,7 @@ export class FakeSession implements ChatSession {
       me: this.me,
       chat: this.chat,
       offers_password: false,
+      sites_away: [],
       connection: this.connectionState,
       servers: this.servers,
       problems: this.problems,

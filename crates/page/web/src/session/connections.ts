@@ -10,6 +10,7 @@
 export interface ConnectionListener {
   connected(conn: number, page: string): void;
   disconnected(conn: number, reason: string): void;
+  /** An empty message before `connected` says that a slow server has answered. */
   message(conn: number, bytes: Uint8Array): void;
 }
 
@@ -22,7 +23,7 @@ export interface Network {
 }
 
 const PROTOCOL = "chatty-c.1";
-/** How long the next server waits for its turn, unless the previous attempt fails sooner. */
+/** How long the next server waits for its turn on a fast network, unless the previous attempt fails sooner. */
 const QUEUE_MS = 1000;
 
 export class Connections {
@@ -42,10 +43,16 @@ export class Connections {
   dial(conn: number, page: string): void {
     const stop = new AbortController();
     this.#open.set(conn, { stop });
+    const began = performance.now();
+    let ready_ms = 0;
     this.#ready(page, stop.signal)
-      .then(() => this.#wait_in_queue())
+      .then(() => {
+        ready_ms = performance.now() - began;
+        if (ready_ms > QUEUE_MS && this.#open.has(conn)) this.#listener.message(conn, new Uint8Array());
+        return this.#wait_in_queue();
+      })
       .then((next) => {
-        this.#connect(conn, page, next);
+        this.#connect(conn, page, next, Math.max(QUEUE_MS, 2 * ready_ms));
       })
       .catch((error: unknown) => {
         this.#lose(conn, error instanceof Error ? error.message : String(error));
@@ -105,7 +112,7 @@ export class Connections {
     return next;
   }
 
-  #connect(conn: number, page: string, next: () => void): void {
+  #connect(conn: number, page: string, next: () => void, turn_ms: number): void {
     const connection = this.#open.get(conn);
     if (connection === undefined) {
       next();
@@ -113,7 +120,7 @@ export class Connections {
     }
     // Do this first: creating the socket may throw, and that must not block the other servers.
     connection.stop.signal.addEventListener("abort", next);
-    setTimeout(next, QUEUE_MS);
+    setTimeout(next, turn_ms);
     const socket = this.#network.socket(`${page.replace(/^http/, "ws")}/ws`, PROTOCOL);
     connection.socket = socket;
     socket.binaryType = "arraybuffer";

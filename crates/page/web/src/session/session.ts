@@ -39,7 +39,7 @@ export type LoginReason = "locked" | "deleted" | "refused" | "name_taken";
  * How long a first visit waits for the servers' addresses; later visits have them stored. A poor mobile connection
  * takes seconds, and failover is impossible without them.
  */
-const PAGES_MS = 5000;
+const PAGES_MS = 10_000;
 /** How long a tab tries the servers that it started with, before it reloads to reach newer ones. */
 const RELOAD_MS = 5000;
 /**

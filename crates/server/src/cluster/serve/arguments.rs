@@ -12,7 +12,7 @@ use chatty_core::types::setting_kind::parse_switch;
 use clap::{ArgAction, Args, Command};
 
 use super::super::home::Home;
-use super::super::options::ClusterOptions;
+use super::super::options::{ClusterOptions, SiteOptions};
 use super::super::{Address, Outcome, install, server_name};
 use crate::enrolment::discovery::Peers;
 use crate::system::files::{self, FileError};
@@ -57,6 +57,8 @@ pub(crate) struct Serve {
     pub(super) dir: Option<PathBuf>,
     #[command(flatten)]
     pub(super) options: ClusterOptions,
+    #[command(flatten)]
+    pub(super) site: SiteOptions,
 }
 
 fn switch(text: &str) -> Result<bool, &'static str> {
@@ -92,6 +94,11 @@ impl Serve {
             )
             .into());
         }
+        if self.site.site().is_some() && list.first().is_none_or(|first| *first == address) {
+            return Err(
+                "with CHATTY_SITE, list the main site's servers first in CHATTY_PEERS".into()
+            );
+        }
         if BTreeSet::from_iter(&list).len() < list.len() {
             return Err("CHATTY_PEERS lists an address twice".into());
         }
@@ -111,7 +118,11 @@ impl Serve {
                 (secret, None) => (SECRET, secret.unwrap_or_default()),
             };
         if secret.trim().chars().count() < SECRET_CHARS_MIN {
-            return Err(format!("{source}: the peers need a shared secret of at least {SECRET_CHARS_MIN} characters; make one with `openssl rand -hex 32`").into());
+            let reason = format!(
+                "{source}: the peers need a shared secret of at least {SECRET_CHARS_MIN} characters; \
+                 make one with `openssl rand -hex 32`"
+            );
+            return Err(reason.into());
         }
         Ok(Peers { address, list, secret: Some(Secret::new(secret.trim())) })
     }

@@ -65,12 +65,18 @@ impl Candidate<'_> {
                 it.view.roster.member(old.disk).is_some() && !it.missing.contains_key(&old.disk)
             }) {
                 format!("{name} is running at {address}; give each server its own CHATTY_ADDRESS")
+            } else if view.site(old.disk).is_some() {
+                format!(
+                    "{address} belongs to {name}, whose site may only be away. If its data is lost, run \
+                     `chatty-server remove {name}`"
+                )
             } else if !is_majority(&|_| true) {
                 let lost =
                     roster.members.iter().filter(|it| through.missing.contains_key(&it.disk));
                 let lost = Vec::from_iter(lost.map(|it| it.name.as_str())).join(",");
                 format!(
-                    "replacing {name} needs a majority of the servers. Start them or, if their data is lost, run `chatty-server recover --lost {lost}` at {}",
+                    "replacing {name} needs a majority of the servers. Start them or, if \
+                     their data is lost, run `chatty-server recover --lost {lost}` at {}",
                     through.address
                 )
             } else if old.stage == Stage::Leaving
@@ -79,7 +85,8 @@ impl Candidate<'_> {
                 return Decision::Join { through, replacing: Some(name.clone()) };
             } else {
                 format!(
-                    "{address} belongs to {name}, whose data is not in this folder. This server replaces it once a majority has missed it for {seconds} s"
+                    "{address} belongs to {name}, whose data is not in this folder. This \
+                     server replaces it once a majority has missed it for {seconds} s"
                 )
             },
         )
@@ -98,7 +105,8 @@ impl Candidate<'_> {
                 "no peer answers as a member, and a new cluster needs all of them to answer that they are empty"
             }
             false => {
-                "no peer answers as a member. Only the first in CHATTY_PEERS creates a cluster, if it is empty and CHATTY_CREATE is not no"
+                "no peer answers as a member. Only the first in CHATTY_PEERS creates a \
+                 cluster, if it is empty and CHATTY_CREATE is not no"
             }
         };
         Decision::Wait([vec![reason.to_owned()], unknown].concat().join("\n  "))

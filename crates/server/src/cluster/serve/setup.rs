@@ -27,7 +27,8 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
     runtime.block_on(async { Signals::install() })?;
     if folder == Folder::Removed {
         print_err(
-            "This server is no longer in the cluster, and stays out. Its messages are kept. To add it again, start it once with CHATTY_REJOIN=yes.",
+            "This server is no longer in the cluster, and stays out. Its messages \
+             are kept. To add it again, start it once with CHATTY_REJOIN=yes.",
         );
         // After an exit, it would only be restarted.
         return runtime.block_on(std::future::pending());
@@ -111,12 +112,13 @@ fn enrol(serve: &Serve, home: &Home, through: &MemberState, replacing: Option<Sl
     };
     let free = Some(serve.preferred_name()?)
         .filter(|it| serve.name.is_some() || through.view.roster.named(it).is_none());
-    let join = Join::at(
+    let mut join = Join::at(
         serve.address.clone(),
         replacing.clone().or(free),
         replacing.is_some(),
         &serve.options,
     );
+    join.site = serve.site.clone();
     // Joining writes a new configuration.
     files::remove(&home.data().join(HOSTING_FILE))?;
     join::enrol(&join, home, &link)?;

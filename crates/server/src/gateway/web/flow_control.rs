@@ -26,6 +26,10 @@ const SPAN: Duration = Duration::from_secs(1);
 const UNPINGED_MAX: u64 = 6 * CHUNK;
 /// The ping interval while idle.
 const PING_EVERY: Duration = Duration::from_secs(5);
+/// The same for a hidden tab, which is one that sent no request between two pings, and few since.
+const HIDDEN_PING_EVERY: Duration = Duration::from_secs(30);
+/// The longest round trip that extends the idle timeout.
+const ROUND_TRIP_MAX: Duration = Duration::from_secs(3);
 /// The most pings whose answers are timed.
 const PENDING_MAX: usize = 8;
 
@@ -43,6 +47,9 @@ pub(super) struct SendWindow {
     pending: VecDeque<PendingPing>,
     /// The fastest answer so far, which estimates the round trip without queueing.
     min_round_trip: Duration,
+    /// When the last request arrived.
+    requested_at: Option<Instant>,
+    is_hidden: bool,
 }
 
 /// A ping that waits for its answer.
@@ -65,6 +72,8 @@ impl SendWindow {
             answered: 0,
             pending: VecDeque::new(),
             min_round_trip: Duration::MAX,
+            requested_at: None,
+            is_hidden: false,
         }
     }
 
@@ -82,7 +91,20 @@ impl SendWindow {
     pub(super) fn next_ping(&self) -> Option<Instant> {
         let pinged_at = self.pinged_at?;
         let is_enough = self.sent - self.pinged >= (self.size / 4).min(UNPINGED_MAX);
-        (!is_enough).then(|| pinged_at + PING_EVERY)
+        (!is_enough)
+            .then(|| pinged_at + if self.is_hidden { HIDDEN_PING_EVERY } else { PING_EVERY })
+    }
+
+    /// Records a request.
+    pub(super) fn on_request(&mut self, now: Instant) {
+        self.is_hidden &= self.requested_at.replace(now).is_none_or(|at| now >= at + PING_EVERY);
+    }
+
+    /// How much longer than usual the client may be silent.
+    pub(super) fn extra_silence(&self) -> Duration {
+        let slow = self.min_round_trip.min(ROUND_TRIP_MAX)
+            * if self.min_round_trip == Duration::MAX { 0 } else { 16 };
+        if self.is_hidden { slow + HIDDEN_PING_EVERY } else { slow }
     }
 
     /// Records a ping that is sent now, and returns its payload.
@@ -103,6 +125,7 @@ impl SendWindow {
             return;
         }
         self.answered = self.answered.max(mark);
+        self.is_hidden |= self.requested_at.is_some_and(|at| now >= at + PING_EVERY);
         while let Some(timed) = self.pending.pop_front_if(|timed| timed.mark <= mark) {
             self.update_size(timed.in_flight, now.saturating_duration_since(timed.at));
         }

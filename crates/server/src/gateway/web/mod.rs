@@ -78,9 +78,9 @@ pub(crate) use tls::Certificates;
 pub(crate) use trust::trust_problem;
 
 /// The timeout for the TLS handshake and the request headers.
-const HELLO_LIMIT: Duration = Duration::from_secs(5);
+const HELLO_LIMIT: Duration = Duration::from_secs(15);
 /// The timeout for a session's first request, which makes 10 s in total.
-const ATTACH_LIMIT: Duration = Duration::from_secs(5);
+const ATTACH_LIMIT: Duration = Duration::from_secs(9);
 /// The maximum number of connections that are not sessions yet, or only load the web app or files.
 const HTTP_CONNECTIONS_MAX: usize = 4096;
 /// The maximum number of those from one address. A browser opens up to six.

@@ -121,7 +121,7 @@ impl Site {
             previous,
             direct_pages,
             cluster_url: authority.map(|authority| match &cluster.roster {
-                Some(signed) => owner_link::cluster_url(&signed.view, authority),
+                Some(signed) => owner_link::cluster_url(&signed.view, &config.name, authority),
                 None => owner_link::url(&cluster.members.all, authority),
             }),
             tcp_addresses: config.web.tcp_addresses(config.listen, address),

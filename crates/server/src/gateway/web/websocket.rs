@@ -102,7 +102,7 @@ where
 struct SocketState {
     window: Mutex<SendWindow>,
     idle: IdleTimer,
-    /// Signals that the window may have room for another chunk.
+    /// Signals that the window may have room for another chunk, or that a ping may be due.
     answered: Notify,
 }
 
@@ -133,12 +133,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for Incoming<'_, S> {
     ) -> Poll<io::Result<()>> {
         while self.unread.is_empty() {
             let Poll::Ready(message) = self.from.poll_next_unpin(context) else {
-                self.state.idle.on_waiting(Instant::now());
+                self.state.idle.on_waiting(Instant::now() + self.state.window().extra_silence());
                 return Poll::Pending;
             };
             self.state.idle.on_received();
             match message {
-                Some(Ok(Message::Binary(bytes))) => self.unread = bytes,
+                Some(Ok(Message::Binary(bytes))) => {
+                    self.state.window().on_request(Instant::now());
+                    self.state.answered.notify_one();
+                    self.unread = bytes;
+                }
                 Some(Ok(Message::Pong(payload))) => {
                     self.state.window().on_pong(Instant::now(), &payload);
                     self.state.answered.notify_one();

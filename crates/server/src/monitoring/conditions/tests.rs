@@ -105,6 +105,15 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
         "s1",
         0,
     ),
+    (
+        |it, _| {
+            it.away_limit = Duration::from_millis(1);
+            (it.peers[0].link, it.peers[0].away_since_ms) = (LinkState::Down, Some(0));
+        },
+        "site_away",
+        "s2",
+        0,
+    ),
     (|it, _| it.is_outdated = true, "upgrade_needed", "s1", 0),
     (|_, host| host.are_pushes_rejected = true, "push_rejected", "s1", 0),
     (|_, host| host.is_backup_overdue = true, "backup_overdue", "s1", 0),

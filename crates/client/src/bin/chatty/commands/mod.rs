@@ -18,6 +18,7 @@ pub(crate) mod password_reset;
 pub(crate) mod pins;
 pub(crate) mod room_settings;
 pub(crate) mod rooms;
+mod routes;
 pub(crate) mod run;
 pub(crate) mod search;
 pub(crate) mod send;

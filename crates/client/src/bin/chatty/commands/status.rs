@@ -2,15 +2,19 @@
 
 use std::time::Duration;
 
+use chatty_client::query::{FullStatus, Route, full_status};
 use chatty_client::{Cluster, sanitize};
 use chatty_core::chat::features::admin::file_status::FileStatus;
+use chatty_core::chat::features::admin::sites::{LinkDetails, NetworkStatus};
 use chatty_core::io::Standing;
 use chatty_core::session::{LinkReport, ServerReport};
 use chatty_core::types::file::format_size;
+use chatty_core::types::site::MAIN_SITE;
+use chatty_core::types::strings::calendar::utc_minute;
 use serde::Serialize;
-use tokio::task::JoinHandle;
 
 use crate::Trouble;
+use crate::commands::routes::Routes;
 use crate::output::clock::now_ms;
 use crate::output::printer::{self, Paint, Printer};
 
@@ -18,6 +22,8 @@ use crate::output::printer::{self, Paint, Printer};
 const READY: &str = "ready";
 const DOWN: &str = "down";
 const UP: &str = "up";
+/// A smaller correction of a clock is not shown.
+const CLOCK_OFFSET_MS: u64 = 2000;
 /// The entry in the room list that stands for all direct messages.
 pub const DIRECT_MESSAGES: &str = "direct messages";
 
@@ -38,25 +44,23 @@ struct ServerObject {
     server: ServerReport,
     #[serde(skip_serializing_if = "Option::is_none")]
     files: Option<FileStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    network: Option<NetworkStatus>,
 }
 
 impl ServerObject {
     fn format(&self, paint: Paint) -> String {
         let files = self.files.map(|files| format_files(paint, &files));
-        format_server(paint, &self.server) + &files.unwrap_or_default()
+        let network = self.network.as_ref().map(|it| format_network(paint, it));
+        format_server(paint, &self.server)
+            + &network.unwrap_or_default()
+            + &files.unwrap_or_default()
     }
 }
 
 /// A description of each server, in configuration order.
 pub async fn texts(cluster: &Cluster) -> Vec<String> {
-    let mut texts = Vec::new();
-    for one in query_all(cluster) {
-        // A failed task has no report.
-        if let Ok(object) = one.await {
-            texts.push(object.format(Paint::None));
-        }
-    }
-    texts
+    query_all(cluster).await.iter().map(|object| object.format(Paint::None)).collect()
 }
 
 /// Each known server's name and address. Where only the address is known, it is also the name.
@@ -66,9 +70,28 @@ pub fn named_addresses(cluster: &Cluster) -> impl Iterator<Item = (String, Strin
     named.chain(seeds)
 }
 
-fn query_all(cluster: &Cluster) -> Vec<JoinHandle<ServerObject>> {
-    let all = named_addresses(cluster);
-    all.map(|(name, addr)| tokio::spawn(query(cluster.clone(), name, addr))).collect()
+async fn query_all(cluster: &Cluster) -> Vec<ServerObject> {
+    let queries = Vec::from_iter(named_addresses(cluster).map(|(name, address)| {
+        let (cluster, to) = (cluster.clone(), address.clone());
+        (
+            name,
+            address,
+            tokio::spawn(async move { full_status(&cluster, Route::Direct(&to), TIMEOUT).await }),
+        )
+    }));
+    let (mut routes, mut answers, mut objects) = (Routes::default(), Vec::new(), Vec::new());
+    for (name, address, query) in queries {
+        let answer = query.await.unwrap_or_else(|error| Err(error.to_string()));
+        answer.iter().for_each(|answer| routes.learn(&address, answer));
+        answers.push((name, address, answer));
+    }
+    for (name, address, mut answer) in answers {
+        if let (Err(_), Some((route, limit))) = (&answer, routes.through(&name)) {
+            answer = full_status(cluster, route, limit).await;
+        }
+        objects.push(describe(name, address, answer));
+    }
+    objects
 }
 
 /// What is required for the command to succeed.
@@ -86,20 +109,19 @@ pub async fn run(
     needed: HealthRequirement,
 ) -> Result<(), Trouble> {
     let mut all = Vec::new();
-    for one in query_all(cluster) {
-        let object = one.await?;
+    for object in query_all(cluster).await {
         out.print(&object, |paint| object.format(paint))?;
         all.push(object.server);
     }
     if all.iter().all(|server| server.state == DOWN) {
         // The given servers may all have been replaced.
         let servers = cluster.learned_servers();
-        let replacements = query_all(&Cluster { servers, seeds: Vec::new(), ..cluster.clone() });
+        let replacements =
+            query_all(&Cluster { servers, seeds: Vec::new(), ..cluster.clone() }).await;
         if !replacements.is_empty() {
             all.clear();
         }
-        for one in replacements {
-            let object = one.await?;
+        for object in replacements {
             out.print(&object, |paint| object.format(paint))?;
             all.push(object.server);
         }
@@ -132,12 +154,47 @@ fn problems(all: &[ServerReport]) -> Vec<String> {
     missing
 }
 
-async fn query(cluster: Cluster, server: String, address: String) -> ServerObject {
-    let answer = chatty_client::query::status_with_files(&cluster, &address, TIMEOUT).await;
-    let files = answer.as_ref().ok().and_then(|(_, files)| *files);
-    let answer = answer.map(|(status, _)| status);
+fn describe(server: String, address: String, answer: Result<FullStatus, String>) -> ServerObject {
+    let (files, network) =
+        answer.as_ref().map(|it| (it.files, it.network.clone())).unwrap_or_default();
+    let answer = answer.map(|it| it.status);
     let server = answer.as_ref().map_or(server, |status| status.server.to_string());
-    ServerObject { server: ServerReport::of(server, address, answer, now_ms()), files }
+    ServerObject { server: ServerReport::of(server, address, answer, now_ms()), files, network }
+}
+
+fn format_network(paint: Paint, network: &NetworkStatus) -> String {
+    let mut text =
+        network.site.as_ref().map(|site| format!("\n  at the site {site}")).unwrap_or_default();
+    for LinkDetails { server, site, away_since_ms, sent_bytes, received_bytes, to_send, .. } in
+        &network.links
+    {
+        let mut line = format!("\n  {server}");
+        if *site != network.site {
+            line += &format!(" at {}", site.as_ref().map_or(MAIN_SITE, |it| it.as_str()));
+        }
+        line += &format!(
+            ": {} sent, {} received",
+            format_size(*sent_bytes),
+            format_size(*received_bytes)
+        );
+        if *to_send > 0 {
+            line += &format!(", {} to send", printer::count(*to_send, "event", "events"));
+        }
+        line.extend(away_since_ms.map(|ms| format!(", away since {}", utc_minute(ms))));
+        text += &paint.dim(&line);
+    }
+    let offset_ms = network.clock_offset_ms;
+    if offset_ms.unsigned_abs() > CLOCK_OFFSET_MS {
+        let side = if offset_ms > 0 { "behind" } else { "ahead" };
+        text += &paint.text(
+            "33",
+            &format!(
+                "\n  its clock is {} {side}, which it corrects",
+                span(offset_ms.unsigned_abs() / 1000)
+            ),
+        );
+    }
+    text
 }
 
 /// A line such as `12 files (34 MB), 2 still to fetch`.

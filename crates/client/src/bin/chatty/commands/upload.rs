@@ -49,7 +49,7 @@ pub struct Arguments {
     reply: ReplyArgs,
 }
 
-/// The receipt of a replicated file.
+/// The receipt of a file.
 #[derive(Serialize)]
 struct UploadedObject<'a> {
     #[serde(rename = "type")]
@@ -88,7 +88,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         kind: "uploaded",
         room: &arguments.room,
         mid: message.mid.to_string(),
-        level: "replicated",
+        level: if uploaded.is_replicated { "replicated" } else { "stored" },
         replicas: uploaded.replicas,
         server: uploaded.server.as_str(),
         ms: milliseconds(started.elapsed()),
@@ -98,7 +98,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     context.out.print(&object, |paint| {
         let (name, size) = (one_line(&file.name), format_size(file.size));
         let mid = paint.dim(&object.mid);
-        format!("uploaded {name} ({size}), replicated ({} on disk) {mid}", object.replicas)
+        format!("uploaded {name} ({size}), {} ({} on disk) {mid}", object.level, object.replicas)
     })?;
     new_room.iter().for_each(|warning| printer::note(warning));
     Ok(())

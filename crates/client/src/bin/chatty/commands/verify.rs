@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use chatty_client::query::{self, Route};
 use chatty_client::{Cluster, sanitize};
 use chatty_core::chat::features::admin::file_status::FileStatus;
 use chatty_core::session::Status;
 use serde::Serialize;
 
 use crate::Trouble;
+use crate::commands::routes::Routes;
 use crate::commands::status::DIRECT_MESSAGES;
 use crate::commands::waiting;
 use crate::output::printer::{self, Printer};
@@ -81,14 +83,17 @@ impl Verdict {
 
 /// Compares the servers' data, then makes each reread its disk.
 pub async fn run(cluster: &Cluster, to: Printer) -> Result<(), Trouble> {
-    let mut verdict = agreement(cluster, to).await?;
+    let mut routes = Routes::default();
+    let mut verdict = agreement(cluster, to, &mut routes).await?;
     for (name, addr) in targets(cluster) {
         let mut scan_progress = ScanProgress::default();
         let verified = match verdict.unreachable.get(&name) {
             Some(cause) => Err(cause.clone()),
             None => {
                 let progress = |events| scan_progress.report(&name, events);
-                chatty_client::query::verify(cluster, &addr, TIMEOUT, progress).await
+                let (route, limit) =
+                    routes.through(&name).unwrap_or((Route::Direct(&addr), TIMEOUT));
+                query::verify_by(cluster, route, limit, progress).await
             }
         };
         let (events, reason) = match &verified {
@@ -160,7 +165,11 @@ fn targets(cluster: &Cluster) -> Vec<(String, String)> {
 
 /// Checks whether all reachable servers agree at some point within [`AGREEMENT_TIMEOUT`] of the
 /// first comparison. A server that doesn't answer is not asked again.
-async fn agreement(cluster: &Cluster, to: Printer) -> Result<Verdict, Trouble> {
+async fn agreement(
+    cluster: &Cluster,
+    to: Printer,
+    routes: &mut Routes,
+) -> Result<Verdict, Trouble> {
     let mut verdict = Verdict::default();
     let mut until = None;
     loop {
@@ -170,11 +179,15 @@ async fn agreement(cluster: &Cluster, to: Printer) -> Result<Verdict, Trouble> {
             if verdict.unreachable.contains_key(&name) {
                 continue;
             }
-            let response = chatty_client::query::status_with_files(cluster, &addr, TIMEOUT);
+            let (route, limit) = routes.through(&name).unwrap_or((Route::Direct(&addr), TIMEOUT));
+            let response = query::full_status(cluster, route, limit);
             match waiting::with_notice(&format!("{name} does not answer yet"), response).await {
-                Ok((status, files)) => {
-                    all.push(status);
-                    verdict.files.extend(files.map(|files| (name, files)));
+                Ok(answer) => {
+                    if routes.through(&name).is_none() {
+                        routes.learn(&addr, &answer);
+                    }
+                    all.push(answer.status);
+                    verdict.files.extend(answer.files.map(|files| (name, files)));
                 }
                 Err(error) => {
                     verdict.unreachable.insert(name, error);

@@ -150,7 +150,8 @@ fn draw_middle(
         (None, _) => {}
     }
     let mut top = area.y + 1;
-    let notices = header::connection_notice(screen, canvas.theme, area.width);
+    let mut notices = header::connection_notice(screen, canvas.theme, area.width);
+    notices.extend(status::sites_note(screen, own, canvas.theme, area.width));
     for notice in notices.iter().take(usize::from(area.height / 4)) {
         canvas.put(area.x, top, area.width, notice);
         top += 1;

@@ -91,6 +91,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
     options.direct = Direct::Take;
     let mut view = ViewSession::start(cluster, options).await?;
+    view.rest_while_hidden();
     view.act(Action::SetUtcOffset(utc_offset_minutes()));
     let mut signals = Signals::new()?;
     let tty = Tty::enter()?;

@@ -10,7 +10,7 @@ use crate::node::files::{FileLedger, FileTotals};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct FileStatus {
-    /// Their number.
+    /// Their number, without those that a site fetches only on demand.
     pub count: u64,
     /// Their size with thumbnails, according to their messages.
     pub bytes: u64,
@@ -24,8 +24,9 @@ impl Tell for FileStatus {}
 
 impl FileStatus {
     pub(crate) fn of(ledger: &FileLedger) -> Option<Self> {
-        let FileTotals { files, bytes, to_fetch, incomplete, .. } = ledger.totals();
-        let [count, to_fetch, incomplete] = [files, to_fetch, incomplete].map(|it| it as u64);
+        let FileTotals { files, bytes, to_fetch, incomplete, elsewhere } = ledger.totals();
+        let [count, to_fetch, incomplete] =
+            [files - elsewhere, to_fetch, incomplete].map(|it| it as u64);
         (count > 0).then_some(Self { count, bytes, to_fetch, incomplete })
     }
 

@@ -10,6 +10,7 @@ pub mod health;
 pub mod identities;
 pub mod owner;
 pub mod roster;
+pub mod sites;
 pub mod server_list;
 pub mod suspend;
 pub mod tcp_addresses;

@@ -20,6 +20,8 @@ pub struct ServerRoster {
     pub version: Option<(u64, u64)>,
     /// All servers.
     pub servers: Vec<ServerAddr>,
+    /// Those of them that the sender's clients should use.
+    pub serving: Vec<ServerAddr>,
 }
 
 impl Feature for GetRoster {
@@ -56,6 +58,7 @@ impl FeatureHandler for GetRoster {
             sender: node.config.me.slot.clone(),
             version,
             servers: node.members().all.clone(),
+            serving: node.members().serving().cloned().collect(),
         };
         context.answer(Item::Fact(roster.to_fact()));
         context.done();

@@ -160,7 +160,7 @@ fn check_all_linked(context: &RequestContext<'_>) -> Result<(), Refusal> {
     if context.is_linked_to_all() || bug!(DeletedAlone) {
         return Ok(());
     }
-    let away: Vec<String> = context.unreachable().iter().map(ToString::to_string).collect();
+    let away: Vec<String> = context.missing_servers().iter().map(ToString::to_string).collect();
     let away = if away.is_empty() { "one of them".into() } else { away.join(", ") };
     let reason = format!(
         "deleting a room needs all servers, and {away} cannot be reached; try again when it is back"

@@ -179,10 +179,9 @@ impl Chat {
             check_room(name).or_else(|cause| self.rooms.find(name).map(drop).ok_or(cause))
         };
         attach.rooms.iter().try_for_each(|r| check(&r.room)).map_err(invalid)?;
-        let horizon = now.wall_ms.saturating_add(node.config.timing.max_skew_ms);
+        let horizon = now.wall_ms.saturating_add(node.clock.lead_max_ms());
         for opened in &mut attach.rooms {
-            // The client echoes a timestamp from a clock that may be ahead by up to the maximum
-            // skew.
+            // The client echoes a timestamp from a clock that may be ahead by as much as is followed.
             opened.since = opened.since.min(Hlc::at_ms(horizon));
         }
         attach.cursor = self.bounded(node, std::mem::take(&mut attach.cursor));

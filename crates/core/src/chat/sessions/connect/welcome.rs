@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::attach::{Attaching, NickIntent, Stage};
 use crate::chat::Chat;
 use crate::chat::access::Permission;
+use crate::chat::features::admin::sites::SitesUpdate;
 use crate::chat::features::moderation::removed::Removed;
 use crate::chat::features::room::naming::DELETED_REASON;
 use crate::chat::sessions::gateway::GatewayContext;
@@ -84,6 +85,11 @@ impl Chat {
             && let Some(listeners) = self.listeners.client_update(node.members())
         {
             self.send_update(node, vec![id], &listeners);
+        }
+        if self.sessions.all.get(&id).is_some_and(Session::supports_updates)
+            && let Some(sites) = SitesUpdate::of(node)
+        {
+            self.send_update(node, vec![id], &sites);
         }
         GatewayContext::new(self, node, now).welcomed(id);
         self.read_missed(node, now, id, account, &attach, position);

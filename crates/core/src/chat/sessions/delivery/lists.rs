@@ -7,6 +7,7 @@ use crate::chat::Chat;
 use crate::chat::access::{self, DirectoryVisibility};
 use crate::chat::features::Tell as _;
 use crate::chat::features::admin::file_status::FileStatus;
+use crate::chat::features::admin::sites::NetworkStatus;
 use crate::chat::sessions::Phase;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::refuse::busy;
@@ -77,7 +78,7 @@ impl Chat {
             return;
         }
         let me = node.config.me.clone();
-        let others = node.members().others();
+        let others = node.members().others().filter(|it| node.members().links_with(&it.name));
         let links = others.map(|server| self.link_status(node, &server.name)).collect();
         let status = Status {
             request,
@@ -98,6 +99,10 @@ impl Chat {
         let is_new = self.sessions.all.get(&id).is_some_and(|it| matches!(it.phase, Phase::New));
         if is_new && let Some(files) = FileStatus::of(&node.broadcast.files) {
             self.answer(node, id, Item::Fact(files.to_fact()));
+        }
+        if is_new && !status.links.is_empty() {
+            let network = NetworkStatus::of(node);
+            self.answer(node, id, Item::Fact(network.to_fact()));
         }
         for (rooms, more) in split_into_chunks(self.room_digests()) {
             self.answer(node, id, Item::Status(Status { rooms, more, ..status.clone() }));

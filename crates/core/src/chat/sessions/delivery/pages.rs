@@ -23,11 +23,12 @@ impl Chat {
     /// Whether this server shows everything that any server had on disk a few seconds ago. That
     /// requires all servers to be linked and live, to have reported what they hold, and to answer
     /// pings promptly. Nothing may be missing except what this disk is about to write, and no log
-    /// may be forked.
+    /// may be forked. For other sites, it is a minute instead of seconds.
     pub(crate) fn is_complete(&self, node: &Node, now: Now) -> bool {
         let is_up = |link: &LinkId| {
             let (state, _) = node.health.link(*link);
-            state == LinkState::Up && node.round_trip(*link) < ROUND_TRIP_MAX
+            state == LinkState::Up
+                && (node.round_trip(*link) < ROUND_TRIP_MAX || node.broadcast.is_remote(*link))
         };
         let since = node.broadcast.saving_since();
         node.all_peers_announced()

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use crate::chat::Chat;
 use crate::chat::features::admin::server_list::ServersUpdate;
+use crate::chat::features::admin::sites::SitesUpdate;
 use crate::chat::features::{self, Refusal};
 use crate::chat::sessions::request::context::RequestContext;
 use crate::node::Node;
@@ -183,6 +184,10 @@ impl Chat {
         if std::mem::take(&mut self.sessions.subscriptions.servers) {
             let sessions = Vec::from_iter(self.sessions.following());
             let servers = self.servers_update(node);
+            let sites = SitesUpdate::of(node);
+            if std::mem::replace(&mut self.handover.has_sites, sites.is_some()) || sites.is_some() {
+                self.send_update(node, sessions.clone(), &sites.unwrap_or_default());
+            }
             self.send_update(node, sessions, &servers);
         }
         self.sessions.subscriptions.set_timer(now.time);

@@ -57,7 +57,11 @@ impl Barriers {
 
 impl GatewayContext<'_> {
     fn peers(&self) -> impl Iterator<Item = Origin> + '_ {
-        self.node.links.values().filter(|peer| peer.minor >= GATEWAYS_FROM).map(|peer| peer.origin)
+        self.node
+            .local_links()
+            .map(|(_, peer)| peer)
+            .filter(|peer| peer.minor >= GATEWAYS_FROM)
+            .map(|peer| peer.origin)
     }
 
     /// Holds a session's attach and requests at the next barrier, unless there is nothing to wait for.
@@ -106,7 +110,7 @@ impl GatewayContext<'_> {
     /// Confirms the peers' barriers. This follows the tick's other ephemeral events.
     pub(crate) fn confirm_barriers(&mut self) {
         for (origin, number) in std::mem::take(&mut self.chat.gateways.barriers.reached) {
-            let link = self.node.links.iter().find(|(_, peer)| peer.origin == origin);
+            let link = self.node.local_links().find(|(_, peer)| peer.origin == origin);
             if let Some(link) = link.map(|(link, _)| *link) {
                 let event =
                     Notice::Confirmed(number).encode(AccountId::new(0), &[self.end_of_log()]);

@@ -411,7 +411,7 @@ impl Chat {
             key,
             answer_at: Some(send.level),
             late: false,
-            deadline: now.time + node.config.timing.ack_timeout,
+            deadline: node.ack_deadline(now.time),
         };
         self.sessions.acks.wait(key.event(), waiter);
     }

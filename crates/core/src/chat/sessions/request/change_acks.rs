@@ -51,8 +51,7 @@ impl RequestContext<'_> {
         if !is_known || acks.is_full() || acks.count_of(*id) >= SESSION_WAITS_MAX {
             return send(chat, node, *id, ChangeStatus::new(mid, key, Some(Level::Stored)));
         }
-        let deadline =
-            if node.has_quorum() { now.time + node.config.timing.ack_timeout } else { now.time };
+        let deadline = node.ack_deadline(now.time);
         let waiter = AckWaiter {
             session: *id,
             request: *request,

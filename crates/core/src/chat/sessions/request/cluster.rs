@@ -73,14 +73,24 @@ impl RequestContext<'_> {
         self.node.has_quorum()
     }
 
-    /// Whether this server is linked to all others.
+    /// Whether this server is linked to all others, apart from sites without a vote.
     pub(crate) fn is_linked_to_all(&self) -> bool {
-        self.node.all_peers_announced()
+        self.node.relied_links().all(|(link, _)| self.node.broadcast.has_announced(*link))
+            && self.missing_servers().is_empty()
     }
 
-    /// Whether every server is known to have an event.
+    /// The servers that this one relies on and cannot reach.
+    pub(crate) fn missing_servers(&self) -> Vec<Slot> {
+        self.unreachable().into_iter().filter(|it| self.node.members().relies_on(it)).collect()
+    }
+
+    /// Whether every server that this one relies on is known to have an event.
     pub(crate) fn is_everywhere(&self, event: crate::types::id::EventId) -> bool {
-        crate::chat::withheld::is_everywhere(self.node, event)
+        let members = self.node.members();
+        members.all.iter().all(|it| {
+            !members.relies_on(&it.name)
+                || self.node.broadcast.on_disk_of(&it.name, event.log) >= event.seq
+        })
     }
 
     /// Whether a first-write-wins register is final: its event is on a majority of disks and on all
@@ -92,9 +102,9 @@ impl RequestContext<'_> {
         let broadcast = &self.node.broadcast;
         // A disk that was rolled back does not count here either.
         let counts = |peer: &&Peer| peer.standing != Standing::RolledBack;
-        let mut linked = self.node.links.values().filter(counts);
+        let mut linked = self.node.relied_links().map(|(_, peer)| peer).filter(counts);
         broadcast.not_replicated(&of) == 0
             && linked.all(|peer| broadcast.missing_on(&peer.slot, &of) == 0)
-            && broadcast.has_all_claimed()
+            && broadcast.durable().covers_all(&broadcast.claimed_by_relied().without_imports())
     }
 }

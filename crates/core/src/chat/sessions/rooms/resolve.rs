@@ -158,7 +158,11 @@ impl Chat {
         if let Some((room, _)) = rooms.iter().find(is_known) {
             return Some(*room);
         }
-        let (ms, skew) = (mid.unix_ms(), node.config.timing.max_skew_ms);
+        let (mut ms, skew) = (mid.unix_ms(), node.config.timing.max_skew_ms);
+        // Names change at timestamps, which run ahead of the time after a fast clock's return.
+        if ms.saturating_add(skew) >= session.causal.welcomed_ms && node.are_timestamps_ahead() {
+            ms = node.clock.last().ms();
+        }
         let meant = self.rooms.resolve_historic(name, ms);
         if meant == NameResolution::Deleted && !bug!(DeadNameReturns) {
             return None;

@@ -1,12 +1,12 @@
 // Banners above the timeline: connection problems, and a one-time offer to enable notifications.
 
-import type { ConnectionState } from "../../types";
+import type { ConnectionState, SiteAway } from "../../types";
 import { askToNotify } from "../notifications";
 import type { ChatSession } from "../chat-session";
 import { localSettings } from "../local-settings";
 import { syncPush } from "../push";
 import { needsHomeScreen } from "../util/home-screen";
-import { formatDuration } from "../util/time-format";
+import { formatDateTime, formatDuration } from "../util/time-format";
 
 /** How long an outage lasts before the banner appears. Most failovers are faster. */
 const BANNER_DELAY_MS = 2000;
@@ -53,6 +53,17 @@ export function ConnectionBanner({
           </small>
         ))}
       </div>
+    </div>
+  );
+}
+
+/** Being away is normal for a site, so this is not a warning. */
+export function SitesNote({ away }: { away: SiteAway[] }) {
+  if (away.length === 0) return null;
+  const sites = away.map(({ name, since_ms }) => `${name} since ${formatDateTime(since_ms)}`);
+  return (
+    <div class="banner" role="status">
+      <small>No connection to {sites.join(", or to ")}. Messages will be exchanged when it returns.</small>
     </div>
   );
 }

@@ -22,7 +22,10 @@ pub(super) trait Output: 'static {
 /// A change, and how durable it is.
 impl Output for Level {
     fn describe(_: &mut SchemaGenerator) -> Value {
-        let level = json!({"description": "`stored` if the change is on one server only.", "schema": {"type": "string", "enum": ["stored", "replicated"]}});
+        let level = json!({
+            "description": "`stored` if the change is on one server only.",
+            "schema": {"type": "string", "enum": ["stored", "replicated"]},
+        });
         json!({"204": {"description": "Done.", "headers": {"Chatty-Level": level}}})
     }
 

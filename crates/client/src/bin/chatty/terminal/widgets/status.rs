@@ -1,6 +1,6 @@
 //! The rows between the timeline and the composer: a status line, and what Enter will do.
 
-use chatty_view::{Action, ActiveConversation, ComposerMode};
+use chatty_view::{Action, ActiveConversation, ComposerMode, Snapshot};
 use ratatui::style::Style;
 
 use super::annotations::{quote_text, reactor_names};
@@ -43,6 +43,22 @@ pub fn status_line(
     } else {
         typing_text(&active.typing).map(|text| line(&text, theme.dim))
     }
+}
+
+/// A row for each site that is out of reach.
+pub fn sites_note(
+    screen: &Snapshot,
+    own: &UiState<'_>,
+    theme: &Theme,
+    width: u16,
+) -> Vec<Row<'static>> {
+    let rows = screen.sites_away.iter().map(|site| {
+        let (day, minute) =
+            (own.zone.day(site.since_ms).strftime("%-d %b"), own.zone.minute(site.since_ms));
+        let text = format!("No connection to {} since {day} {minute}", site.name);
+        vec![StyledSpan::new(truncate(&text, width), theme.dim)]
+    });
+    rows.collect()
 }
 
 fn typing_text(nicks: &[String]) -> Option<String> {

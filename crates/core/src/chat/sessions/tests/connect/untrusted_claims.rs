@@ -152,7 +152,7 @@ fn far_future_leave_does_not_close_later_open() {
     let (bob, welcome) = world.guest("bob");
     let watched = since(&world.open(bob, "lobby", Mode::Watch));
     let leave = crate::types::event::Leave { nick: "bob".into() };
-    world.receive_events([first_event(WALL_MS + 600_000, welcome.account, leave)]);
+    world.receive_events([first_event(WALL_MS + 3_600_000, welcome.account, leave)]);
     let two = world.again(&welcome, vec![opened("lobby", watched)]);
     assert_eq!(open_names(&world.welcome(two).rooms), ["lobby"]);
 }

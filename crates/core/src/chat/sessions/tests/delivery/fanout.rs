@@ -96,9 +96,9 @@ fn far_future_timestamp_makes_nothing_late() {
 #[test]
 fn corrected_clock_makes_nothing_late() {
     let (mut world, ann, _) = lobby(Limits::default());
-    world.now.wall_ms += 600_000;
-    deliver_from_s2(&mut world, 1, &[(600_000, 1, "ahead")]);
-    world.now.wall_ms -= 600_000;
+    world.now.wall_ms += 3_600_000;
+    deliver_from_s2(&mut world, 1, &[(3_600_000, 1, "ahead")]);
+    world.now.wall_ms -= 3_600_000;
     relay_from(&mut world, 7, 1, &[(5000, 7, "now"), (5000, 8, "and now")]);
     assert_eq!(world.transcript(ann), ["zoe: ahead", "zoe: now", "zoe: and now"]);
 }

@@ -34,8 +34,18 @@ fn one_of_three() -> World {
 }
 
 #[test]
+fn smaller_step_of_the_clock_is_absorbed() {
+    let mut world = one_of_three();
+    let ((ann, _), right) = (world.guest("ann"), world.now.wall_ms);
+    world.now.wall_ms += 1500;
+    world.send_message(ann, room("lobby"), 1, "by which clock?");
+    assert_eq!(refused(&world.take(ann)), []);
+    assert_eq!(world.replica.node.clock.last().ms(), right);
+}
+
+#[test]
 fn changed_clock_is_not_used_before_it_is_checked() {
-    for ahead in [DAY_MS, 1500] {
+    for ahead in [DAY_MS, crate::node::clock::HORIZON_MS + 500] {
         let mut world = one_of_three();
         let (ann, _) = world.guest("ann");
         let events = world.written.len();
