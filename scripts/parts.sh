@@ -70,7 +70,7 @@ can_have_machines() {
     need systemd-analyze systemd 'checks the unit' &&
     need openssl openssl 'a certificate for the page' && need pebble pebble 'an ACME authority' &&
     need curl curl 'tests of HTTPS' && need certutil libnss3-tools 'root certificates for the browser' &&
-    need_alertmanager
+    need jq jq 'tests of sites' && need python3 python3 'emulates slow links' && need_alertmanager
 }
 
 # Installs the browser and its driver. If they are unavailable, the browser tests report that they were skipped.

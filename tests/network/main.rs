@@ -14,6 +14,7 @@ mod https;
 mod membership;
 mod page;
 mod public_name;
+mod sites;
 mod systemd;
 mod webhooks;
 
