@@ -15,7 +15,10 @@ done
 exec 3>to1 4>to4
 : >delays
 count=0
-post() { echo "$(now_ms) See you at the harbour." >&$((3 + count++ % 2)); }
+post() {
+  count=$((count + 1))
+  echo "$(now_ms) See you at the harbour." >&$((4 - count % 2))
+}
 has_all() { (($(wc -l <delays) == count)); }
 sleep 5
 

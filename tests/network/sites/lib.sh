@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2029
 # Functions for machines behind NAT and an emulated link. It runs on the home computer of tests/machines.sh, with $repository set.
 
 on() { ssh "root@10.0.0.$1" "${@:2}"; }

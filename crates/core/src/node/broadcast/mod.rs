@@ -488,7 +488,7 @@ impl Broadcast {
             self.digest_at = now.time + self.timing.digest_period;
             let nth = self.rng.below(self.links.len() as u64) as usize;
             if let Some(link) = self.links.keys().nth(nth).copied()
-                && (!self.is_remote(link) || self.rng.one_in(sites::DIGEST_ONE_IN))
+                && (!self.is_remote(link) || self.rng.below(sites::DIGEST_ONE_IN) == 0)
             {
                 self.send_digest(link);
             }
