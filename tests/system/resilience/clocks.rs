@@ -118,6 +118,20 @@ fn message_from_client_a_year_behind_gets_server_time() {
     assert!(now.abs_diff(mid_ms) < 600_000, "{history:?}");
 }
 
+/// A server corrects a clock that is wrong by fewer seconds than this.
+const CORRECTED_MAX: i64 = 30 * 60;
+
+/// Waits until s3 compensates for a clock that is `off` seconds wrong, and accepts messages.
+fn wait_corrected(cluster: &TestCluster, off: i64) {
+    eventually(&format!("s3 corrects {off} s"), LONG, || {
+        let status = cluster.status_of("s3");
+        let offset = status["network"]["clock_offset_ms"].as_i64();
+        let is_corrected = offset.is_some_and(|ms| (ms + off * 1000).abs() < 1000);
+        is_corrected.then_some(()).ok_or_else(|| status.to_string())
+    });
+    cluster.wait_state("s3", "ready");
+}
+
 /// Offsets a running server's clock by each of these amounts in seconds, then corrects it.
 fn skew_and_correct_clock(all: &[i64]) {
     let cluster = TestCluster::up(3);
@@ -131,13 +145,18 @@ fn skew_and_correct_clock(all: &[i64]) {
 
     for off in all.iter().copied() {
         clock.set_offset(off).expect("it is moved");
-        cluster.wait_state("s3", "clock off");
         let words = format!("while it is {off} s off");
-        assert_accepted_elsewhere(&ann, &words);
+        if off.abs() < CORRECTED_MAX {
+            wait_corrected(&cluster, off);
+            assert_eq!(ann.send(ROOM, &words)["server"], "s3", "{words}");
+        } else {
+            cluster.wait_state("s3", "clock off");
+            assert_accepted_elsewhere(&ann, &words);
+        }
         sent.push((words, unix_ms()));
 
         clock.set_offset(0).expect("it is moved");
-        cluster.wait_state("s3", "ready");
+        wait_corrected(&cluster, 0);
         let words = format!("after it was {off} s off");
         assert_eq!(ann.send(ROOM, &words)["server"], "s3", "{off}: it takes writes again");
         sent.push((words, unix_ms()));
@@ -154,7 +173,12 @@ fn skew_and_correct_clock(all: &[i64]) {
 
 #[test]
 fn skewed_server_rejects_writes_and_does_not_affect_peer_clocks() {
-    skew_and_correct_clock(&[10, -YEAR]);
+    skew_and_correct_clock(&[3600, -YEAR]);
+}
+
+#[test]
+fn drifted_server_accepts_writes_with_corrected_timestamps() {
+    skew_and_correct_clock(&[10]);
 }
 
 #[test]
@@ -308,6 +332,6 @@ mod long {
 
     #[test]
     fn clock_skew_of_any_size_or_direction_does_not_propagate() {
-        skew_and_correct_clock(&[-10, 3600, -3600, YEAR]);
+        skew_and_correct_clock(&[-10, -3600, YEAR]);
     }
 }
