@@ -3,6 +3,7 @@
 
 pub mod access;
 pub(crate) mod accounts;
+pub(crate) mod activity;
 pub(crate) mod address_bans;
 mod away_status;
 pub(crate) mod balance;

@@ -90,6 +90,11 @@ register_kinds! {
     READ_TIME = 44 since 4 revokes Nothing,
     CLUSTER_SETTING = 45 since 5 revokes Nothing,
     CHECKPOINT = 46 since 5 revokes Nothing,
+    // Not a register: see `store/activity.rs`.
+    FLAG = 47 since 5 revokes Nothing,
+    ACTIVITY_USED = 48 since 5 revokes Nothing,
+    NOTIFICATIONS = 49 since 5 revokes Nothing,
+    ROOM_MENTIONS = 50 since 5 revokes Nothing,
 }
 
 // The store interprets these.
@@ -109,7 +114,8 @@ const _: () = {
             API_TOKEN,
             IMPORTED_USER,
             DEVICE_CURSOR,
-            READ_TIME
+            READ_TIME,
+            NOTIFICATIONS
         ]
     ));
 };

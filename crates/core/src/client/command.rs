@@ -7,9 +7,13 @@ use super::{Client, Phase};
 use crate::chat::features::Feature;
 use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
+use crate::chat::features::timeline::urgent::SendMessage;
+use crate::types::id::RequestId;
 use crate::types::message::{Extras, Reply};
 use crate::types::time::Time;
-use crate::wire::session::{ANNOTATIONS_SINCE, Code, Level, Refused, Request, Target, Why};
+use crate::wire::session::{
+    ACTIVITY_SINCE, ANNOTATIONS_SINCE, Code, Level, Refused, Request, Target, Why,
+};
 
 impl Client {
     pub(super) fn on_command(&mut self, now: Time, command: Command) {
@@ -111,6 +115,11 @@ impl Client {
         self.pump(now);
     }
 
+    fn refuse_unsupported(&mut self, now: Time, request: RequestId, label: &str) {
+        let reason = format!("this server is too old for {label}; upgrade it");
+        self.on_refused(now, Refused { request, code: Code::Unknown, reason, retry_ms: 0 });
+    }
+
     /// Sends everything that is ready: first requests, unless they wait for earlier messages, then
     /// messages in order.
     pub(super) fn pump(&mut self, now: Time) {
@@ -148,8 +157,15 @@ impl Client {
                 SendStep::Send => {
                     let request = self.request_id();
                     let Some(send) = self.outbox.next(now, request, minor) else { break };
-                    let Extras { reply, file, .. } = self.outbox.extras_of(send.mid);
+                    let extras = self.outbox.extras_of(send.mid);
+                    if extras.needs_activity() && minor >= ACTIVITY_SINCE {
+                        self.send(conn, SendMessage::request(send, extras));
+                        continue;
+                    }
+                    // An older server shows a reply in the room, which loses nothing.
+                    let Extras { reply, file, is_urgent, .. } = extras;
                     match (reply, file) {
+                        _ if is_urgent => self.refuse_unsupported(now, request, "urgent messages"),
                         (None, None) => self.send(conn, Request::Send(send)),
                         (Some(reply), None) if minor >= ANNOTATIONS_SINCE => {
                             self.send(conn, SendReply::request(send, reply));
@@ -159,9 +175,7 @@ impl Client {
                         }
                         (_, file) => {
                             let label = if file.is_some() { "files" } else { "replies" };
-                            let reason = format!("this server is too old for {label}; upgrade it");
-                            let code = Code::Unknown;
-                            self.on_refused(now, Refused { request, code, reason, retry_ms: 0 });
+                            self.refuse_unsupported(now, request, label);
                         }
                     }
                 }

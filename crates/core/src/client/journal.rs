@@ -122,13 +122,20 @@ pub(super) fn journal_target(to: &Target, room: Option<RoomId>, extras: &Extras)
     if extras.is_empty() {
         return to;
     }
-    Target::Room(format!("{EXTRAS_PREFIX}{}", hex::encode(&crate::types::to_bytes(&(to, extras)))))
+    let mut bytes = crate::types::to_bytes(&(to, extras));
+    if extras.needs_activity() {
+        bytes.extend(crate::types::to_bytes(&(extras.is_thread_only, extras.is_urgent)));
+    }
+    Target::Room(format!("{EXTRAS_PREFIX}{}", hex::encode(&bytes)))
 }
 
 /// The recipient and the extras in a journal's target, if it has any.
 fn extras_in(to: &Target) -> Option<(Target, Extras)> {
     let Target::Room(name) = to else { return None };
-    postcard::from_bytes(&hex::decode(name.strip_prefix(EXTRAS_PREFIX)?)?).ok()
+    let bytes = hex::decode(name.strip_prefix(EXTRAS_PREFIX)?)?;
+    let ((to, mut extras), rest) = postcard::take_from_bytes::<(Target, Extras)>(&bytes).ok()?;
+    (extras.is_thread_only, extras.is_urgent) = postcard::from_bytes(rest).unwrap_or_default();
+    Some((to, extras))
 }
 
 impl Journal {

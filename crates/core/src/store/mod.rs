@@ -6,6 +6,7 @@
 //! identity, the one with the smallest [`Key`] is the timeline entry. The others are aliases that
 //! no timeline shows.
 
+pub mod activity;
 pub mod annotations;
 pub mod deleted_accounts;
 pub mod files;
@@ -195,6 +196,8 @@ pub struct Committed {
     pub annotated: BTreeMap<Identity, Annotations>,
     /// The files whose messages entered a timeline, or left it (`None`).
     pub files: BTreeMap<Identity, Option<FileRow>>,
+    /// The users who follow each thread that has a new reply, by its first message. They may have lost access.
+    pub thread_followers: BTreeMap<Identity, Vec<AccountId>>,
 }
 
 /// The progress of an incremental erase.

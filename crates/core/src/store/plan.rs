@@ -97,7 +97,18 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
     rows.extend(batch.disk_health.map(Row::DiskHealth));
     rows.extend(batch.time.map(Row::Time));
     let sums = sums.into_iter().collect();
-    Ok((rows, Committed { outcomes, sums, swept, compacted: tidied, annotated, files }))
+    Ok((
+        rows,
+        Committed {
+            outcomes,
+            sums,
+            swept,
+            compacted: tidied,
+            annotated,
+            files,
+            thread_followers: BTreeMap::new(),
+        },
+    ))
 }
 
 /// How many message identities one batch of a sweep scans.

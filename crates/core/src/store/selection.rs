@@ -41,6 +41,33 @@ pub enum Selection {
         /// The maximum number of replies.
         limit: u32,
     },
+    /// The newest messages before a position, without the replies that stay in their thread. If a thread's first
+    /// message is gone, its first reply is included, to stand for it. `more` says whether there are older ones.
+    RoomBefore {
+        /// The position.
+        key: Key,
+        /// The maximum number of messages.
+        limit: u32,
+    },
+    /// Like [`Self::RoomBefore`], for the messages that follow a position. `more` says whether there are newer ones.
+    RoomAfter {
+        /// The position.
+        key: Key,
+        /// The maximum number of messages.
+        limit: u32,
+    },
+    /// Like [`Self::RoomAfter`], starting with the first unread message, however far back it is. The page is empty if
+    /// there is none.
+    FirstUnread {
+        /// The user, whose own messages are read.
+        reader: AccountId,
+        /// See [`ReadUpto::since`](crate::chat::features::timeline::conversations::ReadUpto::since).
+        since: Key,
+        /// The events that they have seen.
+        seen: Vector,
+        /// The maximum number of messages.
+        limit: u32,
+    },
 }
 
 pub(super) fn select<V: View>(
@@ -64,6 +91,9 @@ pub(super) fn select<V: View>(
             (entries_of(view, found.filter(|of| of.mid == *mid && of.room == room))?, false)
         }
         Selection::After { key, limit } => forward_page(view, room, *key, bounded(limit), fits)?,
+        Selection::RoomBefore { .. }
+        | Selection::RoomAfter { .. }
+        | Selection::FirstUnread { .. } => (Vec::new(), false),
         Selection::Thread { root, before, limit } => {
             let thread = RoomId::thread(&root.in_room(room));
             page(view, room, thread, before.unwrap_or(Key::MAX), bounded(limit), fits)?

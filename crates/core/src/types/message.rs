@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::attention::{self, Attention};
 use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
 use crate::types::file::Attachment;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
@@ -89,6 +90,12 @@ pub struct Extras {
     /// Whether a prefix such as `/me ` is ordinary text.
     #[serde(skip)]
     pub(crate) is_literal: bool,
+    /// Whether it is a reply that the web app and the terminal show only in its thread.
+    #[serde(skip)]
+    pub is_thread_only: bool,
+    /// Whether it notifies the users whom it mentions with `@`, or its recipient, until they acknowledge it.
+    #[serde(skip)]
+    pub is_urgent: bool,
 }
 
 impl Extras {
@@ -99,7 +106,12 @@ impl Extras {
 
     /// Whether the message is plain text, which every server accepts.
     pub const fn is_empty(&self) -> bool {
-        self.reply.is_none() && self.file.is_none()
+        self.reply.is_none() && self.file.is_none() && !self.needs_activity()
+    }
+
+    /// Whether the message needs a server from [`ACTIVITY_SINCE`](crate::wire::session::ACTIVITY_SINCE) on.
+    pub const fn needs_activity(&self) -> bool {
+        self.is_thread_only || self.is_urgent
     }
 }
 
@@ -194,17 +206,23 @@ pub struct MessageDetails {
     /// zero byte. No file starts with that, because its name is never empty.
     #[serde(skip)]
     pub tags: String,
+    /// How it asks for attention. Unless it is the default, it follows the file or the tags.
+    #[serde(skip)]
+    pub attention: Attention,
 }
 
 impl MessageDetails {
     /// The details of a new message.
     pub const fn new(salt: [u8; 16], reply: Option<Reply>) -> Self {
-        Self { salt, reply, annotations: None, file: None, tags: String::new() }
+        let attention =
+            Attention { is_thread_only: false, room_mention: None, urgent_for: Vec::new() };
+        Self { salt, reply, annotations: None, file: None, tags: String::new(), attention }
     }
 
     /// The details of a new message that may have a file.
     pub fn with_extras(salt: [u8; 16], extras: Extras) -> Self {
-        Self { file: extras.file, tags: extras.tags, ..Self::new(salt, extras.reply) }
+        let attention = Attention { is_thread_only: extras.is_thread_only, ..Attention::default() };
+        Self { file: extras.file, tags: extras.tags, attention, ..Self::new(salt, extras.reply) }
     }
 
     /// The message's text without its file's label.
@@ -219,9 +237,14 @@ impl MessageDetails {
         let mut bytes = postcard::to_extend(&(mentions, access, manner, self), body.encode())
             .unwrap_or_default();
         bytes.extend(self.file.iter().flat_map(to_bytes));
-        if !self.tags.is_empty() {
+        let has_attention = self.attention != Attention::default();
+        if !self.tags.is_empty() || has_attention {
             bytes.push(0);
             bytes.extend_from_slice(self.tags.as_bytes());
+        }
+        if has_attention {
+            bytes.push(attention::SEPARATOR);
+            bytes.extend(to_bytes(&self.attention));
         }
         bytes
     }
@@ -327,11 +350,18 @@ impl Event {
     pub fn details(&self) -> MessageDetails {
         type Trailing = (Vec<AccountId>, Vec<EventId>, u32, MessageDetails);
         let Some((text, rest)) = self.text_and_rest() else { return MessageDetails::default() };
-        let ((.., mut details), rest) =
+        let ((.., mut details), mut rest) =
             postcard::take_from_bytes::<Trailing>(rest).unwrap_or_default();
-        match rest {
-            [0, tags @ ..] => details.tags.push_str(str::from_utf8(tags).unwrap_or_default()),
-            file => details.file = postcard::from_bytes(file).ok(),
+        if rest.first().is_some_and(|first| *first != 0) {
+            (details.file, rest) = postcard::take_from_bytes(rest)
+                .map_or((None, &[][..]), |(file, rest)| (Some(file), rest));
+        }
+        if let [0, rest @ ..] = rest {
+            let mut parts = rest.splitn(2, |byte| *byte == attention::SEPARATOR);
+            let tags = parts.next().unwrap_or_default();
+            details.tags.push_str(str::from_utf8(tags).unwrap_or_default());
+            let attention = parts.next().and_then(|bytes| postcard::from_bytes(bytes).ok());
+            details.attention = attention.unwrap_or_default();
         }
         let text = details.caption(text);
         if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
@@ -472,6 +502,28 @@ mod tests {
         assert_eq!(event.with_annotations(&Annotations::default()).details().tags, details.tags);
         let event = event.with_annotations(&edited(2, "public"));
         assert!(!String::from_utf8_lossy(&event.body).contains("secret"));
+    }
+
+    #[test]
+    fn attention_survives_an_edit_and_is_ignored_by_the_released_decoder() {
+        let reply = Some(Reply::to(MessageRef::new(AccountId::new(4), Mid::new(1)), None));
+        let plain = message("tea", reply);
+        let urgent_for = vec![(AccountId::new(7), "bob".into())];
+        let attention = Attention { is_thread_only: true, room_mention: None, urgent_for };
+        for tags in ["", "a=é"] {
+            let details = MessageDetails {
+                tags: tags.into(),
+                attention: attention.clone(),
+                ..plain.details()
+            };
+            let body = details.encode_after(&plain.body().unwrap(), &plain.besides());
+            let event = Event { body, ..plain.clone() };
+            assert_eq!(event.details(), details);
+            assert_eq!(event.with_annotations(&edited(2, "milk")).details().attention, attention);
+            // Version 0.2.0 reads the same fields, and takes what follows a zero byte for tags if it is text.
+            let rest = event.body.strip_prefix(plain.body.as_slice()).unwrap();
+            assert!(rest[0] == 0 && str::from_utf8(&rest[1..]).is_err());
+        }
     }
 
     #[test]

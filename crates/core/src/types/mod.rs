@@ -1,6 +1,7 @@
 //! The plain data that everything else uses: ids, keys, times, events.
 
 pub mod annotation;
+pub mod attention;
 pub mod strings;
 pub mod event;
 pub mod file;

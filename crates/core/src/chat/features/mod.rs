@@ -243,6 +243,16 @@ features! {
     116 => admin::roster::GetRoster,
     117 => admin::cluster_settings::ListClusterSettings,
     118 => admin::cluster_settings::SetClusterSetting,
+    119 => timeline::activity::WatchActivity,
+    120 => timeline::activity::ListActivity,
+    121 => timeline::activity::GetThreads,
+    122 => timeline::flags::SetFlags,
+    123 => timeline::flags::MarkAllRead,
+    124 => timeline::flags::MarkPosition,
+    125 => timeline::urgent::SendMessage,
+    126 => timeline::urgent::GetMissingSites,
+    127 => account::notifications::SetNotificationPreferences,
+    128 => room::room_mentions::SetRoomMentions,
 }
 
 macro_rules! updates {
@@ -309,6 +319,13 @@ updates! {
     66 => admin::cluster_settings::ErasureWarning,
     67 => admin::sites::SitesUpdate,
     68 => admin::sites::NetworkStatus,
+    69 => timeline::activity::ActivityUpdate,
+    70 => timeline::activity::ActivityPage,
+    71 => timeline::activity::ThreadSummaries,
+    72 => timeline::urgent::MissingSites,
+    73 => account::notifications::NotificationPreferences,
+    74 => account::notifications::Alert,
+    75 => room::room_mentions::RoomMentionRule,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.

@@ -44,3 +44,5 @@ pub const ANNOTATIONS_SINCE: u16 = 4;
 pub const CHANGE_STATUS_SINCE: u16 = 5;
 /// The first minor version in which a server looks up authors who hold no nickname.
 pub const AUTHORS_SINCE: u16 = 5;
+/// The first minor version with Activity, replies that stay in their thread, and urgent messages.
+pub const ACTIVITY_SINCE: u16 = 5;

@@ -8,6 +8,7 @@ pub mod devices;
 pub mod gateway;
 pub mod login;
 pub(crate) mod nick;
+pub mod notifications;
 pub mod password;
 pub mod positions;
 pub mod push;

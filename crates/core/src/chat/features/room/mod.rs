@@ -9,6 +9,7 @@ pub mod modes;
 pub mod naming;
 pub(crate) mod open;
 pub mod policy;
+pub mod room_mentions;
 pub(crate) mod set_retention;
 pub(crate) mod topic;
 pub mod webhooks;

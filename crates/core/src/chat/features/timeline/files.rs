@@ -52,6 +52,15 @@ impl SendFile {
         let payload = crate::types::to_bytes(&Self { to, text, level, reply, file });
         Request::Feature(Asked { request, mid, number: Self::NUMBER, what: payload })
     }
+
+    /// Checks a file and the text of its message.
+    pub(super) fn check(file: &Attachment, text: &str) -> Result<(), Refusal> {
+        file.validate().map_err(|error| (Why::Invalid, error.to_owned()))?;
+        if text != file.text_with(file.caption(text)) {
+            return Err((Why::Invalid, "the text must start with the file's label".into()));
+        }
+        Ok(())
+    }
 }
 
 impl Feature for SendFile {
@@ -72,10 +81,7 @@ impl FeatureHandler for SendFile {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { to, text, level, reply, file } = self.clone();
-        file.validate().map_err(|error| (Why::Invalid, error.to_owned()))?;
-        if text != file.text_with(file.caption(&text)) {
-            return Err((Why::Invalid, "the text must start with the file's label".into()));
-        }
+        Self::check(&file, &text)?;
         context.send_message(to, text, level, Extras::new(reply, Some(file)));
         Ok(())
     }

@@ -1,12 +1,14 @@
 //! Features about messages: history, edits, reactions, replies, pins, search, typing, read markers and unread
 //! counts.
 
+pub mod activity;
 pub mod annotations;
 pub mod conversations;
 pub(crate) mod history;
 pub mod latest;
 pub(crate) mod mark_read;
 pub mod files;
+pub mod flags;
 pub mod pins;
 pub mod read_messages;
 pub(crate) mod read_state;
@@ -15,3 +17,4 @@ pub mod search;
 pub mod signals;
 pub mod tagged;
 pub mod typing;
+pub mod urgent;
