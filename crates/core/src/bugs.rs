@@ -388,6 +388,22 @@ mod chosen {
         PushMuted = "push-muted",
         /// A room's messages are pushed after the user has turned that off.
         PushUnwanted = "push-unwanted",
+        /// Do not disturb and quiet hours have no effect.
+        PushQuiet = "push-quiet",
+        /// Reading a room counts as seeing the replies that stay in their threads.
+        ThreadReadWithRoom = "thread-read-with-room",
+        /// A server that restarts forgets the urgent messages that it has stored.
+        ReminderForgotten = "reminder-forgotten",
+        /// An urgent message is repeated after its recipient has acknowledged it.
+        ReminderAfterAck = "reminder-after-ack",
+        /// One push of an urgent message stands for all its rounds.
+        ReminderRoundUnnamed = "reminder-round-unnamed",
+        /// A user's flags stay on disk after their message is gone.
+        FlagsOutliveMessage = "flags-outlive-message",
+        /// A room's read marker counts as seeing the mentions before it.
+        MarkerCoversMentions = "marker-covers-mentions",
+        /// Activity lists messages that the user can no longer read.
+        ActivityWithoutAccess = "activity-without-access",
         /// A visitor takes a name without waiting for the linked servers.
         VisitorNameUnconfirmed = "visitor-name-unconfirmed",
         /// A visitor's quit or a barrier is applied before the messages that it follows.

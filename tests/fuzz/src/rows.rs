@@ -55,6 +55,7 @@ fn load(loaded: &mut LoadedState, found: DecodedRow) {
         DecodedRow::Position(_)
         | DecodedRow::Lost(..)
         | DecodedRow::Annotations(..)
+        | DecodedRow::Activity(..)
         | DecodedRow::Run(..)
         | DecodedRow::Unknown => {}
     }

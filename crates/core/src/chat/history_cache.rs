@@ -25,7 +25,7 @@ use crate::chat::features::account::settings::{self, Setting, Settings, Switch};
 use crate::io::{Output, Severity};
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey};
-use crate::store::{Entry, LoadedState, Outcome, Query, Rows, is_before_cutoff};
+use crate::store::{Entry, LoadedState, Outcome, Query, Rows, Selection, is_before_cutoff};
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, ReadToken, RoomId};
 use crate::types::text::HighlightIndex;
@@ -295,8 +295,9 @@ impl Chat {
             let reading = RoomLoad { token, changes: Vec::new(), is_stale: false, words };
             self.tails.reading.insert(room, reading);
             let within = node.broadcast.durable().clone();
-            let limit = self.tails.depth(room);
-            let query = Query::Page { room, before: Key::MAX, limit, within };
+            let limit = u32::try_from(self.tails.depth(room)).unwrap_or(u32::MAX);
+            let selection = Selection::RoomBefore { key: Key::MAX, limit };
+            let query = Query::Select { room, selection, within };
             node.emit(Output::Read(token, query));
         }
     }

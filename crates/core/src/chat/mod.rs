@@ -44,6 +44,7 @@ use crate::types::time::{Now, Time};
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Item, Moving};
 
+use activity::Activity;
 use address_bans::Addresses;
 use away_status::AwayStatuses;
 use balance::Balance;
@@ -79,6 +80,7 @@ pub(crate) struct Chat {
     handover: Handover,
     pub(crate) tails: HistoryCache,
     pub(crate) marks: ReadMarkers,
+    pub(crate) activity: Activity,
     pub(crate) positions: Positions,
     pub(crate) withheld: Withheld,
     pub(crate) addresses: Addresses,
@@ -101,7 +103,7 @@ impl Chat {
         let rooms = Rooms::load(loaded);
         Self {
             invitations: InvitationUses::of(&rooms),
-            pushes: Pushes::load(&rooms, loaded),
+            pushes: Pushes::load(&rooms, loaded, now.time),
             rooms,
             presence: Presence::default(),
             away_statuses: AwayStatuses::default(),
@@ -117,6 +119,7 @@ impl Chat {
             handover: Handover::new(node),
             tails: HistoryCache::load(loaded),
             marks: ReadMarkers::default(),
+            activity: Activity::default(),
             positions: Positions::default(),
             withheld: Withheld::load(loaded),
             addresses: Addresses::default(),
@@ -136,6 +139,7 @@ impl Chat {
         self.balance(node, now);
         self.subscriptions_timeout(node, now);
         self.show_withheld(node, now);
+        activity::watchers::handle_timeout(self, node, now);
         push::handle_timeout(self, node, now);
         GatewayContext::new(self, node, now).poll();
     }
@@ -148,6 +152,7 @@ impl Chat {
             self.gateways.next_deadline(),
             self.retention.next_deadline(),
             self.marks.next_deadline(),
+            self.activity.next_deadline(),
             self.positions.next_deadline(),
             self.handover.next_deadline(),
             self.pushes.next_deadline(),
@@ -217,6 +222,7 @@ impl Chat {
         }
         self.withheld.end_batch(node);
         self.show_withheld(node, now);
+        activity::watchers::on_persisted(self, now, batch, committed);
         push::on_persisted(self, node, now, batch, committed);
     }
 
@@ -224,8 +230,12 @@ impl Chat {
     pub(crate) fn read_done(&mut self, node: &mut Node, now: Now, token: ReadToken, rows: Rows) {
         if self.retention.expects(token) {
             self.retention_read(node, now, rows);
+        } else if self.pushes.reminders.expects(token) {
+            push::reminders::on_read(self, node, now, rows);
         } else if self.tails.expects(token) {
             self.on_history_read(node, now, token, rows);
+        } else if self.activity.expects(token) {
+            activity::watchers::on_read(self, node, now, token, rows);
         } else {
             self.on_session_read(node, now, token, rows);
         }
@@ -250,6 +260,7 @@ impl Chat {
         self.balance.assert_invariants();
         self.tails.assert_invariants();
         self.marks.assert_invariants();
+        self.activity.assert_invariants();
         self.positions.assert_invariants();
         self.withheld.assert_invariants();
         self.presence.assert_invariants(self.sessions.presence_entries());

@@ -3,7 +3,7 @@
 
 use super::accounts::PASSWORD;
 use crate::store::{FeatureVersions, deleted_accounts};
-use crate::types::annotation;
+use crate::types::{annotation, flag};
 
 /// The read access that a write to a register can take away. Later messages name such a write, so
 /// that a server that lacks it [withholds](super::withheld) them.
@@ -90,7 +90,7 @@ register_kinds! {
     READ_TIME = 44 since 4 revokes Nothing,
     CLUSTER_SETTING = 45 since 5 revokes Nothing,
     CHECKPOINT = 46 since 5 revokes Nothing,
-    // Not a register: see `store/activity.rs`.
+    // Not a register: see `types/flag.rs`.
     FLAG = 47 since 5 revokes Nothing,
     ACTIVITY_USED = 48 since 5 revokes Nothing,
     NOTIFICATIONS = 49 since 5 revokes Nothing,
@@ -100,6 +100,7 @@ register_kinds! {
 // The store interprets these.
 const _: () = {
     assert!(ANNOTATION == annotation::ANNOTATION && ERASED_ACCOUNT == annotation::ERASED_ACCOUNT);
+    assert!(FLAG == flag::FLAG && ACTIVITY_USED == flag::ACTIVITY_USED);
     assert!(DELETED_ACCOUNT == deleted_accounts::DELETED_ACCOUNT);
     assert!(matches!(
         deleted_accounts::PERSONAL_FEATURES,

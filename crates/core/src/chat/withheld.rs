@@ -432,10 +432,12 @@ impl Chat {
         if self.withheld.is_empty() {
             return;
         }
+        let mut has_released = false;
         for (entry, from) in self.withheld.take_ready(node, now) {
             let room = entry.event.room;
             self.on_update_released(&entry);
             self.show_released(node, now, entry, from);
+            has_released = true;
             self.tails.invalidate(room);
             self.changed(now, room);
         }
@@ -446,7 +448,12 @@ impl Chat {
                 }
                 self.tails.invalidate(room);
                 self.changed(now, room);
+                has_released = true;
             }
+        }
+        // Activity leaves out everything behind a withheld entry, in any room.
+        if has_released {
+            self.activity.changed_for_all(None);
         }
     }
 }

@@ -6,6 +6,7 @@ use std::convert::Infallible;
 use std::ops::Bound;
 use std::sync::Arc;
 
+use crate::store::activity::ActivityRecord;
 use crate::store::annotations::AnnotationRecord;
 use crate::store::files::FileRow;
 use crate::store::register::{Register, RegisterKey};
@@ -15,7 +16,7 @@ use crate::store::{
 };
 use crate::types::disk_health::Standing;
 use crate::types::event::{CHAIN_START, Event, Identity};
-use crate::types::id::{Log, RoomId, ServerId, Slot};
+use crate::types::id::{AccountId, Log, RoomId, ServerId, Slot};
 use crate::types::roster::StoredRoster;
 use crate::types::time::Key;
 use crate::types::vector::Vector;
@@ -33,6 +34,8 @@ pub struct Disk {
     pub registers: BTreeMap<RegisterKey, Register>,
     /// The records of annotated messages.
     pub annotations: BTreeMap<Identity, AnnotationRecord>,
+    /// Each user's records of messages.
+    pub activity: BTreeMap<(Identity, AccountId), ActivityRecord>,
     /// The rows of files.
     pub files: BTreeMap<Identity, FileRow>,
     /// The events that are to be erased.
@@ -125,6 +128,12 @@ impl Disk {
             }
             Row::ForgetAnnotations(message) => {
                 self.annotations.remove(&message);
+            }
+            Row::Activity(account, message, Some(record)) => {
+                self.activity.insert((message, account), record);
+            }
+            Row::Activity(account, message, None) => {
+                self.activity.remove(&(message, account));
             }
             Row::File(message, Some(row)) => {
                 self.files.insert(message, row);
@@ -261,6 +270,34 @@ impl View for Disk {
         Ok(self.annotations.get(message).cloned())
     }
 
+    fn activity(
+        &self,
+        account: AccountId,
+        message: &Identity,
+    ) -> Result<Option<ActivityRecord>, Infallible> {
+        Ok(self.activity.get(&(*message, account)).cloned())
+    }
+
+    fn activity_of(
+        &self,
+        account: AccountId,
+        room: Option<RoomId>,
+        limit: usize,
+    ) -> Result<Vec<(Identity, ActivityRecord)>, Infallible> {
+        let all = self.activity.iter().rev();
+        let own = all.filter(|((message, of), _)| {
+            *of == account && room.is_none_or(|room| room == message.room)
+        });
+        Ok(own.take(limit).map(|((message, _), record)| (*message, record.clone())).collect())
+    }
+
+    fn activity_accounts(&self, message: &Identity) -> Result<Vec<(AccountId, bool)>, Infallible> {
+        let all = self
+            .activity
+            .range((*message, AccountId::new(0))..=(*message, AccountId::new(u128::MAX)));
+        Ok(all.map(|((_, account), record)| (*account, record.follows())).collect())
+    }
+
     fn superseded(
         &self,
         after: Option<Key>,
@@ -332,6 +369,27 @@ impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for InterceptedDisk<'_,
 
     fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, E> {
         infallible(self.disk.annotations(message))
+    }
+
+    fn activity(
+        &self,
+        account: AccountId,
+        message: &Identity,
+    ) -> Result<Option<ActivityRecord>, E> {
+        infallible(self.disk.activity(account, message))
+    }
+
+    fn activity_of(
+        &self,
+        account: AccountId,
+        room: Option<RoomId>,
+        limit: usize,
+    ) -> Result<Vec<(Identity, ActivityRecord)>, E> {
+        infallible(self.disk.activity_of(account, room, limit))
+    }
+
+    fn activity_accounts(&self, message: &Identity) -> Result<Vec<(AccountId, bool)>, E> {
+        infallible(self.disk.activity_accounts(message))
     }
 
     fn superseded(&self, after: Option<Key>, limit: usize) -> Result<Vec<(Key, Successor)>, E> {

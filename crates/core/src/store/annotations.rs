@@ -7,7 +7,7 @@
 
 mod write;
 
-use std::collections::{BTreeMap, btree_map};
+use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -17,6 +17,7 @@ use super::execute_query::entry_at;
 use super::register::{Register, RegisterKey};
 use crate::bugs::bug;
 use crate::types::annotation::{AnnotationKind, ERASED_ACCOUNT};
+use crate::types::attention::ACKNOWLEDGEMENT;
 use crate::types::event::{Event, Identity};
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::message::{
@@ -166,7 +167,7 @@ impl<'a, V: View> AnnotationReader<'a, V> {
     }
 
     /// The event that deleted all of an account's messages.
-    fn erasure(&mut self, account: AccountId) -> Result<Option<Key>, V::Error> {
+    pub(super) fn erasure(&mut self, account: AccountId) -> Result<Option<Key>, V::Error> {
         let entry = match self.erased.entry(account) {
             btree_map::Entry::Occupied(known) => return Ok(*known.get()),
             btree_map::Entry::Vacant(entry) => entry,
@@ -196,17 +197,32 @@ impl<'a, V: View> AnnotationReader<'a, V> {
         if record.tombstone.is_some() {
             return Ok(Some(Annotations::deleted()));
         }
+        let replies = self.count_replies(&record)?;
+        let edit = record.edit.map(|(_, key)| self.edit(key)).transpose()?.flatten();
+        let reactions = self.reactions(&record.reactions)?;
+        let ids = |all: Vector| all.iter().map(|(log, seq)| EventId { log, seq }).collect();
+        let access = record.access.map(|(by, all)| (by, ids(all)));
+        Ok(Some(Annotations { is_deleted: false, edit, reactions, replies, access }))
+    }
+
+    fn count_replies(&mut self, record: &AnnotationRecord) -> Result<u32, V::Error> {
         let mut replies: u32 = 0;
         for (account, count) in &record.replies {
             if self.erasure(*account)?.is_none() {
                 replies = replies.saturating_add(*count);
             }
         }
-        let edit = record.edit.map(|(_, key)| self.edit(key)).transpose()?.flatten();
-        let reactions = self.reactions(&record.reactions)?;
-        let ids = |all: Vector| all.iter().map(|(log, seq)| EventId { log, seq }).collect();
-        let access = record.access.map(|(by, all)| (by, ids(all)));
-        Ok(Some(Annotations { is_deleted: false, edit, reactions, replies, access }))
+        Ok(replies)
+    }
+
+    /// The number of replies in a message's thread, even if the message was deleted.
+    pub(super) fn reply_count(&mut self, message: &Identity) -> Result<u32, V::Error> {
+        self.record(message)?.map_or(Ok(0), |record| self.count_replies(&record))
+    }
+
+    /// The users who have replies in a message's thread.
+    pub(super) fn repliers(&self, message: &Identity) -> Result<BTreeSet<AccountId>, V::Error> {
+        Ok(self.record(message)?.unwrap_or_default().replies.into_keys().collect())
     }
 
     fn edit(&self, key: Key) -> Result<Option<Edit>, V::Error> {
@@ -223,7 +239,7 @@ impl<'a, V: View> AnnotationReader<'a, V> {
     }
 
     /// Groups reactions by emoji. Servers that could not reach each other may have accepted too many
-    /// different ones, so only the earliest are shown.
+    /// different ones, so only the earliest are shown, and acknowledgements.
     fn reactions(&mut self, stored: &[StoredReaction]) -> Result<Vec<Reaction>, V::Error> {
         let mut groups: Vec<(&str, Vec<(AccountId, &str)>)> = Vec::new();
         for reaction in stored.iter().filter(|reaction| reaction.added) {
@@ -234,7 +250,7 @@ impl<'a, V: View> AnnotationReader<'a, V> {
             let is_full = groups.len() >= EMOJI_PER_MESSAGE_MAX;
             match groups.iter_mut().find(|(emoji, _)| *emoji == reaction.emoji) {
                 Some((_, users)) => users.push(user),
-                None if is_full => {}
+                None if is_full && reaction.emoji != ACKNOWLEDGEMENT => {}
                 None => groups.push((&reaction.emoji, vec![user])),
             }
         }

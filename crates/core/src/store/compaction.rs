@@ -38,7 +38,7 @@ impl<V: View> Plan<'_, V> {
                     winner.filter(|winner| *winner != key).map(Key::event)
                 }
                 Successor::Event(event) => Some(event),
-                Successor::Account(..) => Some(key.event()),
+                Successor::Account(..) | Successor::Activity(_) => Some(key.event()),
             };
             let safe = winner.is_some_and(|winner| tidy.replicated.covers(winner));
             if !safe && !bug!(LoserVoidedEarly) {
@@ -48,6 +48,11 @@ impl<V: View> Plan<'_, V> {
                 let next = self.erase_account(account, key, after)?;
                 self.superseded.insert(key, next.map(|_| Successor::Account(account, next)));
                 // What it has queued sorts anywhere, so start again.
+                return Ok(Compacted::Upto(Key::MIN));
+            }
+            if let Successor::Activity(after) = successor {
+                let next = self.index_older(key, after)?;
+                self.superseded.insert(key, next.map(|_| Successor::Activity(next)));
                 return Ok(Compacted::Upto(Key::MIN));
             }
             self.superseded.insert(key, None);

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use super::View;
 use super::execute_query::entry_at;
 use crate::bugs::bug;
+use crate::store::timeline::Timeline;
 use crate::types::id::{Mid, RoomId};
 use crate::types::time::Key;
 
@@ -86,7 +87,7 @@ pub(super) fn advance<V: View>(
     room: RoomId,
     mut count: RetentionCount,
 ) -> Result<RetentionCount, V::Error> {
-    let keys = view.keys_before(room, count.below, STEP_KEYS)?;
+    let keys = Timeline::whole(room).before(view, count.below, STEP_KEYS)?;
     count.is_finished = keys.len() < STEP_KEYS;
     for key in keys {
         let newest_ms = key.hlc.ms().saturating_add(count.ahead_ms);

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::annotations::AnnotationReader;
 use super::selection::{entries_of, select};
-use super::{Query, Rows, View, count, cutoff_of, is_retained, search};
+use super::timeline::{self, Timeline};
+use super::{Query, Rows, View, activity, count, cutoff_of, is_retained, search};
 use crate::bugs::bug;
 use crate::store::register::RegisterKey;
 use crate::store::scrub;
@@ -16,6 +17,8 @@ use crate::wire::session::Line;
 
 /// How many bytes of a log are read at once when scanning for a client's missed entries.
 const SCAN_BYTES: usize = 256 * 1024;
+/// The most urgent messages that are read. They are rare, and limited for each sender.
+const URGENT_MAX: usize = 4096;
 
 /// Answers a query.
 ///
@@ -28,11 +31,24 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
         }
         Query::Page { room, before, limit, within } => {
             let (entries, more) =
-                page(view, *room, *room, *before, *limit, |key| within.covers(key.event()))?;
+                page(view, *room, Timeline::whole(*room), *before, *limit, |key| {
+                    within.covers(key.event())
+                })?;
             Rows::Page(entries, more)
         }
         Query::Lines(messages) => Rows::Page(entries_of(view, messages.iter().copied())?, false),
         Query::Select { room, selection, within } => select(view, *room, selection, within)?,
+        Query::Activity(query) => Rows::Activity(Box::new(activity::answer(view, query)?)),
+        Query::Urgent { since_ms, within } => {
+            let keys = view.keys_before(timeline::urgent(), Key::MAX, URGENT_MAX)?.into_iter();
+            let mut messages = Vec::new();
+            for key in keys.filter(|key| key.hlc.ms() >= *since_ms && within.covers(key.event())) {
+                messages.extend(entry_at(view, key)?.and_then(|entry| entry.identity()));
+            }
+            let mut entries = entries_of(view, messages)?;
+            entries.retain(|entry| !entry.event.is_update());
+            Rows::Page(entries, false)
+        }
         Query::Search(query) => Rows::Searched(search::scan(view, query)?),
         Query::Since { cursor, within, rooms, scan_max, bytes_max } => {
             let news = if bug!(ImportReplayed) { &**within } else { &within.without_imports() };
@@ -74,12 +90,11 @@ pub(super) fn entry_at<V: View>(view: &V, key: Key) -> Result<Option<Line>, V::E
 
 /// Returns up to `limit` entries before `before` that `fits` accepts, oldest first, and whether
 /// there may be more. It scans at most ten times `limit` keys to bound the work. A message that has
-/// just moved to a key that does not fit yet is shown at its old key. `timeline` is the room or one
-/// of its threads.
+/// just moved to a key that does not fit yet is shown at its old key.
 pub(super) fn page<V: View>(
     view: &V,
     room: RoomId,
-    timeline: RoomId,
+    timeline: Timeline,
     before: Key,
     limit: usize,
     fits: impl Fn(Key) -> bool,
@@ -94,7 +109,7 @@ pub(super) fn page<V: View>(
         if entries.len() >= limit {
             break;
         }
-        let keys = view.keys_before(timeline, below, limit)?;
+        let keys = timeline.before(view, below, limit)?;
         let end = keys.len() < limit;
         for key in keys {
             if entries.len() >= limit {
@@ -106,6 +121,7 @@ pub(super) fn page<V: View>(
             let here = if fits(key) { Some(key) } else { previous_key(view, key, &fits)? };
             if let Some(key) = here.filter(|key| *key < before)
                 && let Some(entry) = entry_at(view, key)?
+                && timeline.shows(view, &entry, cutoff)?
             {
                 entries.extend(Some(annotations.current(entry)?).filter(is_shown));
             }
@@ -115,7 +131,7 @@ pub(super) fn page<V: View>(
             return Ok((entries, false));
         }
     }
-    let more = !view.keys_before(timeline, below, 1)?.is_empty();
+    let more = !timeline.before(view, below, 1)?.is_empty();
     entries.sort_by_key(Line::key);
     Ok((entries, more))
 }
@@ -164,7 +180,7 @@ fn newest<V: View>(
     let mut keys_left = share.keys;
     while fitting.len() < limit && keys_left > 0 {
         let step = KEYS_STEP.min(keys_left);
-        let keys = view.keys_before(room, below, step)?;
+        let keys = Timeline::whole(room).before(view, below, step)?;
         keys_left -= keys.len().min(keys_left);
         left.keys -= keys.len().min(left.keys);
         let end = keys.len() < step;

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use super::View;
+use crate::store::timeline::Timeline;
 use crate::types::id::RoomId;
 use crate::types::time::{Hlc, Key};
 
@@ -43,7 +44,11 @@ pub(super) fn count<V: View>(
     let (mut total, mut budget) = (Expiring::default(), KEYS_MAX);
     let before = Key { hlc: Hlc::at_ms(before_ms), ..Key::MIN };
     for (room, excess) in rooms {
-        let old = if before_ms == 0 { 0 } else { view.keys_before(*room, before, budget)?.len() };
+        let old = if before_ms == 0 {
+            0
+        } else {
+            Timeline::whole(*room).before(view, before, budget)?.len()
+        };
         budget = budget.saturating_sub(old);
         let messages = (old as u64).max(*excess);
         total.messages += messages;

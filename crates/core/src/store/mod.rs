@@ -25,8 +25,9 @@ mod selection;
 mod feature_versions;
 mod compaction;
 mod chain;
+mod timeline;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -38,6 +39,7 @@ use crate::types::message::Annotations;
 use crate::types::roster::StoredRoster;
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
+use activity::ActivityRecord;
 use annotations::AnnotationRecord;
 use files::FileRow;
 use register::{Register, RegisterKey};
@@ -116,6 +118,8 @@ pub enum Successor {
     /// Nothing: the event itself stays, but has deleted this account's messages and reactions. Those
     /// after this identity are not queued yet.
     Account(AccountId, SweepAfter),
+    /// Nothing: the event is the first use of Activity. Older messages after this identity are not indexed yet.
+    Activity(SweepAfter),
 }
 
 /// One step of erasing superseded and deleted events.
@@ -198,6 +202,8 @@ pub struct Committed {
     pub files: BTreeMap<Identity, Option<FileRow>>,
     /// The users who follow each thread that has a new reply, by its first message. They may have lost access.
     pub thread_followers: BTreeMap<Identity, Vec<AccountId>>,
+    /// The users and conversations whose Activity may have changed. [`activity::EVERYONE`] stands for all members.
+    pub activity: BTreeSet<(AccountId, RoomId)>,
 }
 
 /// The progress of an incremental erase.
@@ -305,6 +311,8 @@ pub enum Row {
     Annotations(Identity, AnnotationRecord),
     /// Remove that record.
     ForgetAnnotations(Identity),
+    /// Write or remove a user's record of a message.
+    Activity(AccountId, Identity, Option<ActivityRecord>),
     /// Add or remove the row of a message's file.
     File(Identity, Option<FileRow>),
     /// Queue an event to be erased.
@@ -343,13 +351,13 @@ pub trait View {
         bytes_max: usize,
     ) -> Result<Vec<Entry>, Self::Error>;
 
-    /// Up to `limit` keys of a room's timeline before `below`, newest first.
+    /// Up to `limit` keys of one stored timeline before `below`, newest first.
     ///
     /// # Errors
     /// The read failed.
     fn keys_before(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, Self::Error>;
 
-    /// Up to `limit` keys of a room's timeline after `above`, oldest first.
+    /// Up to `limit` keys of one stored timeline after `above`, oldest first.
     ///
     /// # Errors
     /// The read failed.
@@ -390,6 +398,33 @@ pub trait View {
     /// # Errors
     /// The read failed.
     fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, Self::Error>;
+
+    /// A user's record of a message.
+    ///
+    /// # Errors
+    /// The read failed.
+    fn activity(
+        &self,
+        account: AccountId,
+        message: &Identity,
+    ) -> Result<Option<ActivityRecord>, Self::Error>;
+
+    /// Up to `limit` of a user's records in one conversation or in all, the newest of each conversation first.
+    ///
+    /// # Errors
+    /// The read failed.
+    fn activity_of(
+        &self,
+        account: AccountId,
+        room: Option<RoomId>,
+        limit: usize,
+    ) -> Result<Vec<(Identity, ActivityRecord)>, Self::Error>;
+
+    /// The users who have a record of a message, and whether each follows its thread.
+    ///
+    /// # Errors
+    /// The read failed.
+    fn activity_accounts(&self, message: &Identity) -> Result<Vec<(AccountId, bool)>, Self::Error>;
 
     /// Up to `limit` superseded events that are not erased yet, in key order, starting after
     /// `after`.

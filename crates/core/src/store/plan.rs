@@ -4,9 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::sync::Arc;
 
+use super::activity::write::ActivityChanges;
 use super::annotations::AnnotationReader;
 use super::deleted_accounts::deleted_by;
 use super::files::FileRow;
+use super::timeline::{self, Timeline};
 use super::{
     Batch, Committed, Entry, Outcome, RetentionCutoffs, RoomChecksum, Row, Successor, SweepAfter,
     Swept, View, cutoff_of, entry_hash, indexes_change_id, is_before_cutoff,
@@ -15,6 +17,7 @@ use crate::bugs::bug;
 use crate::store::register::{Register, RegisterKey, write_of};
 use crate::types::annotation::ERASED_ACCOUNT;
 use crate::types::event::{Event, Identity, VOID};
+use crate::types::flag::ACTIVITY_USED;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::Key;
 
@@ -42,6 +45,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         annotations: AnnotationReader::new(view),
         annotated: BTreeSet::new(),
         files: BTreeMap::new(),
+        activity: ActivityChanges::default(),
     };
     let mut outcomes = Vec::with_capacity(batch.entries.len());
     for entry in &batch.entries {
@@ -62,6 +66,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         planned.change(entry)?;
         planned.write(entry)?;
         planned.annotate(entry)?;
+        planned.flag(entry)?;
     }
     let annotated = planned.annotated_messages()?;
     let swept = match batch.sweep {
@@ -72,6 +77,9 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         Some(tidy) => Some(planned.compact(tidy)?),
         None => None,
     };
+    let mut committed =
+        Committed { outcomes, swept, compacted: tidied, annotated, ..Committed::default() };
+    planned.write_activity(&mut committed)?;
     planned.write_annotations();
     let Plan { mut rows, first, sums, registers, mut keyless, superseded, files, .. } = planned;
     keyless.retain(|identity| !first.contains_key(&(identity.mid, *identity)));
@@ -97,18 +105,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
     rows.extend(batch.disk_health.map(Row::DiskHealth));
     rows.extend(batch.time.map(Row::Time));
     let sums = sums.into_iter().collect();
-    Ok((
-        rows,
-        Committed {
-            outcomes,
-            sums,
-            swept,
-            compacted: tidied,
-            annotated,
-            files,
-            thread_followers: BTreeMap::new(),
-        },
-    ))
+    Ok((rows, Committed { sums, files, ..committed }))
 }
 
 /// How many message identities one batch of a sweep scans.
@@ -127,7 +124,7 @@ pub(super) fn void(entry: &Entry) -> Entry {
 type ByMid = (Mid, Identity);
 
 /// The keys of a message, and the event at the first.
-type HeldKeys = (Vec<Key>, Option<Arc<Event>>);
+pub(super) type HeldKeys = (Vec<Key>, Option<Arc<Event>>);
 
 /// A batch being planned. Its later events see the changes of earlier ones.
 pub(super) struct Plan<'a, V> {
@@ -148,6 +145,7 @@ pub(super) struct Plan<'a, V> {
     pub(super) annotated: BTreeSet<Identity>,
     /// Changes to the rows of files. `None` removes one.
     files: BTreeMap<Identity, Option<FileRow>>,
+    pub(super) activity: ActivityChanges,
 }
 
 impl<V: View> Plan<'_, V> {
@@ -193,7 +191,11 @@ impl<V: View> Plan<'_, V> {
         {
             self.on_account_erased(AccountId::new(account), key);
         }
+        if matches!(name, RegisterKey::Feature(ACTIVITY_USED, ..)) && lost != Some(key) {
+            self.superseded.insert(key, Some(Successor::Activity(None)));
+        }
         if let Some(account) = deleted_by(&name) {
+            self.forget_activity_of(account)?;
             self.remove_personal_data(account, key)?;
         }
         Ok(())
@@ -218,10 +220,11 @@ impl<V: View> Plan<'_, V> {
             }
             self.rows.push(Row::ForgetKey(identity));
             self.sweep_annotations(identity)?;
+            self.forget_activity_about(identity);
             for key in keys {
                 let entries = self.view.events(key.event().log, key.seq, key.seq, 1)?;
                 let Some(entry) = entries.first() else { continue };
-                if self.is_in_timeline(room, key)? {
+                if Timeline::whole(room).contains(self.view, key)? {
                     self.leave_timeline(key, &entry.event)?;
                 }
                 self.rows.push(Row::Void(void(entry)));
@@ -240,14 +243,20 @@ impl<V: View> Plan<'_, V> {
 
     /// Removes a message from its room's timeline and its thread.
     pub(super) fn leave_timeline(&mut self, key: Key, event: &Event) -> Result<(), V::Error> {
-        self.rows.push(Row::RemoveFromTimeline(event.room, key));
         self.sum(event.room)?.remove(entry_hash(key, event));
         self.index_details(key, event, false)
     }
 
-    /// Adds or removes the rows for a message's thread and its file.
+    /// Adds or removes the rows for a message's timeline, its thread, its file and its mentions.
     fn index_details(&mut self, key: Key, event: &Event, is_added: bool) -> Result<(), V::Error> {
         let details = event.details();
+        let row = if is_added { Row::AddToTimeline } else { Row::RemoveFromTimeline };
+        let is_thread_only = details.attention.is_thread_only;
+        self.rows.push(row(
+            if is_thread_only { timeline::thread_only(event.room) } else { event.room },
+            key,
+        ));
+        self.index_activity(key, event, &details, is_added)?;
         if let Some((message, file)) = event.identity().zip(details.file) {
             let row = FileRow { bytes: file.stored_bytes(), event: key.event() };
             self.files.insert(message, is_added.then_some(row));
@@ -272,7 +281,7 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// A message's keys including this batch, and the event at the first.
-    fn held_keys(&self, message: Identity) -> Result<HeldKeys, V::Error> {
+    pub(super) fn held_keys(&self, message: Identity) -> Result<HeldKeys, V::Error> {
         if let Some((keys, event)) = self.first.get(&(message.mid, message)) {
             return Ok((keys.clone(), Some(Arc::clone(event))));
         }
@@ -280,12 +289,6 @@ impl<V: View> Plan<'_, V> {
             if self.keyless.contains(&message) { Vec::new() } else { self.view.keys(&message)? };
         let event = keys.first().map(|first| self.event(*first)).transpose()?.flatten();
         Ok(if event.is_some() { (keys, event) } else { (Vec::new(), None) })
-    }
-
-    /// Whether a key is in its room's timeline.
-    fn is_in_timeline(&self, room: RoomId, key: Key) -> Result<bool, V::Error> {
-        let above = Key { seq: key.seq.saturating_add(1), ..key };
-        Ok(self.view.keys_before(room, above, 1)?.first() == Some(&key))
     }
 
     /// Records an expired message whose cutoff is not replicated yet. It gets no timeline entry,
@@ -348,7 +351,6 @@ impl<V: View> Plan<'_, V> {
             }
             None => Outcome::New,
         };
-        self.rows.push(Row::AddToTimeline(room, key));
         self.sum(room)?.add(entry_hash(key, &entry.event));
         self.index_details(key, &entry.event, true)?;
         self.first.insert(by_mid, (keys, entry.event.clone()));

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::activity::{ActivityQuery, FoundActivity};
 use super::expiring::Expiring;
 use super::search::{Found, SearchQuery};
 use super::{Entry, RetentionCount, Selection, scrub};
@@ -70,6 +71,15 @@ pub enum Query {
         /// The durable events.
         within: Arc<Vector>,
     },
+    /// A user's Activity.
+    Activity(Arc<ActivityQuery>),
+    /// The newest urgent messages of all conversations, in their current state. The result is a page.
+    Urgent {
+        /// Only those from this Unix millisecond on.
+        since_ms: u64,
+        /// The durable events.
+        within: Arc<Vector>,
+    },
     /// The messages that match a search.
     Search(Arc<SearchQuery>),
     /// Direct messages that an account has not seen.
@@ -130,6 +140,8 @@ pub enum Rows {
     Expiring(Expiring),
     /// The result of [`Query::Scrub`].
     Scrubbed(scrub::ScrubStep),
+    /// The result of [`Query::Activity`].
+    Activity(Box<FoundActivity>),
     /// The result of [`Query::Search`].
     Searched(Found),
     /// The result of [`Query::Search`] if too many searches are waiting.

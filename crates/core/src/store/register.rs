@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::annotation::ANNOTATION;
 use crate::types::event::{Body, Change, Event, Merge, Msg, Rank, Retention};
+use crate::types::flag::FLAG;
 use crate::types::id::{AccountId, Generation, Log, Origin, RoomId, ServerId, Slot};
 use crate::types::time::Key;
 use crate::types::vector::Vector;
@@ -244,7 +245,11 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
     let key = event.key(log.origin);
     let (room, actor) = (event.room, event.actor);
     if event.kind == Change::KIND {
-        if Change::feature_of(&event.body) == ANNOTATION {
+        let feature = Change::feature_of(&event.body);
+        if feature == FLAG {
+            return None;
+        }
+        if feature == ANNOTATION {
             let peer = event.annotation()?.2.peer?;
             let (low, high) = (actor.min(peer), actor.max(peer));
             return Some((RegisterKey::Direct(room), Register::Direct { low, high }));

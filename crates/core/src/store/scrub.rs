@@ -11,6 +11,7 @@
 use std::sync::Arc;
 
 use crate::bugs::bug;
+use crate::store::timeline::Timeline;
 use crate::store::{ChainVerifier, RoomChecksum, View, entry_hash};
 use crate::types::event::{CHAIN_START, Identity};
 use crate::types::id::{Log, RoomId};
@@ -153,7 +154,7 @@ fn log_step<V: View>(
 fn room_step<V: View>(view: &V, at: RoomPosition, rooms: &[RoomId]) -> Result<ScrubStep, V::Error> {
     let RoomPosition { room, mut after, mut found } = at;
     let mut piece = ScrubStep::default();
-    let keys = view.keys_after(room, after, STEP_KEYS)?;
+    let keys = Timeline::whole(room).after(view, after, STEP_KEYS)?;
     let mut all = keys.len() < STEP_KEYS;
     let mut bytes = 0;
     for key in keys {

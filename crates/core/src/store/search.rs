@@ -10,6 +10,7 @@ use std::sync::Arc;
 use super::annotations::AnnotationReader;
 use super::execute_query::{cutoff_ms, entry_at};
 use super::{Entry, View, is_retained};
+use crate::store::timeline::Timeline;
 use crate::types::annotation::AnnotationKind;
 use crate::types::event::{Body, Direct, Msg};
 use crate::types::id::{AccountId, RoomId};
@@ -204,7 +205,7 @@ struct MergedTimelines<'a, V> {
 
 impl<V: View> MergedTimelines<'_, V> {
     fn read(&mut self, room: RoomId, below: Key) -> Result<(), V::Error> {
-        let keys = self.view.keys_before(room, below, self.step)?.into_iter().zip(1..);
+        let keys = Timeline::whole(room).before(self.view, below, self.step)?.into_iter().zip(1..);
         let step = self.step;
         self.keys.extend(keys.map(|(key, nth)| (key, (nth == step).then_some(room))));
         Ok(())

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::annotations::AnnotationReader;
 use super::execute_query::{cutoff_ms, entry_at, page};
+use super::timeline::{Timeline, just_before};
 use super::{Rows, View, is_retained};
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid, RoomId};
@@ -16,6 +17,10 @@ use crate::wire::session::{Line, PAGE_LINES_MAX};
 const SAME_ID_MAX: usize = 256;
 /// A forward page ends after this many bytes, so that it is never cut at its start.
 const FORWARD_BYTES: usize = 256 * 1024;
+/// How many keys are read at once in the search for the first unread message. It ends with a step that has none.
+const UNREAD_STEP: usize = 512;
+/// The most steps of that search, which is half a million messages.
+const UNREAD_STEPS_MAX: usize = 1024;
 
 /// Which of a room's messages to read.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -90,12 +95,32 @@ pub(super) fn select<V: View>(
             let found = found.into_iter().map(|(identity, _)| identity);
             (entries_of(view, found.filter(|of| of.mid == *mid && of.room == room))?, false)
         }
-        Selection::After { key, limit } => forward_page(view, room, *key, bounded(limit), fits)?,
-        Selection::RoomBefore { .. }
-        | Selection::RoomAfter { .. }
-        | Selection::FirstUnread { .. } => (Vec::new(), false),
+        Selection::After { key, limit } => {
+            forward_page(view, room, Timeline::whole(room), *key, bounded(limit), fits)?
+        }
+        Selection::RoomBefore { key, limit } => {
+            page(view, room, Timeline::room(room), *key, bounded(limit), fits)?
+        }
+        Selection::RoomAfter { key, limit } => {
+            forward_page(view, room, Timeline::room(room), *key, bounded(limit), fits)?
+        }
+        Selection::FirstUnread { reader, since, seen, limit } => {
+            let is_unread =
+                |key: Key| fits(key) && !seen.covers(key.event()) && !key.origin.is_import();
+            match first_unread(view, room, *reader, *since, is_unread)? {
+                Some(key) => forward_page(
+                    view,
+                    room,
+                    Timeline::room(room),
+                    just_before(key),
+                    bounded(limit),
+                    fits,
+                )?,
+                None => (Vec::new(), false),
+            }
+        }
         Selection::Thread { root, before, limit } => {
-            let thread = RoomId::thread(&root.in_room(room));
+            let thread = Timeline::thread(&root.in_room(room));
             page(view, room, thread, before.unwrap_or(Key::MAX), bounded(limit), fits)?
         }
     };
@@ -120,17 +145,50 @@ pub(super) fn entries_of<V: View>(
     Ok(entries)
 }
 
+/// The oldest unread message after `since` that is shown in the room and is not the reader's own.
+fn first_unread<V: View>(
+    view: &V,
+    room: RoomId,
+    reader: AccountId,
+    since: Key,
+    is_unread: impl Fn(Key) -> bool,
+) -> Result<Option<Key>, V::Error> {
+    let (mut below, mut oldest) = (Key::MAX, Vec::new());
+    for _ in 0..UNREAD_STEPS_MAX {
+        let keys = view.keys_before(room, below, UNREAD_STEP)?;
+        below = keys.last().copied().unwrap_or(Key::MIN);
+        let mut unread =
+            Vec::from_iter(keys.into_iter().rev().filter(|key| *key > since && is_unread(*key)));
+        if unread.is_empty() {
+            break;
+        }
+        unread.append(&mut oldest);
+        unread.truncate(UNREAD_STEP);
+        oldest = unread;
+    }
+    let cutoff_ms = cutoff_ms(view, room)?;
+    for key in oldest {
+        if entry_at(view, key)?.is_some_and(|entry| {
+            entry.event.actor != reader && is_retained(&entry.event, cutoff_ms)
+        }) {
+            return Ok(Some(key));
+        }
+    }
+    Ok(None)
+}
+
 /// Up to `limit` messages after `above`, oldest first, and whether there may be more. It scans at
 /// most ten times `limit` keys.
 fn forward_page<V: View>(
     view: &V,
     room: RoomId,
+    timeline: Timeline,
     above: Key,
     limit: usize,
     fits: impl Fn(Key) -> bool,
 ) -> Result<(Vec<Line>, bool), V::Error> {
     let (cutoff_ms, mut annotations) = (cutoff_ms(view, room)?, AnnotationReader::new(view));
-    let keys = view.keys_after(room, above, 10 * limit)?;
+    let keys = timeline.after(view, above, 10 * limit)?;
     let is_cut = keys.len() == 10 * limit;
     let (mut entries, mut bytes) = (Vec::new(), 0);
     for key in keys.into_iter().filter(|key| fits(*key)) {
@@ -142,6 +200,7 @@ fn forward_page<V: View>(
         if entry.event.room == room
             && entry.identity().is_some()
             && is_retained(&entry.event, cutoff_ms)
+            && timeline.shows(view, &entry, cutoff_ms)?
         {
             bytes += entry.event.cost();
             entries.push(entry);

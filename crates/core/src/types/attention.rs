@@ -6,6 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::AccountId;
+use crate::types::message::MessageDetails;
 use crate::types::text::{MentionMatcher, Span, spans};
 
 /// Separates it from a message's tags.
@@ -35,6 +36,15 @@ impl Attention {
     /// Whether this user must acknowledge the message.
     pub fn is_urgent_for(&self, account: AccountId) -> bool {
         self.urgent_for.iter().any(|(recipient, _)| *recipient == account)
+    }
+}
+
+impl MessageDetails {
+    /// Whether the message is urgent for this user, and they have not acknowledged it.
+    pub fn awaits_acknowledgement(&self, account: AccountId) -> bool {
+        let mut reactions = self.annotations.iter().flat_map(|state| &state.reactions);
+        self.attention.is_urgent_for(account)
+            && !reactions.any(|it| it.emoji == ACKNOWLEDGEMENT && it.includes(account))
     }
 }
 

@@ -6,6 +6,7 @@ pub mod strings;
 pub mod event;
 pub mod file;
 pub mod file_ticket;
+pub mod flag;
 pub mod id;
 pub mod secret_link;
 pub mod setting_kind;

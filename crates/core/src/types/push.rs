@@ -101,6 +101,8 @@ pub struct Push {
     pub time_ms: u64,
     /// Whether it should wake the device.
     pub urgency: Urgency,
+    /// If the user must acknowledge the message: 0 for the message itself, and from 1 for its reminders.
+    pub urgent_round: Option<u8>,
     /// Whether the user asked for it as a test, so that it has no message.
     pub is_test: bool,
 }
@@ -111,7 +113,7 @@ pub struct Push {
 pub enum Urgency {
     /// Any message in a room that always notifies.
     Normal,
-    /// A mention, a highlight word or a direct message.
+    /// A mention, a reply in a followed thread, a highlight word or a direct message.
     High,
 }
 

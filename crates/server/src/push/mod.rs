@@ -184,7 +184,8 @@ impl Inner {
             })?;
         let authorization = self.vapid.authorization(&endpoint.authority, SystemTime::now());
         let mut request = Request::post(&endpoint.path);
-        if let Some(topic) = payload::topic(&push.subscription, push.message.room) {
+        let urgent = push.urgent_round.map(|_| push.message.mid);
+        if let Some(topic) = payload::topic(&push.subscription, push.message.room, urgent) {
             request = request.header("topic", topic);
         }
         request

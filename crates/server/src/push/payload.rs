@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chatty_core::event::Identity;
-use chatty_core::id::RoomId;
+use chatty_core::id::{Mid, RoomId};
 use chatty_core::types::push::{Push, Subscription};
 
 /// The maximum number of characters of a message that a notification shows.
@@ -28,17 +28,29 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
         None => push.text.clone(),
     };
     let link = format!("message/{room}/{account}/{mid}");
-    let payload = serde_json::json!({
+    let mut payload = serde_json::json!({
         "title": title, "body": body, "tag": tag, "link": link, "time_ms": push.time_ms,
     });
+    if let Some(round) = push.urgent_round {
+        payload["urgent"] = true.into();
+        payload["round"] = round.into();
+    }
     payload.to_string().into_bytes()
 }
 
 /// The topic under which the push service keeps only a conversation's latest push. It differs for
-/// each subscription, so that the service can't tell who shares a room.
-pub(super) fn topic(subscription: &Subscription, room: RoomId) -> Option<String> {
+/// each subscription, so that the service can't tell who shares a room. An urgent
+/// message has its own, so that no ordinary one replaces it.
+pub(super) fn topic(
+    subscription: &Subscription,
+    room: RoomId,
+    urgent: Option<Mid>,
+) -> Option<String> {
     let mut hasher = blake3::Hasher::new_derive_key("chatty push topic");
     hasher.update(&subscription.auth).update(&room.to_bytes());
+    if let Some(mid) = urgent {
+        hasher.update(&mid.to_bytes());
+    }
     // Google throttles pushes that have a topic.
     (!subscription.is_at_google())
         .then(|| URL_SAFE_NO_PAD.encode(&hasher.finalize().as_bytes()[..TOPIC_BYTES]))
@@ -54,6 +66,7 @@ mod tests {
             topic(
                 &Subscription::new(format!("https://{host}/1"), vec![4; 65], vec![0; 16]),
                 RoomId::public("tea"),
+                None,
             )
             .is_some()
         };

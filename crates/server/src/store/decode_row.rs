@@ -2,8 +2,9 @@
 //! arbitrary bytes in a database can cause.
 
 use chatty_core::event::Identity;
-use chatty_core::id::{Log, Origin, RoomId, ServerId};
+use chatty_core::id::{AccountId, Log, Origin, RoomId, ServerId};
 use chatty_core::io::Standing;
+use chatty_core::store::activity::ActivityRecord;
 use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::files::FileRow;
 use chatty_core::store::register::{Register, RegisterKey};
@@ -12,6 +13,7 @@ use chatty_core::store::{
 };
 use chatty_core::time::Key;
 
+use super::activity_rows;
 use super::encoding::{
     event_seq, log_of_event_key, read_annotations, read_chunk, read_disk, read_file, read_health,
     read_identity, read_key, read_log, read_position, read_register, read_register_key, read_slot,
@@ -37,11 +39,13 @@ pub enum Table {
     Meta,
     /// Edits, tombstones, reactions and reply counts by message.
     Annotations,
+    /// Each user's records of the messages that concern them, and the users who have a record of each message.
+    Activity,
 }
 
 impl Table {
     /// All tables.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Log,
         Self::Timelines,
         Self::Messages,
@@ -49,6 +53,7 @@ impl Table {
         Self::Meta,
         Self::Lost,
         Self::Annotations,
+        Self::Activity,
     ];
 
     /// The name of its keyspace.
@@ -61,6 +66,7 @@ impl Table {
             Self::Lost => "lost",
             Self::Meta => "meta",
             Self::Annotations => "annotations",
+            Self::Activity => "activity",
         }
     }
 }
@@ -80,6 +86,8 @@ pub enum DecodedRow {
     Lost(Key, Successor),
     /// The record of an annotated message.
     Annotations(Identity, AnnotationRecord),
+    /// A user's record of a message, or `None` for the row that leads from the message to it.
+    Activity(AccountId, Identity, Option<ActivityRecord>),
     /// How far a log goes.
     Head(LoadedLog),
     /// What another disk holds of a log.
@@ -126,6 +134,13 @@ pub fn read_row(table: Table, key: &[u8], value: &[u8]) -> Result<DecodedRow, St
             let message = read_identity(key)?;
             Ok(DecodedRow::Annotations(message, read_annotations(&message, value)?))
         }
+        Table::Activity => match activity_rows::read_record(key, value) {
+            Ok((account, message, record)) => {
+                Ok(DecodedRow::Activity(account, message, Some(record)))
+            }
+            Err(_) => activity_rows::read_link(key)
+                .map(|(message, account)| DecodedRow::Activity(account, message, None)),
+        },
     }
 }
 
@@ -163,7 +178,7 @@ fn bad() -> StoreError {
 mod tests {
     use super::*;
     use crate::store::encoding::{disk_key, log_key, register_key, register_value};
-    use chatty_core::id::{AccountId, SEQ_MAX};
+    use chatty_core::id::SEQ_MAX;
     use chatty_core::vector::Vector;
 
     #[test]

@@ -16,6 +16,7 @@
 
 pub(crate) mod repair;
 pub(crate) mod purge;
+mod activity_rows;
 mod backpressure;
 mod change_log;
 pub mod roster_file;

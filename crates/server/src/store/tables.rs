@@ -1,4 +1,4 @@
-//! The database: seven keyspaces, their memory bounds, and the mapping of its errors.
+//! The database: eight keyspaces, their memory bounds, and the mapping of its errors.
 
 use std::panic::resume_unwind;
 use std::path::Path;
@@ -57,6 +57,8 @@ pub(crate) struct Tables {
     pub(super) meta: Keyspace,
     /// (mid, account, room) → the edit, tombstone, reactions and reply counts of that message.
     pub(super) annotations: Keyspace,
+    /// The Activity index: see `activity_rows.rs`.
+    pub(super) activity: Keyspace,
     /// The rows written during a purge.
     pub(super) changes: ChangeLog,
 }
@@ -84,14 +86,24 @@ impl Tables {
         let (mid, reg) = (open("mid", Table::Messages)?, open("reg", Table::Registers)?);
         let (lost, meta) = (open("lost", Table::Lost)?, open("meta", Table::Meta)?);
         let annotations = open("annotations", Table::Annotations)?;
+        let activity = open("activity", Table::Activity)?;
         let changes = ChangeLog::default();
-        let tables = Self { db, log, tl, mid, reg, lost, meta, annotations, changes };
+        let tables = Self { db, log, tl, mid, reg, lost, meta, annotations, activity, changes };
         tables.check_format()?;
         Ok(tables)
     }
 
-    pub(super) const fn keyspaces(&self) -> [&Keyspace; 7] {
-        [&self.log, &self.tl, &self.mid, &self.reg, &self.lost, &self.meta, &self.annotations]
+    pub(super) const fn keyspaces(&self) -> [&Keyspace; 8] {
+        [
+            &self.log,
+            &self.tl,
+            &self.mid,
+            &self.reg,
+            &self.lost,
+            &self.meta,
+            &self.annotations,
+            &self.activity,
+        ]
     }
 
     pub(super) const fn keyspace(&self, table: Table) -> &Keyspace {
@@ -103,6 +115,7 @@ impl Tables {
             Table::Lost => &self.lost,
             Table::Meta => &self.meta,
             Table::Annotations => &self.annotations,
+            Table::Activity => &self.activity,
         }
     }
 
@@ -133,7 +146,7 @@ pub(super) const fn memtable_bytes(table: Table) -> u64 {
         Table::Log => 8 * MIB,
         Table::Timelines | Table::Messages => 4 * MIB,
         Table::Registers | Table::Meta | Table::Annotations => 2 * MIB,
-        Table::Lost => MIB,
+        Table::Lost | Table::Activity => MIB,
     }
 }
 

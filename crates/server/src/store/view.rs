@@ -6,13 +6,15 @@ use std::iter;
 use std::ops::Bound;
 
 use chatty_core::event::Identity;
-use chatty_core::id::{Log, RoomId, Slot};
+use chatty_core::id::{AccountId, Log, RoomId, Slot};
+use chatty_core::store::activity::ActivityRecord;
 use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::register::{Register, RegisterKey};
 use chatty_core::store::{Entry, NameHolder, RoomChecksum, StoreError, Successor, View};
 use chatty_core::time::Key;
 use fjall::{Guard, Keyspace, Readable, Snapshot, UserValue};
 
+use super::activity_rows;
 use super::encoding::{
     CHUNK_EVENTS, KEY_BYTES, event_key, event_seq, identity_key, key_bytes, position_key,
     read_annotations, read_chunk, read_identity, read_key, read_position, read_register,
@@ -177,6 +179,40 @@ impl View for SnapshotView<'_> {
     fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, StoreError> {
         let value = self.get(&self.tables.annotations, identity_key(message))?;
         value.map(|value| read_annotations(message, &value)).transpose()
+    }
+
+    fn activity(
+        &self,
+        account: AccountId,
+        message: &Identity,
+    ) -> Result<Option<ActivityRecord>, StoreError> {
+        let key = activity_rows::record_key(account, message);
+        let value = self.get(&self.tables.activity, &key)?;
+        value.map(|value| Ok(activity_rows::read_record(&key, &value)?.2)).transpose()
+    }
+
+    fn activity_of(
+        &self,
+        account: AccountId,
+        room: Option<RoomId>,
+        limit: usize,
+    ) -> Result<Vec<(Identity, ActivityRecord)>, StoreError> {
+        let rows =
+            self.at.prefix(&self.tables.activity, activity_rows::records_prefix(account, room));
+        let read = |row: Guard| {
+            let (key, value) = row.into_inner().map_err(store_error)?;
+            activity_rows::read_record(&key, &value).map(|(_, message, record)| (message, record))
+        };
+        rows.take(limit).map(read).collect()
+    }
+
+    fn activity_accounts(&self, message: &Identity) -> Result<Vec<(AccountId, bool)>, StoreError> {
+        let rows = self.at.prefix(&self.tables.activity, activity_rows::links_prefix(message));
+        let read = |row: Guard| {
+            let (key, value) = row.into_inner().map_err(store_error)?;
+            Ok((activity_rows::read_link(&key)?.1, *value == [1]))
+        };
+        rows.map(read).collect()
     }
 
     fn superseded(

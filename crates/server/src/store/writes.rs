@@ -15,7 +15,6 @@ use chatty_core::types::annotation::ANNOTATION;
 use chatty_core::types::to_bytes;
 use fjall::{OwnedWriteBatch, PersistMode, Readable, UserKey, UserValue};
 
-use super::Table;
 use super::encoding::{
     Chunk, disk_key, disk_prefix, event_key, file_key, format_with, health_value, identity_key,
     key_bytes, log_key, log_value, position_key, register_key, register_value, slot_key,
@@ -23,6 +22,7 @@ use super::encoding::{
 };
 use super::tables::{Tables, store_error};
 use super::view::SnapshotView;
+use super::{Table, activity_rows};
 use crate::system::wall_clock::unix_ms;
 
 /// What is to be written. Each key is in it only once.
@@ -99,6 +99,17 @@ impl<'a> Writes<'a> {
             }
             Row::ForgetAnnotations(message) => {
                 self.once.remove(Table::Annotations, identity_key(message));
+            }
+            Row::Activity(account, message, record) => {
+                let key = activity_rows::record_key(*account, message);
+                let link = activity_rows::link_key(message, *account);
+                if let Some(record) = record {
+                    self.once.insert(Table::Activity, key, to_bytes(record));
+                    self.once.insert(Table::Activity, link, [u8::from(record.follows())]);
+                } else {
+                    self.once.remove(Table::Activity, key);
+                    self.once.remove(Table::Activity, link);
+                }
             }
             Row::File(message, row) => {
                 self.meta.insert(file_key(message), row.as_ref().map(to_bytes));

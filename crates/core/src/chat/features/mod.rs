@@ -253,6 +253,7 @@ features! {
     126 => timeline::urgent::GetMissingSites,
     127 => account::notifications::SetNotificationPreferences,
     128 => room::room_mentions::SetRoomMentions,
+    129 => room::webhooks::PostUrgentWebhook,
 }
 
 macro_rules! updates {
@@ -351,6 +352,8 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::ASSIGNMENT => admin::identities::assigned(context),
         kinds::PUSH_SUBSCRIPTION => account::push::subscription_changed(context),
         kinds::NOTIFY_ALL => account::push::notify_all_changed(context),
+        kinds::NOTIFICATIONS => context.changed_for_own_devices(),
+        kinds::ROOM_MENTIONS => context.changed_for_subscribers(),
         kinds::API_TOKEN => account::api_tokens::changed(context),
         _ => {}
     }
@@ -395,6 +398,7 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
             room::policy::RoomDetails::of(rooms, room, room::policy::RoomRelation::Open).to_fact(),
         );
     }
+    updates.extend(room::room_mentions::RoomMentionRule::of(rooms, room).map(|it| it.to_fact()));
     updates
 }
 
@@ -405,6 +409,8 @@ pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
     updates.extend(account::push::NotifyAllRooms::of(&chat.rooms, account).map(|it| it.to_fact()));
     updates
         .extend(admin::identities::OwnIdentities::of(&chat.rooms, account).map(|it| it.to_fact()));
+    let preferences = account::notifications::NotificationPreferences::stored(&chat.rooms, account);
+    updates.extend(preferences.map(|it| it.to_fact()));
     if admin::owner::owner(&chat.rooms).is_some() {
         updates.push(admin::chat_name::ChatInfo::of(&chat.rooms, account).to_fact());
     }

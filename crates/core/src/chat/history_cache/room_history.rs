@@ -65,6 +65,8 @@ pub(crate) struct Unread {
     pub(crate) messages: u8,
     /// How many of them mention the user or contain one of their highlight words.
     pub(crate) mentions: u8,
+    /// How many of those only contain a highlight word.
+    pub(crate) highlights: u8,
     /// The first of them.
     pub(crate) first: Option<Key>,
     /// Whether there may be more unread messages before the cached ones.
@@ -85,7 +87,7 @@ impl MessageSummary {
     }
 }
 
-/// A message's summary and preview, or `None` if the entry is not a message.
+/// A message's summary and preview, or `None` if the entry is not a message or stays in its thread.
 pub(super) fn summarize(
     entry: &Line,
     words: &HighlightIndex,
@@ -96,6 +98,9 @@ pub(super) fn summarize(
         Body::Direct(msg) => (msg.nick, msg.text),
         _ => return None,
     };
+    if event.details().attention.is_thread_only {
+        return None;
+    }
     let besides = event.besides();
     let words = words.find_in(besides.manner.unmarked(&text).unwrap_or(&text));
     let end = text.floor_char_boundary(PREVIEW_BYTES_MAX);
@@ -142,6 +147,8 @@ impl RoomHistory {
             let is_named = summary.mentions.contains(&reader.account);
             let mentions = u8::from(is_named || reader.is_highlighted_by(&summary.words, room));
             unread.mentions = UNREAD_COUNT_MAX.min(unread.mentions + mentions);
+            unread.highlights =
+                UNREAD_COUNT_MAX.min(unread.highlights + mentions * u8::from(!is_named));
             unread.first = unread.first.or(Some(summary.key));
         }
         let may_have_more = self.has_older && !self.messages.iter().any(is_read);

@@ -1,15 +1,17 @@
-//! An index of the subscribers whom a message may notify, so that no message scans a room's members.
+//! An index of the subscribers whom a message may notify, so that only `@channel` considers them all.
 //!
 //! Entries are only added, which the registers bound. `rules.rs` checks the current settings.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::rules::Message;
 use crate::chat::features::account::push::NotifyAllRooms;
 use crate::chat::features::account::settings::{Setting, Settings};
 use crate::chat::register_kinds::PUSH_SUBSCRIPTION;
 use crate::chat::rooms::Rooms;
 use crate::store::LoadedState;
 use crate::store::register::{Register, RegisterKey};
+use crate::types::attention::RoomMention;
 use crate::types::event::Event;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::text::HighlightIndex;
@@ -80,15 +82,23 @@ impl Interests {
     }
 
     /// The subscribers whom a message may notify.
-    pub(super) fn candidates(&self, rooms: &Rooms, message: &Event) -> BTreeSet<AccountId> {
+    pub(super) fn candidates(
+        &self,
+        rooms: &Rooms,
+        decoded: &Message<'_>,
+        followers: &[AccountId],
+    ) -> BTreeSet<AccountId> {
+        let message = &*decoded.line.event;
         let mut accounts = BTreeSet::new();
         if let Some(other) = rooms.direct_with(message.room, message.actor) {
             accounts.insert(other);
+        } else if decoded.details.attention.room_mention == Some(RoomMention::Channel) {
+            accounts.extend(rooms.members(message.room));
         } else {
             let words = self.words_in(message);
             let lists = words.iter().filter_map(|word| self.by_word.get(word));
             accounts.extend(lists.chain(self.by_room.get(&message.room)).flatten());
-            accounts.extend(message.besides().mentions);
+            accounts.extend(decoded.mentions.iter().chain(followers));
             accounts.retain(|account| rooms.is_member(message.room, *account));
         }
         accounts.retain(|account| self.subscribers.contains(account));

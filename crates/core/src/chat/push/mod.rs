@@ -1,4 +1,4 @@
-//! Decides which messages are pushed to which subscriptions, when, and by which server.
+//! Decides which messages are pushed to which subscriptions, when, and by which server, and alerts connected users.
 //!
 //! Every server schedules a push for each new message that may notify a subscriber. The linked
 //! servers are ranked for each account. The first waits [`FIRST_DELAY`], so that a user who is
@@ -7,13 +7,19 @@
 //! push survives any one of them, and goes twice if its sender dies before telling or is cut off.
 //!
 //! - `interests.rs`: an index of whom a message may notify
-//! - `rules.rs`: whether it still does when the push is due
+//! - `rules.rs`: whether it does, by push or by alert
+//! - `decision.rs`: whether a push that is due is sent
 //! - `pacing.rs`: fewer pushes for a conversation that stays unread
 //! - `notices.rs`: what servers tell each other
+//! - `alerts.rs`: notifying connected sessions, which also works with push turned off
+//! - `reminders.rs`: repeating urgent messages
 
+mod alerts;
+mod decision;
 mod interests;
 pub(crate) mod notices;
 mod pacing;
+pub mod reminders;
 mod rules;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -35,15 +41,18 @@ use crate::types::time::{Key, Now, Time};
 use crate::wire::session::{Item, Line, Plain, ServerState, Why};
 
 use super::rooms::Rooms;
+use alerts::Alerts;
+use decision::Decision;
 use interests::Interests;
 use notices::{Notice, Notices};
-use rules::Decision;
+use reminders::Reminders;
+use rules::{Medium, Message, Recipient};
 
 /// How long the first-ranked server waits.
 pub const FIRST_DELAY: Duration = Duration::from_secs(3);
 /// How much longer each server waits than the one ranked before it.
 pub const RANK_DELAY: Duration = Duration::from_secs(10);
-/// Older messages are not pushed.
+/// Older messages are not pushed, unless they are urgent.
 pub const AGE_MAX_MS: u64 = 3_600_000;
 /// The delay after a first failure. It doubles with each further one.
 pub const RETRY_DELAY: Duration = Duration::from_secs(30);
@@ -53,7 +62,8 @@ const RECHECK_DELAY: Duration = Duration::from_secs(1);
 const MESSAGES_MAX: usize = 10_000;
 /// The maximum number of pushes that are scheduled or being sent.
 const TASKS_MAX: usize = 100_000;
-/// The number of those at which an account gets no more, so that one flood can't displace the others.
+/// The number of those at which an account gets no more, so that one flood can't displace the others. Urgent
+/// messages may use as many again.
 pub(crate) const ACCOUNT_TASKS_MAX: usize = 512;
 /// The maximum number of pushes being sent. Others wait, so that they are decided just before sending.
 pub(crate) const IN_FLIGHT_MAX: usize = 128;
@@ -62,13 +72,15 @@ const TASKS_PER_TICK: usize = 128;
 /// The maximum number of keys kept for a message that several servers accepted.
 const KEYS_MAX: usize = 5;
 
-/// A server's state for push notifications.
+/// A server's state for notifications.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Pushes {
     /// `None` if push is turned off.
     pub(crate) settings: Option<PushSettings>,
     pub(crate) interests: Interests,
     pub(crate) notices: Notices,
+    pub(crate) reminders: Reminders,
+    alerts: Alerts,
     messages: BTreeMap<Identity, PendingMessage>,
     scheduled: BTreeSet<(Time, Task)>,
     in_flight: BTreeMap<PushId, Task>,
@@ -100,17 +112,24 @@ struct Task {
     /// Orders the tasks that are due at the same time.
     key: Key,
     message: Identity,
-    account: AccountId,
+    recipient: Recipient,
     subscription: SubscriptionId,
     failures: u32,
 }
 
 impl Pushes {
-    pub(crate) fn load(rooms: &Rooms, loaded: &LoadedState) -> Self {
-        Self { interests: Interests::load(rooms, loaded), ..Self::default() }
+    pub(crate) fn load(rooms: &Rooms, loaded: &LoadedState, now: Time) -> Self {
+        let mut pushes = Self { interests: Interests::load(rooms, loaded), ..Self::default() };
+        pushes.reminders.plan_load(rooms, now);
+        pushes
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {
+        let parts = [self.next_push(), self.reminders.next_deadline(), self.alerts.next_deadline()];
+        parts.into_iter().flatten().min()
+    }
+
+    fn next_push(&self) -> Option<Time> {
         let first = self.scheduled.first().filter(|_| self.in_flight.len() < IN_FLIGHT_MAX);
         first.map(|(at, _)| self.held_until.max(*at))
     }
@@ -146,6 +165,7 @@ impl Pushes {
             text,
             time_ms,
             urgency: Urgency::High,
+            urgent_round: None,
             is_test: true,
         });
         self.tests.insert(id, (session, request));
@@ -153,9 +173,10 @@ impl Pushes {
     }
 
     fn finish(&mut self, task: &Task) {
-        let left = self.account_tasks.remove(&task.account).unwrap_or(0).saturating_sub(1);
+        let account = task.recipient.account;
+        let left = self.account_tasks.remove(&account).unwrap_or(0).saturating_sub(1);
         if left > 0 {
-            self.account_tasks.insert(task.account, left);
+            self.account_tasks.insert(account, left);
         }
         let Some(message) = self.messages.get_mut(&task.message) else { return };
         message.tasks -= 1;
@@ -178,6 +199,8 @@ impl Pushes {
             "accounts count theirs"
         );
         self.notices.assert_invariants();
+        self.reminders.assert_invariants();
+        self.alerts.assert_invariants();
     }
 }
 
@@ -194,11 +217,7 @@ fn rank_delay(node: &Node, account: AccountId) -> Duration {
     if bug!(PushUnranked) { Duration::ZERO } else { RANK_DELAY * before as u32 }
 }
 
-fn is_too_old(now_ms: u64, key: Key) -> bool {
-    now_ms.saturating_sub(key.hlc.ms()) > AGE_MAX_MS && !bug!(PushOld)
-}
-
-/// Schedules pushes for a batch's new messages, and applies its edits and deletions to those that wait.
+/// Notifies users of a batch's new messages, and applies its edits, deletions and reactions to those that wait.
 pub(crate) fn on_persisted(
     chat: &mut Chat,
     node: &mut Node,
@@ -206,58 +225,94 @@ pub(crate) fn on_persisted(
     batch: &Batch,
     committed: &Committed,
 ) {
-    if chat.pushes.settings.is_none() || chat.pushes.interests.is_empty() {
-        return;
-    }
     for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
         let Some(message) = entry.event.identity() else { continue };
-        let timeline_entry = Line { origin: entry.log.origin, event: entry.event.clone() };
-        if *outcome == Outcome::New && (!timeline_entry.origin.is_import() || bug!(ImportPushed)) {
-            schedule(chat, node, now, message, timeline_entry);
-        } else if let Some(pending) = chat.pushes.messages.get_mut(&message)
+        let line = Line { origin: entry.log.origin, event: entry.event.clone() };
+        if *outcome == Outcome::New && (!line.origin.is_import() || bug!(ImportPushed)) {
+            on_new_message(chat, node, now, &line, committed);
+            continue;
+        }
+        if let Some(pending) = chat.pushes.messages.get_mut(&message)
             && pending.keys.len() < KEYS_MAX
         {
-            pending.keys.push(timeline_entry.key());
+            pending.keys.push(line.key());
+        }
+        if matches!(outcome, Outcome::Moved { .. }) {
+            chat.pushes.reminders.moved(&message, line);
         }
     }
+    let Pushes { messages, reminders, alerts, .. } = &mut chat.pushes;
     for (message, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
         if annotations.is_deleted {
-            chat.pushes.messages.remove(message);
-        } else if let Some(pending) = chat.pushes.messages.get_mut(message) {
+            messages.remove(message);
+        } else if let Some(pending) = messages.get_mut(message) {
             pending.entry = pending.entry.refreshed(annotations);
         }
     }
+    reminders.refresh(now.time, &committed.annotated);
+    reminders.plan_load(&chat.rooms, now.time);
+    alerts.refresh(&committed.annotated);
+    alerts::send(chat, node, now);
 }
 
-fn schedule(chat: &mut Chat, node: &mut Node, now: Now, message: Identity, entry: Line) {
-    let Chat { pushes, rooms, .. } = chat;
-    let key = entry.key();
-    if is_too_old(node.clock.client_time_ms(now), key) || pushes.messages.contains_key(&message) {
+fn on_new_message(chat: &mut Chat, node: &mut Node, now: Now, line: &Line, committed: &Committed) {
+    let (message, now_ms) = (Message::new(line), node.clock.client_time_ms(now));
+    let is_urgent = message.details.attention.is_urgent();
+    if message.is_too_old(now_ms, Medium::Push, is_urgent) {
         return;
     }
-    let (mut tasks, mut paced) = (BTreeSet::new(), Vec::new());
-    for account in pushes.interests.candidates(rooms, &entry.event) {
+    let root = message.details.reply.map(|reply| reply.root.in_room(line.event.room));
+    let followers = root.and_then(|root| committed.thread_followers.get(&root));
+    let mut followers = followers.cloned().unwrap_or_default();
+    followers.sort_unstable();
+    alerts::queue(chat, now_ms, &message, &followers, 0);
+    // A message that arrives late joins the round that other servers may have pushed already.
+    let round = reminders::round_at(now_ms, line.key());
+    if is_urgent {
+        chat.pushes.reminders.track(node, now, line.clone(), round);
+    }
+    if chat.pushes.settings.is_some() && !chat.pushes.interests.is_empty() {
+        let accounts = chat.pushes.interests.candidates(&chat.rooms, &message, &followers);
+        let recipients = accounts.into_iter().map(|it| message.recipient(it, &followers, round));
+        schedule(chat, node, now, &message, recipients);
+    }
+}
+
+/// Schedules a message's pushes to these users' subscriptions.
+fn schedule(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    decoded: &Message<'_>,
+    recipients: impl Iterator<Item = Recipient>,
+) {
+    let Chat { pushes, rooms, .. } = chat;
+    let (entry, key) = (decoded.line, decoded.line.key());
+    let Some(message) = entry.identity().filter(|_| pushes.settings.is_some()) else { return };
+    let (mut tasks, mut paced) = (Vec::new(), Vec::new());
+    for recipient in recipients {
+        let Recipient { account, round, .. } = recipient;
         let delay = rank_delay(node, account);
-        let is_flooded = pushes.account_tasks.get(&account) >= Some(&ACCOUNT_TASKS_MAX);
+        let tasks_max = ACCOUNT_TASKS_MAX * if round.is_some() { 2 } else { 1 };
+        let is_flooded = pushes.account_tasks.get(&account) >= Some(&tasks_max);
         if is_flooded || (bug!(PushOnlyFirst) && !delay.is_zero()) {
             continue;
         }
         // A server that catches up must not push what the others saw before the subscription.
-        let latest_ms = key.hlc.ms().saturating_add(node.config.timing.max_skew_ms);
+        let due_ms = reminders::start_ms(key, round.unwrap_or(0));
+        let latest_ms = due_ms.saturating_add(node.config.timing.max_skew_ms);
         for (since, subscription) in subscriptions(rooms, account) {
             if since.ms() <= latest_ms || bug!(PushBeforeSubscription) {
                 let task =
-                    Task { key, message, account, subscription: subscription.id(), failures: 0 };
-                let due = (now.time + FIRST_DELAY + delay, task);
-                if subscription.is_at_google() {
-                    paced.push(due);
-                } else {
-                    tasks.insert(due);
-                }
+                    Task { key, message, recipient, subscription: subscription.id(), failures: 0 };
+                let is_paced = subscription.is_at_google() && round.is_none();
+                let list = if is_paced { &mut paced } else { &mut tasks };
+                list.push((now.time + FIRST_DELAY + delay, task));
             }
         }
     }
-    tasks.extend(paced.into_iter().filter(|(_, task)| pacing::admit(chat, task, &entry.event)));
+    let now_ms = node.clock.client_time_ms(now);
+    tasks.extend(paced.into_iter().filter(|(_, task)| pacing::admit(chat, now_ms, task, decoded)));
     let pushes = &mut chat.pushes;
     if tasks.is_empty() {
         return;
@@ -270,15 +325,22 @@ fn schedule(chat: &mut Chat, node: &mut Node, now: Now, message: Identity, entry
         );
         return;
     }
-    pushes.messages.insert(message, PendingMessage { entry, keys: vec![key], tasks: tasks.len() });
-    tasks.iter().for_each(|(_, task)| *pushes.account_tasks.entry(task.account).or_default() += 1);
-    pushes.scheduled.extend(tasks);
+    let new = || PendingMessage { entry: entry.clone(), keys: vec![key], tasks: 0 };
+    let pending = pushes.messages.entry(message).or_insert_with(new);
+    for (at, task) in tasks {
+        if pushes.scheduled.insert((at, task)) {
+            pending.tasks += 1;
+            *pushes.account_tasks.entry(task.recipient.account).or_default() += 1;
+        }
+    }
 }
 
-/// Sends, postpones or drops the pushes that are due.
-pub(crate) fn handle_timeout(chat: &mut Chat, node: &Node, now: Now) {
+/// Starts the reminders that are due, and sends, postpones or drops the alerts and pushes that are.
+pub(crate) fn handle_timeout(chat: &mut Chat, node: &mut Node, now: Now) {
+    reminders::handle_timeout(chat, node, now);
+    alerts::send(chat, node, now);
     for _ in 0..TASKS_PER_TICK {
-        if chat.pushes.next_deadline().is_none_or(|at| at > now.time) {
+        if chat.pushes.next_push().is_none_or(|at| at > now.time) {
             return;
         }
         // It may still lack deletions, removals and read markers.
@@ -288,7 +350,7 @@ pub(crate) fn handle_timeout(chat: &mut Chat, node: &Node, now: Now) {
         }
         let Some((_, task)) = chat.pushes.scheduled.pop_first() else { return };
         let id = PushId(chat.pushes.last_id + 1);
-        let decision = rules::decide(chat, node, node.clock.client_time_ms(now), &task, id);
+        let decision = decision::decide(chat, node, node.clock.client_time_ms(now), &task, id);
         let pushes = &mut chat.pushes;
         match decision {
             Decision::Drop => pushes.finish(&task),
@@ -330,18 +392,23 @@ pub(crate) fn on_sent(
     }
     let Some(task) = chat.pushes.in_flight.remove(&id) else { return };
     let now_ms = node.clock.client_time_ms(now);
-    let Task { account, subscription, message, .. } = task;
+    let Task { recipient: Recipient { account, round, .. }, subscription, message, key, .. } = task;
     let mut announce = |notice: Notice| {
         chat.pushes.notices.record(now_ms, account, notice);
         chat.ephemeral_outbox.extend(Some(notice.to_event(account)).filter(|_| !bug!(PushUntold)));
     };
     let mut retry = None;
     match outcome {
-        PushOutcome::Accepted => {
-            for key in chat.pushes.messages.get(&message).into_iter().flat_map(|it| &it.keys) {
-                announce(Notice::Sent { subscription, room: message.room, key: *key });
+        PushOutcome::Accepted => match round {
+            Some(round) => {
+                announce(Notice::Reminded { subscription, message, time_ms: key.hlc.ms(), round });
             }
-        }
+            None => {
+                for key in chat.pushes.messages.get(&message).into_iter().flat_map(|it| &it.keys) {
+                    announce(Notice::Sent { subscription, room: message.room, key: *key });
+                }
+            }
+        },
         PushOutcome::RetryAfter(delay) => {
             let delay = delay.clamp(RECHECK_DELAY, Duration::from_millis(AGE_MAX_MS));
             announce(Notice::Paused { subscription, until_ms: now_ms + delay.as_millis() as u64 });

@@ -2,15 +2,18 @@
 //! that catches up receives messages that the others have already pushed.
 //!
 //! A notification replaces the previous one of its conversation, so a push also stands for the
-//! earlier messages of that conversation in the same log. Only the latest is remembered.
+//! earlier messages of that conversation in the same log. Only the latest is remembered. An urgent
+//! message stands alone, and its notices name its round.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::reminders::LATE_MAX_MS;
 use super::{AGE_MAX_MS, Task};
 use crate::bugs::bug;
+use crate::types::event::Identity;
 use crate::types::id::{AccountId, Origin, RoomId};
 use crate::types::push::SubscriptionId;
 use crate::types::time::Key;
@@ -28,24 +31,38 @@ pub(super) enum Notice {
     Sent { subscription: SubscriptionId, room: RoomId, key: Key },
     /// The push service asked for no requests until this Unix millisecond.
     Paused { subscription: SubscriptionId, until_ms: u64 },
+    /// The push service has accepted this round of an urgent message, which was sent at this Unix millisecond. Version
+    /// 0.2.0 can't decode this, and ignores it.
+    Reminded { subscription: SubscriptionId, message: Identity, time_ms: u64, round: u8 },
 }
 
-/// What a notice is about: a subscription, and for [`Notice::Sent`] a conversation and a log.
-type Subject = (AccountId, SubscriptionId, Option<(RoomId, Origin)>);
+/// What a notice is about.
+type Subject = (AccountId, SubscriptionId, Scope);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Scope {
+    Subscription,
+    Log(RoomId, Origin),
+    Urgent(Identity),
+}
 
 impl Notice {
     const fn subject(self, account: AccountId) -> Subject {
         match self {
             Self::Sent { subscription, room, key } => {
-                (account, subscription, Some((room, key.origin)))
+                (account, subscription, Scope::Log(room, key.origin))
             }
-            Self::Paused { subscription, .. } => (account, subscription, None),
+            Self::Paused { subscription, .. } => (account, subscription, Scope::Subscription),
+            Self::Reminded { subscription, message, .. } => {
+                (account, subscription, Scope::Urgent(message))
+            }
         }
     }
 
     const fn expires_ms(self) -> u64 {
         match self {
             Self::Sent { key, .. } => key.hlc.ms().saturating_add(AGE_MAX_MS),
+            Self::Reminded { time_ms, .. } => time_ms.saturating_add(LATE_MAX_MS),
             Self::Paused { until_ms, .. } => until_ms,
         }
     }
@@ -54,6 +71,7 @@ impl Notice {
     const fn extent(self) -> u64 {
         match self {
             Self::Sent { key, .. } => key.seq,
+            Self::Reminded { round, .. } => round as u64,
             Self::Paused { until_ms, .. } => until_ms,
         }
     }
@@ -101,15 +119,26 @@ impl Notices {
         all.map(|((account, ..), notice)| notice.to_event(*account))
     }
 
-    /// Whether any server has pushed the task's message under this key, or a later one of its log.
-    pub(super) fn was_sent(&self, task: &Task, key: Key) -> bool {
-        let subject = (task.account, task.subscription, Some((task.message.room, key.origin)));
-        self.latest.get(&subject).is_some_and(|notice| notice.extent() >= key.seq)
+    fn get(&self, task: &Task, scope: Scope) -> Option<Notice> {
+        self.latest.get(&(task.recipient.account, task.subscription, scope)).copied()
+    }
+
+    /// Whether any server has pushed the task's round or a later one. Without a round: its message under one of these
+    /// keys, or a later one of that log.
+    pub(super) fn was_sent(&self, task: &Task, keys: &[Key]) -> bool {
+        let reaches = |scope, extent| self.get(task, scope).is_some_and(|it| it.extent() >= extent);
+        match task.recipient.round {
+            Some(_) if bug!(ReminderRoundUnnamed) => reaches(Scope::Urgent(task.message), 0),
+            Some(round) => reaches(Scope::Urgent(task.message), round.into()),
+            None => {
+                keys.iter().any(|key| reaches(Scope::Log(task.message.room, key.origin), key.seq))
+            }
+        }
     }
 
     /// How much longer the task's push service wants no requests.
     pub(super) fn pause_left(&self, now_ms: u64, task: &Task) -> Option<Duration> {
-        let until_ms = self.latest.get(&(task.account, task.subscription, None))?.expires_ms();
+        let until_ms = self.get(task, Scope::Subscription)?.expires_ms();
         (until_ms > now_ms).then(|| Duration::from_millis(until_ms - now_ms))
     }
 

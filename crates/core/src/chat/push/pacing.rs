@@ -4,9 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Task, rules};
+use super::Task;
+use super::rules::{self, Medium, Message};
 use crate::chat::Chat;
-use crate::types::event::Event;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::push::{SubscriptionId, Urgency};
 use crate::types::time::Key;
@@ -26,13 +26,19 @@ const ENTRIES_MAX: usize = 100_000;
 pub(super) struct Pacing(BTreeMap<(AccountId, SubscriptionId, RoomId, bool), (Key, u32)>);
 
 /// Returns whether a message is pushed, and counts it if so.
-pub(super) fn admit(chat: &mut Chat, task: &Task, message: &Event) -> bool {
-    let Some(urgency) = rules::urgency(chat, task.account, message) else { return false };
-    let subject = (task.account, task.subscription, message.room, urgency == Urgency::High);
+pub(super) fn admit(chat: &mut Chat, now_ms: u64, task: &Task, message: &Message<'_>) -> bool {
+    let Some(reason) = message.reason(chat, now_ms, Medium::Push, task.recipient) else {
+        return false;
+    };
+    let (account, room) = (task.recipient.account, task.message.room);
+    let subject = (account, task.subscription, room, reason.urgency() == Urgency::High);
     let (last, count) = chat.pushes.pacing.0.get(&subject).copied().unwrap_or((Key::MIN, 0));
     let elapsed_ms = task.key.hlc.ms().saturating_sub(last.hlc.ms());
-    let count =
-        if elapsed_ms >= IDLE_MS || rules::is_read(chat, task, &[last]) { 0 } else { count };
+    let count = if elapsed_ms >= IDLE_MS || rules::is_read(chat, account, room, &[last]) {
+        0
+    } else {
+        count
+    };
     let gap_ms = count
         .checked_sub(BURST)
         .map_or(0, |nth| FIRST_GAP_MS.saturating_mul(2_u64.saturating_pow(nth)));

@@ -1,111 +1,193 @@
-//! Whether a push that is due is sent, judged by the state at that moment.
+//! Whether a message notifies a user, judged by the state at that moment. Pushes and alerts share this rule.
 
-use std::time::Duration;
-
-use super::{PendingMessage, RECHECK_DELAY, Task, is_too_old, rank_delay};
+use super::reminders::LATE_MAX_MS;
+use super::{AGE_MAX_MS, alerts};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
-use crate::chat::features::account::push::{notifies_all, subscriptions};
+use crate::chat::features::account::notifications::NotificationPreferences;
+use crate::chat::features::account::push::notifies_all;
 use crate::chat::features::account::settings::{Setting, Settings};
 use crate::chat::features::admin::suspend::suspension;
-use crate::node::Node;
 use crate::store::is_retained;
-use crate::types::event::{Body, Event};
-use crate::types::id::AccountId;
-use crate::types::message_style::Manner;
-use crate::types::push::{Push, PushId, Urgency};
+use crate::types::attention::RoomMention;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::message::MessageDetails;
+use crate::types::push::Urgency;
 use crate::types::time::Key;
+use crate::wire::session::Line;
 
-/// What to do with a push that is due.
-pub(super) enum Decision {
-    Send(Box<Push>),
-    /// Decide again after this long.
-    Wait(Duration),
-    Drop,
+/// How a user is notified.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Medium {
+    Push,
+    Alert,
 }
 
-pub(super) fn decide(chat: &Chat, node: &Node, now_ms: u64, task: &Task, id: PushId) -> Decision {
-    let Some(push) = wanted_push(chat, now_ms, task, id) else { return Decision::Drop };
-    let access =
-        chat.pushes.messages.get(&task.message).map(|it| it.entry.event.access_dependencies());
-    if !chat.withheld.has_all(node, &access.unwrap_or_default()) && !bug!(PushWithheld) {
-        return Decision::Wait(RECHECK_DELAY);
-    }
-    match chat.pushes.notices.pause_left(now_ms, task).filter(|_| !bug!(PushRetriesEarly)) {
-        Some(left) => Decision::Wait(left + rank_delay(node, task.account)),
-        None => Decision::Send(Box::new(push)),
+/// Why a message notifies a user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reason {
+    /// They have yet to acknowledge it.
+    Urgent,
+    /// It mentions them or their room, or is in a thread that they follow.
+    Activity,
+    /// It is a direct message, or has one of their highlight words.
+    Highlight,
+    /// Its room always notifies them.
+    Room,
+}
+
+impl Reason {
+    pub(super) fn urgency(self) -> Urgency {
+        if self == Self::Room { Urgency::Normal } else { Urgency::High }
     }
 }
 
-/// The push, unless there is no longer a reason for it.
-fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push> {
-    let PendingMessage { entry, keys, .. } = chat.pushes.messages.get(&task.message)?;
-    let (event, account) = (&*entry.event, task.account);
-    if is_too_old(now_ms, task.key)
-        || keys.iter().any(|key| chat.pushes.notices.was_sent(task, *key))
-        || (is_read(chat, task, keys) && !bug!(PushRead))
-        || (!is_retained(event, chat.rooms.cutoff_ms(event.room)) && !bug!(PushExpired))
-        || (chat.rooms.is_account_erased(event.actor) && !bug!(PushDeleted))
-        || (!has_access(chat, now_ms, task) && !bug!(PushWithoutAccess))
-    {
-        return None;
-    }
-    let urgency = urgency(chat, account, event)?;
-    let mut all = subscriptions(&chat.rooms, account).map(|(_, subscription)| subscription);
-    let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
-    let author = match event.body() {
-        Some(Body::Msg(message)) if event.actor.is_webhook() => message.nick,
-        _ => chat.nick_of(event.actor),
-    };
-    let (text, manner) = (event.text()?, event.besides().manner);
-    let text = match (manner, manner.unmarked(text).unwrap_or(text)) {
-        (Manner::Done, action) => format!("{author} {action}"),
-        (Manner::Said | Manner::Notice, text) => text.to_owned(),
-    };
-    let room = chat.rooms.name(event.room).map(str::to_owned);
-    let (message, time_ms) = (task.message, event.wall_ms);
-    Some(Push { id, subscription, message, room, author, text, time_ms, urgency, is_test: false })
+/// A user whom a message may notify.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Recipient {
+    pub(super) account: AccountId,
+    /// Whether they followed the message's thread when it arrived.
+    pub(super) follows_thread: bool,
+    /// The round, if the message is urgent for them. Those from 1 are reminders.
+    pub(super) round: Option<u8>,
 }
 
-/// Whether the user has read the message, or joined the room after it.
-pub(super) fn is_read(chat: &Chat, task: &Task, keys: &[Key]) -> bool {
-    let read = chat.marks.read_state(&chat.rooms, (task.account, task.message.room));
-    let membership = chat.rooms.membership(task.message.room, task.account);
-    let joined = membership.filter(|_| chat.rooms.is_member(task.message.room, task.account));
-    let since = read.since().max(joined.map_or(Key::MIN, |(key, _)| key));
+/// A message in its current state, decoded once for all its recipients.
+pub(super) struct Message<'a> {
+    pub(super) line: &'a Line,
+    pub(super) details: MessageDetails,
+    pub(super) mentions: Vec<AccountId>,
+}
+
+impl<'a> Message<'a> {
+    pub(super) fn new(line: &'a Line) -> Self {
+        Self { line, details: line.event.details(), mentions: line.event.besides().mentions }
+    }
+
+    /// A user as its recipient in this round. `followers` is sorted.
+    pub(super) fn recipient(
+        &self,
+        account: AccountId,
+        followers: &[AccountId],
+        round: u8,
+    ) -> Recipient {
+        let round = self.details.attention.is_urgent_for(account).then_some(round);
+        Recipient { account, follows_thread: followers.binary_search(&account).is_ok(), round }
+    }
+
+    /// The users who must acknowledge it.
+    pub(super) fn urgent_for(&self) -> impl Iterator<Item = AccountId> {
+        self.details.attention.urgent_for.iter().map(|(account, _)| *account)
+    }
+
+    pub(super) fn is_too_old(&self, now_ms: u64, medium: Medium, is_urgent: bool) -> bool {
+        let max_ms = match medium {
+            _ if is_urgent => LATE_MAX_MS,
+            Medium::Push => AGE_MAX_MS,
+            Medium::Alert => alerts::AGE_MAX_MS,
+        };
+        now_ms.saturating_sub(self.line.event.hlc.ms()) > max_ms && !bug!(PushOld)
+    }
+
+    /// Why it notifies a user now, if it does. `keys` are all those under which it may have been read.
+    pub(super) fn notifies(
+        &self,
+        chat: &Chat,
+        now_ms: u64,
+        medium: Medium,
+        recipient: Recipient,
+        keys: &[Key],
+    ) -> Option<Reason> {
+        let (event, Recipient { account, round, .. }) = (&*self.line.event, recipient);
+        let is_reminder = round.is_some_and(|round| round > 0);
+        if self.is_too_old(now_ms, medium, round.is_some())
+            || (!is_reminder && self.is_seen(chat, account, keys) && !bug!(PushRead))
+            || (!is_retained(event, chat.rooms.cutoff_ms(event.room)) && !bug!(PushExpired))
+            || (chat.rooms.is_account_erased(event.actor) && !bug!(PushDeleted))
+            || (!has_access(chat, now_ms, medium, account, event.room) && !bug!(PushWithoutAccess))
+        {
+            return None;
+        }
+        let reason = self.reason(chat, now_ms, medium, recipient);
+        reason.filter(|reason| !is_reminder || *reason == Reason::Urgent)
+    }
+
+    /// What the user's settings make of it. A mention of their name notifies even in a muted room.
+    pub(super) fn reason(
+        &self,
+        chat: &Chat,
+        now_ms: u64,
+        medium: Medium,
+        recipient: Recipient,
+    ) -> Option<Reason> {
+        let (event, account) = (&*self.line.event, recipient.account);
+        let Settings { settings } = Settings::of(&chat.rooms, account);
+        let is_own = event.actor == account && !bug!(PushOwn);
+        let is_blocked = settings.contains(&Setting::Ignored(event.actor)) && !bug!(PushBlocked);
+        if is_own || is_blocked {
+            return None;
+        }
+        let preferences = NotificationPreferences::of(&chat.rooms, account);
+        let is_quiet = preferences.is_quiet(now_ms) && !bug!(PushQuiet);
+        let is_muted = settings.contains(&Setting::Muted(event.room)) && !bug!(PushMuted);
+        let attention = &self.details.attention;
+        let mentions_room = match attention.room_mention {
+            Some(RoomMention::Channel) => true,
+            Some(RoomMention::Here) => medium == Medium::Alert,
+            None => false,
+        };
+        if recipient.round.is_some() && !(preferences.silences_urgent && (is_quiet || is_muted)) {
+            let is_open = self.details.awaits_acknowledgement(account) || bug!(ReminderAfterAck);
+            is_open.then_some(Reason::Urgent)
+        } else if is_quiet {
+            None
+        } else if self.mentions.contains(&account) {
+            Some(Reason::Activity)
+        } else if is_muted {
+            None
+        } else if recipient.follows_thread
+            || (mentions_room && chat.rooms.is_member(event.room, account))
+        {
+            Some(Reason::Activity)
+        } else if chat.rooms.has_direct(event.room)
+            || chat.pushes.interests.is_highlighted(event, &settings)
+        {
+            Some(Reason::Highlight)
+        } else {
+            let wants_all = notifies_all(&chat.rooms, account, event.room) || bug!(PushUnwanted);
+            (wants_all && !attention.is_thread_only).then_some(Reason::Room)
+        }
+    }
+
+    /// Whether the user has seen it, or joined the room after it. Reading a room does not show the replies that stay
+    /// in their threads.
+    fn is_seen(&self, chat: &Chat, account: AccountId, keys: &[Key]) -> bool {
+        let room = self.line.event.room;
+        let is_in_room = !self.details.attention.is_thread_only || bug!(ThreadReadWithRoom);
+        let membership = chat.rooms.membership(room, account);
+        let joined = membership.filter(|_| chat.rooms.is_member(room, account));
+        joined.is_some_and(|(joined, _)| keys.iter().any(|key| *key <= joined))
+            || (is_in_room && is_read(chat, account, room, keys))
+            || chat.activity.has_seen(account, self.line)
+    }
+}
+
+/// Whether the user's read marker covers any of these keys.
+pub(super) fn is_read(chat: &Chat, account: AccountId, room: RoomId, keys: &[Key]) -> bool {
+    let read = chat.marks.read_state(&chat.rooms, (account, room));
     let seen = read.to_vector();
-    keys.iter().any(|key| *key <= since || seen.covers(key.event()))
+    keys.iter().any(|key| *key <= read.since() || seen.covers(key.event()))
 }
 
-fn has_access(chat: &Chat, now_ms: u64, task: &Task) -> bool {
-    let (account, room) = (task.account, task.message.room);
+/// A user who only has a room open gets its alerts, but no pushes.
+fn has_access(chat: &Chat, now_ms: u64, medium: Medium, account: AccountId, room: RoomId) -> bool {
     let is_in_room = || {
+        let is_watching = medium == Medium::Alert && chat.presence.is_in(room, account);
         chat.rooms.name(room).is_some()
-            && chat.rooms.is_member(room, account)
+            && (chat.rooms.is_member(room, account) || is_watching)
             && chat.check_access(now_ms, account, room, Permission::Watch).is_ok()
     };
     suspension(&chat.rooms, now_ms, account).is_none()
         && (chat.rooms.direct_with(room, account).is_some() || is_in_room())
-}
-
-/// How a message notifies a user, if it does. As in the open app, a mention does so even in a muted room.
-pub(super) fn urgency(chat: &Chat, account: AccountId, message: &Event) -> Option<Urgency> {
-    let Settings { settings } = Settings::of(&chat.rooms, account);
-    let is_own = message.actor == account && !bug!(PushOwn);
-    let is_blocked = settings.contains(&Setting::Ignored(message.actor)) && !bug!(PushBlocked);
-    if is_own || is_blocked {
-        None
-    } else if message.besides().mentions.contains(&account) {
-        Some(Urgency::High)
-    } else if settings.contains(&Setting::Muted(message.room)) && !bug!(PushMuted) {
-        None
-    } else if chat.rooms.has_direct(message.room)
-        || chat.pushes.interests.is_highlighted(message, &settings)
-    {
-        Some(Urgency::High)
-    } else {
-        let wants_all = notifies_all(&chat.rooms, account, message.room) || bug!(PushUnwanted);
-        wants_all.then_some(Urgency::Normal)
-    }
 }

@@ -165,6 +165,7 @@ impl Broadcast {
             | Rows::Counted(_)
             | Rows::Expiring(_)
             | Rows::Searched(_)
+            | Rows::Activity(_)
             | Rows::Busy
             | Rows::Scrubbed(_) => Vec::new(),
             Rows::Failed(error) => {

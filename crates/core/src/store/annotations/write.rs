@@ -36,12 +36,12 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// Queues an event to be erased once the event `by` is replicated.
-    fn supersede(&mut self, lost: Key, by: Key) {
+    pub(in crate::store) fn supersede(&mut self, lost: Key, by: Key) {
         self.superseded.insert(lost, Some(Successor::Event(by.event())));
     }
 
     /// The event that made a message expire.
-    fn expiry(&mut self, message: &Identity) -> Result<Option<Key>, V::Error> {
+    pub(in crate::store) fn expiry(&mut self, message: &Identity) -> Result<Option<Key>, V::Error> {
         Ok(match self.register(RegisterKey::Floor(message.room))? {
             Some(Register::Floor { ms, key }) if is_before_cutoff(message.mid, *ms) => Some(*key),
             _ => None,
@@ -102,6 +102,7 @@ impl<V: View> Plan<'_, V> {
     /// Removes a message from its timeline, and queues all its events.
     fn remove_message(&mut self, message: Identity, by: Key) -> Result<(), V::Error> {
         let (keys, first) = self.take_keys(message)?;
+        self.forget_activity_about(message);
         if let (Some(key), Some(event)) = (keys.first(), first) {
             self.leave_timeline(*key, &event)?;
         }

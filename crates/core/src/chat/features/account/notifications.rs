@@ -2,16 +2,23 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
 use crate::chat::register_kinds::NOTIFICATIONS;
+use crate::chat::rooms::Rooms;
 use crate::types::event::Merge;
-use crate::types::id::RoomId;
-use crate::wire::session::Line;
+use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::{Line, Why};
 
 /// The minutes in a day.
 pub const DAY_MINUTES: u16 = 24 * 60;
 /// The maximum number of offsets in a [`TimeZone`].
 pub const OFFSETS_MAX: usize = 16;
+/// How far a time zone can be from UTC, in minutes.
+const OFFSET_MINUTES_MAX: u16 = 18 * 60;
+/// The maximum length of a time zone's name, in bytes.
+const ZONE_NAME_BYTES_MAX: usize = 64;
 
 /// An account's preferences, which its devices share. Sent to its followers initially, if it has any, and on each change.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
@@ -59,6 +66,34 @@ impl TimeZone {
 }
 
 impl NotificationPreferences {
+    /// An account's preferences, if it ever set any.
+    pub(crate) fn stored(rooms: &Rooms, account: AccountId) -> Option<Self> {
+        let (value, _) = rooms.feature(NOTIFICATIONS, RoomId::own(account), 0)?;
+        postcard::from_bytes(value).ok()
+    }
+
+    /// The preferences that apply to an account.
+    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Self {
+        Self::stored(rooms, account).unwrap_or_default()
+    }
+
+    fn check(&self) -> Result<(), Refusal> {
+        let TimeZone { name, offsets } = &self.time_zone;
+        let is_invalid = |(start, end): (u16, u16)| start == end || start.max(end) >= DAY_MINUTES;
+        let reason = if self.quiet_hours.is_some_and(is_invalid) {
+            "quiet hours need two different times from 00:00 to 23:59".into()
+        } else if !name.bytes().all(|byte| byte.is_ascii_graphic()) {
+            "a time zone needs a name like Europe/Paris".into()
+        } else if offsets.len() > OFFSETS_MAX || !offsets.is_sorted_by_key(|(from_ms, _)| from_ms) {
+            format!("a time zone can have up to {OFFSETS_MAX} offsets, oldest first")
+        } else if offsets.iter().any(|(_, minutes)| minutes.unsigned_abs() > OFFSET_MINUTES_MAX) {
+            format!("a time zone can be at most {} hours from UTC", OFFSET_MINUTES_MAX / 60)
+        } else {
+            return Ok(());
+        };
+        Err((Why::Invalid, reason))
+    }
+
     /// Whether do not disturb or quiet hours apply at this Unix millisecond.
     pub fn is_quiet(&self, unix_ms: u64) -> bool {
         let minute = self.time_zone.minute_of_day(unix_ms);
@@ -99,9 +134,25 @@ impl FeatureHandler for SetNotificationPreferences {
         cost::WRITE
     }
 
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let text = &self.preferences.time_zone.name;
+        vec![TextField { what: "time zone", text, max: ZONE_NAME_BYTES_MAX }]
+    }
+
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = RoomId::own(context.account());
-        context.change(NOTIFICATIONS, room, 0, Merge::Last, &self.preferences)?;
+        self.preferences.check()?;
+        let account = context.account();
+        let current = NotificationPreferences::of(context.rooms(), account);
+        if current != self.preferences || !context.is_caught_up() {
+            // An account has one such register, so it needs no limit.
+            context.change(
+                NOTIFICATIONS,
+                RoomId::own(account),
+                0,
+                Merge::Last,
+                &self.preferences,
+            )?;
+        }
         context.done();
         Ok(())
     }

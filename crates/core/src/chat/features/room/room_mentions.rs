@@ -2,7 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::chat::access::Permission;
 use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::register_kinds::ROOM_MENTIONS;
+use crate::chat::rooms::Rooms;
+use crate::types::event::Merge;
 use crate::types::id::RoomId;
 
 /// A room's rule. It is sent to the room's subscribers once it has been set.
@@ -19,6 +23,12 @@ impl RoomMentionRule {
     /// Creates the rule.
     pub const fn new(room: RoomId, is_restricted: bool) -> Self {
         Self { room, is_restricted }
+    }
+
+    /// A room's rule, if it was ever set.
+    pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Option<Self> {
+        let (value, _) = rooms.feature(ROOM_MENTIONS, room, 0)?;
+        Some(Self::new(room, postcard::from_bytes(value).ok()?))
     }
 }
 
@@ -49,6 +59,12 @@ impl FeatureHandler for SetRoomMentions {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let RoomMentionRule { room, is_restricted } = self.rule;
+        context.authorize(room, Permission::SetRoom)?;
+        let current = RoomMentionRule::of(context.rooms(), room).is_some_and(|it| it.is_restricted);
+        if current != is_restricted || !context.is_caught_up() {
+            context.change(ROOM_MENTIONS, room, 0, Merge::Last, &is_restricted)?;
+        }
         context.done();
         Ok(())
     }

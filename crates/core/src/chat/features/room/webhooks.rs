@@ -33,7 +33,7 @@ use crate::types::strings::name::fold;
 use crate::wire::session::{Item, Why, check_nick};
 
 pub use crate::chat::rooms::authors::NAME_SUFFIX;
-pub use post::{PostWebhook, RetryIds};
+pub use post::{PostUrgentWebhook, PostWebhook, RetryIds};
 pub(crate) use stored::StoredWebhook;
 
 /// What precedes the secret in the path of a webhook's URL.

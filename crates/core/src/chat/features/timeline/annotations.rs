@@ -12,6 +12,7 @@ use crate::chat::features::{
 };
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::types::annotation::{AnnotationKind, EMOJI_BYTES_MAX, check_emoji};
+use crate::types::attention::ACKNOWLEDGEMENT;
 use crate::types::event::{Identity, TEXT_BYTES_MAX};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, MessageUpdate, Reaction};
@@ -195,8 +196,25 @@ impl FeatureHandler for React {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_emoji(&self.emoji).map_err(|error| (Why::Invalid, error))?;
-        context.authorize_conversation(self.message.room, Permission::React)?;
+        let (room, account) = (self.message.room, context.account());
+        let is_check_mark = bare(&self.emoji) == ACKNOWLEDGEMENT;
+        let permitted = context.authorize_conversation(room, Permission::React);
+        // Whoever can read an urgent message that is for them can acknowledge it.
+        if permitted.is_err()
+            && !(is_check_mark && self.add && context.authorize(room, Permission::Read).is_ok())
+        {
+            return permitted;
+        }
         let Some(details) = find(context, self.message)? else { return Ok(()) };
+        if is_check_mark && details.attention.is_urgent_for(account) {
+            if permitted.is_err() && !details.awaits_acknowledgement(account) {
+                context.done();
+                return Ok(());
+            }
+            let (emoji, added) = (ACKNOWLEDGEMENT.into(), self.add);
+            return context.annotate(self.message, AnnotationKind::Reaction { emoji, added });
+        }
+        permitted?;
         let reactions = details.annotations.unwrap_or_default().reactions;
         let same = reactions.iter().find(|reaction| reaction.emoji == self.emoji);
 
@@ -209,7 +227,7 @@ impl FeatureHandler for React {
             );
             return Err((Why::Full, reason));
         }
-        let own = reactions.iter().filter(|reaction| reaction.includes(context.account())).count();
+        let own = reactions.iter().filter(|reaction| reaction.includes(account)).count();
         if self.add && same.is_none() && own >= EMOJI_PER_USER_MAX {
             return Err((
                 Why::Full,

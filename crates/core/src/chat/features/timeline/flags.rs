@@ -117,6 +117,9 @@ impl FeatureHandler for MarkPosition {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        requests::mark_position(context, &self.shown)
+        super::mark_read::check_count(&self.shown)?;
+        context.mark(&self.shown)?;
+        context.done();
+        Ok(())
     }
 }

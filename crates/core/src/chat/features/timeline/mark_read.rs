@@ -1,8 +1,9 @@
-//! Marks messages as displayed: direct messages stop being pending, and a room's read marker
-//! advances.
+//! Marks messages as displayed: direct messages stop being pending, a room's read marker advances, and the items in
+//! Activity that the server has up to there are cleared.
 
 use serde::{Deserialize, Serialize};
 
+use crate::chat::activity::watchers;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::types::id::{RequestId, RoomId};
 use crate::types::time::Key;
@@ -24,14 +25,21 @@ impl FeatureHandler for Mark {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if self.shown.len() > MARKS_MAX {
-            return Err((
-                Why::Invalid,
-                format!("a request can contain at most {MARKS_MAX} read markers"),
-            ));
-        }
-        context.mark(&self.shown)?;
+        check_count(&self.shown)?;
+        let seen = context.mark(&self.shown)?;
+        watchers::clear_upto(context, &seen);
         context.done();
         Ok(())
     }
+}
+
+/// Checks the number of markers in a request.
+pub(super) fn check_count(shown: &[(RoomId, Key)]) -> Result<(), Refusal> {
+    if shown.len() > MARKS_MAX {
+        return Err((
+            Why::Invalid,
+            format!("a request can contain at most {MARKS_MAX} read markers"),
+        ));
+    }
+    Ok(())
 }

@@ -1,17 +1,20 @@
 //! Sending a message that is urgent or stays in its thread, and asking which sites lack a message.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::files::SendFile;
 use super::replies::message_texts;
+use crate::chat::access::Permission;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::types::file::Attachment;
-use crate::types::id::RoomId;
+use crate::types::id::{RoomId, Slot};
 use crate::types::message::{Extras, Reply};
 use crate::types::time::Key;
-use crate::wire::session::{Asked, Level, Request, Send, Target};
+use crate::wire::session::{Asked, Item, Level, Request, Send, Target};
 
 /// Sends a message with any extras. It is ordered, retried and acknowledged like [`Send`], and the request's ID for the
 /// change is the message's ID.
@@ -118,6 +121,17 @@ impl FeatureHandler for GetMissingSites {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize_conversation(self.room, Permission::Read)?;
+        let (node, event) = (&*context.node, self.key.event());
+        let mut has_it: BTreeMap<Option<&Slot>, bool> = BTreeMap::new();
+        for server in &node.members().all {
+            *has_it.entry(node.members().site(&server.name)).or_default() |=
+                node.broadcast.on_disk_of(&server.name, event.log) >= event.seq;
+        }
+        let missing = has_it.into_iter().filter(|(_, has_it)| !has_it);
+        let names = missing.map(|(site, _)| site.map_or("the main site", Slot::as_str).to_owned());
+        let sites = MissingSites::new(self.key, names.collect());
+        context.answer(Item::Fact(sites.to_fact()));
         context.done();
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! Sessions that attach with an API token, as the HTTP API does for each request.
 //!
-//! Such a session can only read and post. It never gets a session token, which would unlock the whole
-//! account. It is unattended, and doesn't make its user appear online.
+//! Such a session can only read, post and update its user's Activity. It never gets a session token,
+//! which would unlock the whole account. It is unattended, and doesn't make its user appear online.
 //!
 //! One that takes direct messages is an event stream: it also receives every room of which the account
 //! is a member, including those that it joins later.
@@ -13,11 +13,14 @@ use crate::chat::access::Permission;
 use crate::chat::features::account::api_tokens::{self, API_TOKEN_PREFIX};
 use crate::chat::features::account::delete::deletion;
 use crate::chat::features::room::naming::FindRoom;
+use crate::chat::features::timeline::activity::ListActivity;
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFile};
+use crate::chat::features::timeline::flags::{MarkAllRead, SetFlags};
 use crate::chat::features::timeline::read_messages::ReadMessages;
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::search::Search;
+use crate::chat::features::timeline::urgent::SendMessage;
 use crate::chat::features::{Close, Feature as _, LegacyRequest as _, Open, cost};
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
 use crate::chat::sessions::{OpenRoom, Session, Sessions};
@@ -27,13 +30,17 @@ use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::{Attach, Direct, Request, Why};
 
 /// The features that an API token can use.
-const FEATURES: [u16; 12] = [
+const FEATURES: [u16; 16] = [
     Open::NUMBER,
     Close::NUMBER,
     FindRoom::NUMBER,
     ReadMessages::NUMBER,
     Search::NUMBER,
+    ListActivity::NUMBER,
+    SetFlags::NUMBER,
+    MarkAllRead::NUMBER,
     SendReply::NUMBER,
+    SendMessage::NUMBER,
     EditMessage::NUMBER,
     DeleteMessage::NUMBER,
     React::NUMBER,

@@ -113,6 +113,7 @@ impl Chat {
             | Rows::Counted(_)
             | Rows::Expiring(_)
             | Rows::Searched(_)
+            | Rows::Activity(_)
             | Rows::Busy
             | Rows::Scrubbed(_) => {}
         }

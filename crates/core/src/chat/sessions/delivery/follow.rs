@@ -386,6 +386,7 @@ impl Chat {
     /// Marks a room as changed for one account.
     pub(crate) fn changed_for(&mut self, now: Now, account: AccountId, room: RoomId) {
         self.extend_streams(now, account, room);
+        self.activity.may_shrink(account, room);
         if !self.sessions.followers_of(account).is_empty() {
             let followers = &mut self.sessions.followers;
             followers.changed_for.insert((account, room));

@@ -49,12 +49,13 @@ impl Sessions {
     /// `position` on. The client ignored those for messages that it did not have yet. Returns `false`
     /// if they are no longer cached.
     pub(crate) fn refresh_rows(&self, position: u64, rows: &mut Rows) -> bool {
-        let (Rows::Page(entries, _)
-        | Rows::Since(entries)
-        | Rows::Waiting(entries, _)
-        | Rows::Searched(Found { lines: entries, .. })) = rows
-        else {
-            return true;
+        let entries = match rows {
+            Rows::Page(entries, _)
+            | Rows::Since(entries)
+            | Rows::Waiting(entries, _)
+            | Rows::Searched(Found { lines: entries, .. }) => entries,
+            Rows::Activity(found) => &mut found.lines,
+            _ => return true,
         };
         let Some(updated) = self.recent.entries.updated_since(position) else {
             return entries.is_empty();

@@ -13,6 +13,7 @@ use crate::chat::Chat;
 use crate::chat::access::{self, Permission};
 use crate::chat::features::account::api_tokens::CreateApiToken;
 use crate::chat::features::account::delete::DeleteAccount;
+use crate::chat::features::account::notifications::SetNotificationPreferences;
 use crate::chat::features::account::push::{SetNotifyAll, SubscribePush};
 use crate::chat::features::account::settings::ChangeSetting;
 use crate::chat::features::admin::owner::ClaimOwnership;
@@ -51,6 +52,7 @@ pub(crate) fn needs_account(request: &Request) -> bool {
         CreateWebhook::NUMBER,
         DeleteAccount::NUMBER,
         Invite::NUMBER,
+        SetNotificationPreferences::NUMBER,
         SetNotifyAll::NUMBER,
         SubscribePush::NUMBER,
     ];

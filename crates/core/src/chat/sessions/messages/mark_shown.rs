@@ -14,10 +14,10 @@ use crate::types::time::Key;
 use crate::types::vector::Vector;
 
 impl RequestContext<'_> {
-    /// Marks these entries as displayed by the requester's client.
-    pub(crate) fn mark(&mut self, shown: &[(RoomId, Key)]) -> Result<(), Refusal> {
+    /// Marks these entries as displayed by the requester's client. Returns those that a person has seen.
+    pub(crate) fn mark(&mut self, shown: &[(RoomId, Key)]) -> Result<Vec<(RoomId, Key)>, Refusal> {
         if self.rooms().is_visitor(self.account()) {
-            return Ok(()); // a stored marker would outlast them
+            return Ok(Vec::new()); // a stored marker would outlast them
         }
         let shown = self.chat.sessions.untranslate(self.id, shown);
         let account = self.account();
@@ -43,11 +43,12 @@ impl RequestContext<'_> {
                 self.write(RegisterKey::Mark(under, account), under, &body)?;
             }
         }
-        if !unattended {
-            self.chat.mark_rooms(self.node, self.now, account, &shown);
-            self.advance_read_times(&shown);
+        if unattended {
+            return Ok(Vec::new());
         }
-        Ok(())
+        self.chat.mark_rooms(self.node, self.now, account, &shown);
+        self.advance_read_times(&shown);
+        Ok(shown.to_vec())
     }
 }
 

@@ -1,9 +1,10 @@
 //! Finds the users that a text mentions: `@bob` anywhere, `bob:` or `bob,` at the start, or `bob`
-//! as a whole word outside code and links.
+//! as a whole word outside code and links. A user can ask for only the first to count.
 //!
 //! The server that accepts the message decides this once, and stores account IDs with it, because
 //! names can change hands later.
 
+use crate::chat::features::account::notifications::NotificationPreferences;
 use crate::chat::rooms::Rooms;
 use crate::types::event::MENTIONS_MAX;
 use crate::types::id::AccountId;
@@ -27,7 +28,10 @@ pub(crate) fn mentions(
     is_eligible: impl Fn(&AccountId) -> bool,
 ) -> Vec<AccountId> {
     let who = |name: &str| rooms.account(name).filter(&is_eligible);
-    let mut found = explicit_mentions(text, who);
+    let without_at = |name: &str| {
+        who(name).filter(|account| !NotificationPreferences::of(rooms, *account).requires_at)
+    };
+    let mut found = explicit_mentions(text, who, without_at);
     // `/me` does not mention a user called "me".
     let (_, text) = Manner::of(text);
     let names = candidates(text, |name| who(name).is_some(), |start| rooms.has_nick_prefix(start));
@@ -37,7 +41,7 @@ pub(crate) fn mentions(
     // The code that highlights names in clients decides which of them count, so that the two agree.
     for span in spans(text, &MentionMatcher::new("", [], names)) {
         if let Span::Name(name) = span
-            && let Some(account) = who(name.trim_start_matches('@'))
+            && let Some(account) = name.strip_prefix('@').map_or_else(|| without_at(&name), who)
             && found.len() < MENTIONS_MAX
             && !found.contains(&account)
         {
@@ -85,35 +89,30 @@ fn candidates(
     found
 }
 
-/// The accounts that a text mentions explicitly, in its order; `who` looks up a name.
-fn explicit_mentions(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> {
-    let mut found = Vec::new();
-    let mut left = EXPLICIT_LOOKUPS_MAX;
+/// The accounts that a text mentions explicitly, in its order. `who` looks up a name that follows an `@`, and
+/// `without_at` a leading one.
+fn explicit_mentions(
+    text: &str,
+    who: impl Fn(&str) -> Option<AccountId>,
+    without_at: impl Fn(&str) -> Option<AccountId>,
+) -> Vec<AccountId> {
     // Names can contain punctuation, so the longest existing name wins.
-    let mut look_up = |names: Vec<&str>| {
-        for name in names {
-            if left == 0 {
-                return false;
-            }
-            left -= 1;
-            if let Some(account) = who(name) {
-                if !found.contains(&account) {
-                    found.push(account);
-                }
-                break;
-            }
-        }
-        found.len() < MENTIONS_MAX
-    };
-    if !look_up(addressed(text)) {
-        return found;
-    }
-    let mut before = None;
-    for (at, c) in text.char_indices() {
-        // `me@bob.org` is not a mention.
-        let is_mention = c == '@' && !before.is_some_and(char::is_alphanumeric);
-        before = Some(c);
-        if is_mention && !look_up(names_after_at(&text[at + 1..])) {
+    let leading = addressed(text).into_iter().find_map(without_at);
+    let others = at_mentions(text, who).into_iter().filter(|account| Some(*account) != leading);
+    leading.into_iter().chain(others).take(MENTIONS_MAX).collect()
+}
+
+/// The accounts that a text mentions with `@`, in its order. It stops at one more than [`MENTIONS_MAX`].
+pub(super) fn at_mentions(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> {
+    let (mut found, mut left) = (Vec::new(), EXPLICIT_LOOKUPS_MAX);
+    // `me@bob.org` is not a mention.
+    let signs =
+        text.match_indices('@').filter(|(at, _)| !text[..*at].ends_with(char::is_alphanumeric));
+    for (at, _) in signs {
+        let mut names =
+            names_after_at(&text[at + 1..]).into_iter().take(left).inspect(|_| left -= 1);
+        found.extend(names.find_map(&who).filter(|account| !found.contains(account)));
+        if left == 0 || found.len() > MENTIONS_MAX {
             break;
         }
     }
@@ -163,7 +162,7 @@ mod tests {
             let index = users.iter().position(|known| *known == name)?;
             Some(AccountId::new(index as u128))
         };
-        explicit_mentions(text, who).into_iter().map(AccountId::bits).collect()
+        explicit_mentions(text, who, who).into_iter().map(AccountId::bits).collect()
     }
 
     #[test]
@@ -201,15 +200,15 @@ mod tests {
     fn mentions_and_lookups_are_bounded() {
         let names = |n: usize| (0..n).map(|n| format!("@p{n} ")).collect::<String>();
         let everybody = |name: &str| name.strip_prefix('p')?.parse().ok().map(AccountId::new);
-        assert_eq!(explicit_mentions(&names(3), everybody).len(), 3);
-        assert_eq!(explicit_mentions(&names(99), everybody).len(), MENTIONS_MAX);
+        assert_eq!(explicit_mentions(&names(3), everybody, everybody).len(), 3);
+        assert_eq!(explicit_mentions(&names(99), everybody, everybody).len(), MENTIONS_MAX);
         let looked_up = std::cell::Cell::new(0);
         let nobody = |_: &str| {
             looked_up.set(looked_up.get() + 1);
             None
         };
         assert_eq!(
-            (explicit_mentions(&names(999), nobody).len(), looked_up.get()),
+            (explicit_mentions(&names(999), nobody, nobody).len(), looked_up.get()),
             (0, EXPLICIT_LOOKUPS_MAX)
         );
     }
@@ -221,7 +220,7 @@ mod tests {
             longest.set(longest.get().max(name.chars().count()));
             None
         };
-        explicit_mentions(&format!("@{}", "é".repeat(99)), nobody);
+        explicit_mentions(&format!("@{}", "é".repeat(99)), nobody, nobody);
         assert_eq!(longest.get(), NICK_CHARS_MAX + "~k3v9xq".len());
     }
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod acks;
 mod annotate;
+mod attention;
 pub(crate) mod mark_shown;
 pub(crate) mod mentions;
 pub(crate) mod recent;

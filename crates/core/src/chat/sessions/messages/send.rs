@@ -10,7 +10,7 @@ use std::hash::{DefaultHasher, Hasher as _};
 use std::time::Duration;
 
 use super::acks::AckWaiter;
-use super::mentions::mentions;
+use super::attention::Draft;
 use super::recent::{KnownMessage, MidLookup};
 use crate::bugs::bug;
 use crate::chat::features::Refusal;
@@ -21,14 +21,14 @@ use crate::chat::sessions::delivery::message_updates::update_item;
 use crate::chat::sessions::request::change_acks;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::inbox::RequestState;
-use crate::chat::sessions::request::rate_limit::NEW_CONVERSATION;
+use crate::chat::sessions::request::rate_limit::{NEW_CONVERSATION, ROOM_MENTION};
 use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
 use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::store::is_before_cutoff;
 use crate::types::event::{Besides, Body, Direct, Identity, Msg};
-use crate::types::id::{AccountId, EventId, Log, Mid, RequestId, RoomId, SessionId};
-use crate::types::message::{Extras, MessageDetails};
+use crate::types::id::{EventId, Log, Mid, RequestId, RoomId, SessionId};
+use crate::types::message::Extras;
 use crate::types::message_style::Manner;
 use crate::types::time::{Key, Now, Time};
 use crate::wire::session::{
@@ -281,6 +281,18 @@ impl Chat {
             )
             .map_err(refused)?;
         }
+        let draft = Draft { room, author: self.sessions.account(id), body, extras };
+        let (mentions, attention) = draft.resolve(self, node, now).map_err(refused)?;
+        if extras.is_urgent {
+            // `Busy` would hold back the sender's later messages.
+            self.sessions.rates.check_urgent(now.time, draft.author).map_err(|ms| {
+                let reason = format!(
+                    "you have sent too many urgent messages; wait {} s, or send it as an ordinary one",
+                    ms.div_ceil(1000)
+                );
+                refusal(request, Why::Full, reason)
+            })?;
+        }
         let begins = matches!(body, Body::Direct(_)) && !self.rooms.has_direct(room);
         if begins {
             self.check_conversation_limit(node, id, request, room)?;
@@ -301,17 +313,21 @@ impl Chat {
         if let Some(name) = send.to.room_name() {
             self.create_room(node, now, id, room, name, None).map_err(refused)?;
         }
-        let details = MessageDetails::with_extras(self.salts.next(), extras.clone());
-        let mentions = self.mentioned(room, account, body, &details);
+        if attention.room_mention.is_some() {
+            self.sessions.charge_extra(now, id, ROOM_MENTION);
+        }
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let access = self.withheld.newest_changes(&self.rooms, node, in_room);
         let manner = if extras.is_literal { Manner::Said } else { manner_of(body) };
         let besides = Besides { mentions, access, manner };
-        let bytes = details.encode_after(body, &besides);
+        let bytes = draft.encode(self, node, now, &besides, attention).map_err(refused)?;
         let key = node
             .append_kind(now, seen, (room, account, send.mid), (body.kind(), bytes))
             .map_err(|reason| refusal(request, Why::Invalid, reason))?;
         self.withheld.record_own(node, key.seq, besides.access);
+        if extras.is_urgent {
+            self.sessions.rates.count_urgent(now.time, account);
+        }
         if let Some(file) = &extras.file {
             node.broadcast.files.reserve(key.seq, account, file.stored_bytes());
         }
@@ -326,20 +342,6 @@ impl Chat {
         }
         self.wait_for(node, now, id, send, room, key);
         Ok(())
-    }
-
-    /// The participants that a room message mentions, excluding its sender. A direct message always
-    /// notifies its recipient, and lists nobody.
-    fn mentioned(
-        &self,
-        room: RoomId,
-        writer: AccountId,
-        body: &Body,
-        details: &MessageDetails,
-    ) -> Vec<AccountId> {
-        let Body::Msg(Msg { text, .. }) = body else { return Vec::new() };
-        let is_mentionable = |who: &AccountId| *who != writer && self.is_participant(room, *who);
-        mentions(details.caption(text), &self.rooms, is_mentionable)
     }
 
     /// Checks that this session can start a direct conversation. The total counts only persisted

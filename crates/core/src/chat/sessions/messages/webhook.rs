@@ -2,11 +2,12 @@
 //! don't apply, because a moderator created the webhook.
 
 use super::acks::AckWaiter;
-use super::mentions::mentions;
+use super::attention::Draft;
 use super::recent::MidLookup;
 use super::send::{content_hash, manner_of};
 use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::features::Refusal;
 use crate::chat::features::room::webhooks::{RetryIds, StoredWebhook};
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::rate_limit::TokenBucket;
@@ -14,7 +15,7 @@ use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
 use crate::store::{Query, is_before_cutoff};
 use crate::types::event::{Besides, Body, Identity, Msg};
 use crate::types::id::Mid;
-use crate::types::message::{Extras, MessageDetails};
+use crate::types::message::Extras;
 use crate::types::time::{Hlc, Key};
 use crate::wire::session::{Level, Why};
 
@@ -30,13 +31,14 @@ impl RequestContext<'_> {
         webhook: &StoredWebhook,
         text: &str,
         retry: Option<RetryIds>,
+        is_urgent: bool,
     ) {
         if !bug!(WebhookRetryPosted) && retry.is_some_and(|ids| self.handle_duplicate(webhook, ids))
         {
             return;
         }
-        if let Err(rejection) = self.append_as_webhook(webhook, text, retry.map(|ids| ids.current))
-        {
+        let mid = retry.map(|ids| ids.current);
+        if let Err(rejection) = self.append_as_webhook(webhook, text, mid, is_urgent) {
             self.chat.refuse(self.node, self.id, rejection);
         }
     }
@@ -72,6 +74,7 @@ impl RequestContext<'_> {
         webhook: &StoredWebhook,
         text: &str,
         mid: Option<Mid>,
+        is_urgent: bool,
     ) -> Result<(), RequestRejection> {
         let (room, account, clock_ms) = (webhook.room, webhook.account, self.clock_ms());
         let (chat, node, now, request) = (&mut *self.chat, &mut *self.node, self.now, self.request);
@@ -100,20 +103,28 @@ impl RequestContext<'_> {
         let mid = mid.unwrap_or_else(|| Mid::at(clock_ms, node.rng.bits128()));
 
         let body = Body::Msg(Msg { nick: webhook.nick(), text: text.to_owned() });
+        // Beyond the limit, an ordinary message is better than a lost alert.
+        let is_urgent = is_urgent && chat.sessions.rates.check_urgent(now.time, account).is_ok();
+        let extras = Extras { is_urgent, ..Extras::default() };
+        let draft = Draft { room, author: account, body: &body, extras: &extras };
+        let refused = |(code, reason): Refusal| refusal(request, code, reason);
+        let (mentions, attention) = draft.resolve(chat, node, now).map_err(refused)?;
         let mut besides = Besides {
-            mentions: mentions(text, &chat.rooms, |user| chat.is_participant(room, *user)),
+            mentions,
             access: chat.withheld.newest_changes(&chat.rooms, node, Some(room)),
             manner: manner_of(&body),
         };
         if bug!(WebhookAccessUnnamed) {
             besides.access.clear();
         }
-        let details = MessageDetails::with_extras(chat.salts.next(), Extras::default());
-        let encoded = (body.kind(), details.encode_after(&body, &besides));
+        let bytes = draft.encode(chat, node, now, &besides, attention).map_err(refused)?;
         let key = node
-            .append_kind(now, Hlc::default(), (room, account, mid), encoded)
+            .append_kind(now, Hlc::default(), (room, account, mid), (body.kind(), bytes))
             .map_err(|error| refusal(request, Why::Invalid, error))?;
         chat.withheld.record_own(node, key.seq, besides.access);
+        if is_urgent {
+            chat.sessions.rates.count_urgent(now.time, account);
+        }
         let message = Identity { room, account, mid };
         chat.sessions.recent.mids.record(message, key, || content_hash(&body));
         self.acknowledge_when_safe(message, key);

@@ -9,6 +9,7 @@ use super::refuse::{BUSY_MS, busy, refusal};
 use super::search::PendingSearch;
 use super::verify::Verifying;
 use crate::chat::Chat;
+use crate::chat::activity::requests::PendingActivity;
 use crate::chat::features::admin::cluster_settings::ErasureWarning;
 use crate::chat::features::{Open, Tell as _, feature};
 use crate::chat::sessions::Sessions;
@@ -41,6 +42,8 @@ pub(crate) enum ReadPurpose {
     Latest(RequestId),
     /// To count what a shorter retention would erase.
     Expiring(RequestId),
+    /// A request about Activity.
+    Activity(Box<PendingActivity>),
     /// A search.
     Search(Box<PendingSearch>),
     /// To check whether a message is a duplicate.
@@ -220,6 +223,13 @@ impl Chat {
                 let reason = "the server is too busy to search; try again";
                 self.refuse(node, id, busy(search.request, reason, BUSY_MS));
             }
+            (ReadPurpose::Activity(pending), Rows::Activity(found)) if is_current => {
+                pending.finish(self, node, now, id, *found);
+            }
+            (ReadPurpose::Activity(pending), Rows::Activity(_)) => {
+                let reason = "messages changed while they were read; try again";
+                self.refuse(node, id, busy(pending.request, reason, BUSY_MS));
+            }
             (ReadPurpose::Message(send, extras), Rows::Message(found)) => {
                 self.send_looked_up(node, now, id, &send, &extras, found);
             }
@@ -272,6 +282,7 @@ impl Chat {
             | ReadPurpose::Expiring(request)
             | ReadPurpose::Latest(request) => *request,
             ReadPurpose::Search(search) => search.request,
+            ReadPurpose::Activity(pending) => pending.request,
             ReadPurpose::Message(send, _) => send.request,
             ReadPurpose::Change(request)
             | ReadPurpose::Line(request)

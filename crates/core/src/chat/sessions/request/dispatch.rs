@@ -16,10 +16,11 @@ use crate::chat::features::account::login::Login;
 use crate::chat::features::account::reset::ResetPassword;
 use crate::chat::features::admin::health::GetHealth;
 use crate::chat::features::admin::roster::GetRoster;
-use crate::chat::features::room::webhooks::PostWebhook;
+use crate::chat::features::room::webhooks::{PostUrgentWebhook, PostWebhook};
 use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::tagged::SendTagged;
+use crate::chat::features::timeline::urgent::SendMessage;
 use crate::chat::features::{self, Effect, Feature as _, FeatureHandler, feature};
 use crate::chat::sessions::connect::admission::is_invitation;
 use crate::chat::sessions::gateway::needs_account;
@@ -316,6 +317,7 @@ fn precedes_attach(request: &Request) -> bool {
         GetHealth::NUMBER,
         GetRoster::NUMBER,
         PostWebhook::NUMBER,
+        PostUrgentWebhook::NUMBER,
         StartGateway::NUMBER,
     ];
     matches!(request, Request::Feature(feature_request) if numbers.contains(&feature_request.number))
@@ -333,7 +335,7 @@ const fn message_id(request: &Request) -> Option<Mid> {
         Request::Feature(feature_request)
             if matches!(
                 feature_request.number,
-                SendReply::NUMBER | SendFile::NUMBER | SendTagged::NUMBER
+                SendReply::NUMBER | SendFile::NUMBER | SendTagged::NUMBER | SendMessage::NUMBER
             ) =>
         {
             Some(feature_request.mid)

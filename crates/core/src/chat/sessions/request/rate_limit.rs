@@ -24,6 +24,11 @@ const ROOM_RATES_MAX: usize = 4096;
 /// The maximum number of per-account buckets. At the limit, idle ones are dropped.
 pub(crate) const ACCOUNT_RATES_MAX: usize = 65_536;
 
+/// How many urgent messages a sender can send at once.
+pub(crate) const URGENT_BURST: u32 = 10;
+/// After those, they can send one in this many seconds.
+const URGENT_INTERVAL_S: u32 = 60;
+
 /// A token bucket: `rate` a second, `burst` at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct TokenBucket {
@@ -90,6 +95,8 @@ impl TokenBucket {
 pub(crate) struct RateLimits {
     pub(crate) rooms: BTreeMap<RoomId, TokenBucket>,
     pub(crate) accounts: BTreeMap<AccountId, TokenBucket>,
+    /// The limit on each sender's urgent messages, in seconds.
+    urgent: BTreeMap<AccountId, TokenBucket>,
     /// The limit on new accounts.
     pub(crate) guests: TokenBucket,
     /// The limit on list entries scanned.
@@ -105,6 +112,7 @@ impl RateLimits {
         Self {
             rooms: BTreeMap::new(),
             accounts: BTreeMap::new(),
+            urgent: BTreeMap::new(),
             guests: TokenBucket::with_burst(limits.guest_rate, limits.guest_burst),
             lists: TokenBucket::new(limits.list_rate),
             login_throttle: LoginThrottle::default(),
@@ -133,6 +141,20 @@ impl RateLimits {
         self.accounts.entry(account).or_insert(fresh)
     }
 
+    /// Checks that an account can send an urgent message, or returns the milliseconds to wait.
+    pub(crate) fn check_urgent(&self, now: Time, account: AccountId) -> Result<(), u32> {
+        self.urgent.get(&account).map_or(Ok(()), |it| it.check(now, URGENT_INTERVAL_S.into()))
+    }
+
+    /// Counts an urgent message.
+    pub(crate) fn count_urgent(&mut self, now: Time, account: AccountId) {
+        if self.urgent.len() >= ACCOUNT_RATES_MAX {
+            self.urgent.retain(|_, bucket| !bucket.is_full(now));
+        }
+        let fresh = TokenBucket::with_burst(1, URGENT_BURST * URGENT_INTERVAL_S);
+        self.urgent.entry(account).or_insert(fresh).force_take(now, URGENT_INTERVAL_S.into());
+    }
+
     /// Charges an attach to an account that has this rate.
     pub(crate) fn pay_as(
         &mut self,
@@ -150,6 +172,7 @@ impl Sessions {
     /// Starts all buckets afresh with new rates.
     pub(crate) fn reset_rates(&mut self, limits: &Limits) {
         let old = std::mem::replace(&mut self.rates, RateLimits::new(limits));
+        self.rates.urgent = old.urgent;
         self.rates.login_throttle = old.login_throttle;
         self.rates.conversations_started = old.conversations_started;
         self.all
@@ -194,6 +217,8 @@ impl Sessions {
 pub(crate) const NEW_CONVERSATION: u64 = 20;
 /// The cost of a new room, which also creates a register and is listed for everyone.
 pub(crate) const NEW_ROOM: u64 = 20;
+/// The cost of mentioning a whole room, for which every server considers each member.
+pub(crate) const ROOM_MENTION: u64 = 20;
 
 /// The rate-limit cost of a request.
 pub(crate) fn cost(request: &Request) -> u64 {

@@ -132,7 +132,8 @@ pub(crate) fn readable_conversations(context: &RequestContext<'_>) -> BTreeSet<R
     rooms
 }
 
-fn may_read(chat: &Chat, now_ms: u64, account: AccountId, room: RoomId) -> bool {
+/// Whether a user can read a room or a direct conversation now.
+pub(crate) fn may_read(chat: &Chat, now_ms: u64, account: AccountId, room: RoomId) -> bool {
     chat.rooms.direct_with(room, account).is_some()
         || (chat.rooms.name(room).is_some()
             && chat.check_access(now_ms, account, room, Permission::Read).is_ok())

@@ -45,6 +45,19 @@ impl PostWebhook {
     pub const fn new(secret: Secret, text: String, retry: Option<RetryIds>) -> Self {
         Self { secret, text, retry }
     }
+
+    fn post(&self, context: &mut RequestContext<'_>, is_urgent: bool) -> Result<(), Refusal> {
+        context.require_before_attach()?;
+        let (rooms, now_ms) = (context.rooms(), context.clock_ms());
+        let webhook =
+            StoredWebhook::authenticate(rooms, context.token_key(), now_ms, &self.secret)?;
+        if self.text.is_empty() {
+            context.done();
+        } else {
+            context.send_as_webhook(&webhook, &self.text, self.retry, is_urgent);
+        }
+        Ok(())
+    }
 }
 
 impl Feature for PostWebhook {
@@ -65,15 +78,40 @@ impl FeatureHandler for PostWebhook {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_before_attach()?;
-        let (rooms, now_ms) = (context.rooms(), context.clock_ms());
-        let webhook =
-            StoredWebhook::authenticate(rooms, context.token_key(), now_ms, &self.secret)?;
-        if self.text.is_empty() {
-            context.done();
-        } else {
-            context.send_as_webhook(&webhook, &self.text, self.retry);
-        }
-        Ok(())
+        self.post(context, false)
+    }
+}
+
+/// Like [`PostWebhook`], for a message that is [urgent](crate::types::message::Extras::is_urgent). Beyond the limit on
+/// urgent messages, it is posted as an ordinary one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PostUrgentWebhook {
+    /// The message.
+    pub post: PostWebhook,
+}
+
+impl PostUrgentWebhook {
+    /// Creates the request.
+    pub const fn new(post: PostWebhook) -> Self {
+        Self { post }
+    }
+}
+
+impl Feature for PostUrgentWebhook {
+    const EFFECT: Effect = PostWebhook::EFFECT;
+}
+
+impl FeatureHandler for PostUrgentWebhook {
+    fn cost(&self) -> u64 {
+        self.post.cost()
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        self.post.texts()
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.post.post(context, true)
     }
 }

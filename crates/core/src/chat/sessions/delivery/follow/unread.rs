@@ -12,7 +12,7 @@ use crate::chat::features::account::settings::Settings;
 use crate::chat::features::timeline::conversations::{Conversation, ConversationKind, ReadUpto};
 use crate::chat::history_cache::{Reader, Unread};
 use crate::store::register::Membership;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::types::vector::Vector;
 
@@ -100,6 +100,7 @@ impl Chat {
     pub(super) fn conversation(
         &self,
         now_ms: u64,
+        id: SessionId,
         reader: &Reader,
         room: RoomId,
     ) -> Option<(Conversation, Option<ReadUpto>)> {
@@ -113,7 +114,10 @@ impl Chat {
             }
             None => {
                 let name = self.rooms.name(room)?.to_string();
-                (self.room_for(now_ms, account, room, name), unread.mentions)
+                // Activity counts mentions by name.
+                let has_activity = self.activity.is_watching(account, id);
+                let mentions = if has_activity { unread.highlights } else { unread.mentions };
+                (self.room_for(now_ms, account, room, name), mentions)
             }
         };
         let conversation = Conversation {

@@ -144,7 +144,7 @@ impl Chat {
             mine.later.push(room);
         }
         if self.can_count(reader, room) {
-            if let Some((conversation, read)) = self.conversation(now_ms, reader, room) {
+            if let Some((conversation, read)) = self.conversation(now_ms, id, reader, room) {
                 mine.conversations.push(conversation);
                 mine.read_upto.extend(read);
             }

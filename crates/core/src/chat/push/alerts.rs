@@ -1,0 +1,120 @@
+//! Notifies the connected sessions that watch their Activity. Each server alerts its own, so they need not take turns.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::RECHECK_DELAY;
+use super::rules::{Medium, Message, Reason};
+use crate::chat::Chat;
+use crate::chat::features::account::notifications::Alert;
+use crate::node::Node;
+use crate::types::event::Identity;
+use crate::types::id::AccountId;
+use crate::types::message::Annotations;
+use crate::types::time::{Now, Time};
+use crate::wire::session::{Line, ServerState};
+
+/// Older messages cause no alert, unless they are urgent.
+pub(super) const AGE_MAX_MS: u64 = 5 * 60_000;
+/// The maximum number of messages that wait. Further ones cause no alert.
+const WAITING_MAX: usize = 4096;
+
+/// The messages whose alerts have not been sent yet, because this server lacks the events to decide.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(super) struct Alerts {
+    waiting: Vec<Waiting>,
+    recheck_at: Option<Time>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Waiting {
+    line: Line,
+    /// The connected followers of its thread, sorted.
+    followers: Vec<AccountId>,
+    round: u8,
+}
+
+impl Alerts {
+    pub(super) const fn next_deadline(&self) -> Option<Time> {
+        self.recheck_at
+    }
+
+    /// Applies edits, deletions and acknowledgements.
+    pub(super) fn refresh(&mut self, annotated: &BTreeMap<Identity, Annotations>) {
+        self.waiting.retain_mut(|Waiting { line, .. }| {
+            line.refresh(|message| annotated.get(message));
+            line.identity().is_some()
+        });
+    }
+
+    pub(super) fn assert_invariants(&self) {
+        assert!(self.waiting.len() <= WAITING_MAX, "alerts exceed their limit");
+    }
+}
+
+/// Queues a new message or a reminder for [`send`], if it may concern a connected user.
+pub(super) fn queue(
+    chat: &mut Chat,
+    now_ms: u64,
+    message: &Message<'_>,
+    followers: &[AccountId],
+    round: u8,
+) {
+    let attention = &message.details.attention;
+    let is_watching = |account: &AccountId| !chat.activity.watchers_of(*account).is_empty();
+    let followers = Vec::from_iter(followers.iter().copied().filter(is_watching));
+    let concerns_someone = !followers.is_empty()
+        || attention.room_mention.is_some()
+        || message.urgent_for().any(|account| is_watching(&account))
+        || message.mentions.iter().any(is_watching);
+    let waiting = &mut chat.pushes.alerts.waiting;
+    if concerns_someone
+        && waiting.len() < WAITING_MAX
+        && !message.is_too_old(now_ms, Medium::Alert, attention.is_urgent())
+    {
+        waiting.push(Waiting { line: message.line.clone(), followers, round });
+    }
+}
+
+/// Sends the alerts that can be decided.
+pub(super) fn send(chat: &mut Chat, node: &mut Node, now: Now) {
+    let mut waiting = std::mem::take(&mut chat.pushes.alerts.waiting);
+    // A server that is behind may still lack deletions, removals and acknowledgements.
+    if !waiting.is_empty() && node.state() != ServerState::CatchingUp {
+        waiting.retain(|it| {
+            let is_ready = chat.withheld.has_all(node, &it.line.event.access_dependencies());
+            if is_ready {
+                deliver(chat, node, now, it);
+            }
+            !is_ready
+        });
+    }
+    let recheck_at = (!waiting.is_empty()).then(|| now.time + RECHECK_DELAY);
+    chat.pushes.alerts = Alerts { waiting, recheck_at };
+}
+
+fn deliver(chat: &mut Chat, node: &mut Node, now: Now, waiting: &Waiting) {
+    let Waiting { line, followers, round } = waiting;
+    let (message, room) = (Message::new(line), line.event.room);
+    let mut accounts = BTreeSet::from_iter(message.urgent_for());
+    if *round == 0 {
+        accounts.extend(followers.iter().chain(&message.mentions));
+        if message.details.attention.room_mention.is_some() {
+            let watching = chat.activity.watching_accounts();
+            accounts.extend(watching.filter(|account| chat.rooms.is_member(room, *account)));
+        }
+    }
+    let now_ms = node.clock.client_time_ms(now);
+    let is_alerted = |account: &AccountId| {
+        let recipient = message.recipient(*account, followers, *round);
+        let reason = message.notifies(chat, now_ms, Medium::Alert, recipient, &[line.key()]);
+        matches!(reason, Some(Reason::Urgent | Reason::Activity))
+    };
+    let sessions =
+        accounts.into_iter().filter(is_alerted).flat_map(|it| chat.activity.watchers_of(it));
+    // A slow client loses the alert, not its connection. It still has the item in its Activity.
+    let sessions = Vec::from_iter(sessions.filter(|id| !chat.is_backlogged(node, *id)));
+    if !sessions.is_empty() {
+        let alert = Alert::new(line.clone(), chat.rooms.name(room).map(str::to_owned), *round);
+        chat.send_update(node, sessions, &alert);
+    }
+}

@@ -1,0 +1,70 @@
+//! Whether a push that is due is sent, and what it says.
+
+use std::time::Duration;
+
+use super::reminders::round_at;
+use super::rules::{Medium, Message, Reason};
+use super::{PendingMessage, RECHECK_DELAY, Task, rank_delay};
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::account::push::subscriptions;
+use crate::node::Node;
+use crate::types::event::Body;
+use crate::types::message_style::Manner;
+use crate::types::push::{Push, PushId};
+
+/// What to do with a push that is due.
+pub(super) enum Decision {
+    Send(Box<Push>),
+    /// Decide again after this long.
+    Wait(Duration),
+    Drop,
+}
+
+pub(super) fn decide(chat: &Chat, node: &Node, now_ms: u64, task: &Task, id: PushId) -> Decision {
+    let Some(push) = wanted_push(chat, now_ms, task, id) else { return Decision::Drop };
+    let access =
+        chat.pushes.messages.get(&task.message).map(|it| it.entry.event.access_dependencies());
+    if !chat.withheld.has_all(node, &access.unwrap_or_default()) && !bug!(PushWithheld) {
+        return Decision::Wait(RECHECK_DELAY);
+    }
+    match chat.pushes.notices.pause_left(now_ms, task).filter(|_| !bug!(PushRetriesEarly)) {
+        Some(left) => Decision::Wait(left + rank_delay(node, task.recipient.account)),
+        None => Decision::Send(Box::new(push)),
+    }
+}
+
+/// The push, unless there is no longer a reason for it.
+fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push> {
+    let PendingMessage { entry, keys, .. } = chat.pushes.messages.get(&task.message)?;
+    let (event, recipient) = (&*entry.event, task.recipient);
+    let reason = Message::new(entry).notifies(chat, now_ms, Medium::Push, recipient, keys)?;
+    let urgent_round = recipient.round.filter(|_| reason == Reason::Urgent);
+    let is_superseded = urgent_round.is_some_and(|round| round < round_at(now_ms, task.key));
+    if is_superseded || chat.pushes.notices.was_sent(task, keys) {
+        return None;
+    }
+    let mut all = subscriptions(&chat.rooms, recipient.account).map(|(_, it)| it);
+    let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
+    let author = match event.body() {
+        Some(Body::Msg(message)) if event.actor.is_webhook() => message.nick,
+        _ => chat.nick_of(event.actor),
+    };
+    let (text, manner) = (event.text()?, event.besides().manner);
+    let text = match (manner, manner.unmarked(text).unwrap_or(text)) {
+        (Manner::Done, action) => format!("{author} {action}"),
+        (Manner::Said | Manner::Notice, text) => text.to_owned(),
+    };
+    Some(Push {
+        id,
+        subscription,
+        message: task.message,
+        room: chat.rooms.name(event.room).map(str::to_owned),
+        author,
+        text,
+        time_ms: event.wall_ms,
+        urgency: reason.urgency(),
+        urgent_round,
+        is_test: false,
+    })
+}

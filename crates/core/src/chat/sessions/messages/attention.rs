@@ -1,0 +1,123 @@
+//! Decides whom a new message mentions and how it asks for their attention, for users and webhooks alike.
+//!
+//! Until every server is upgraded, `@channel` is plain text and a reply is shown in its room, so that no ordinary
+//! message is refused.
+
+use super::mentions::{at_mentions, mentions};
+use crate::chat::access::Permission;
+use crate::chat::features::Refusal;
+use crate::chat::features::room::room_mentions::RoomMentionRule;
+use crate::chat::register_kinds::ACTIVITY_USED;
+use crate::chat::{Chat, activity};
+use crate::node::Node;
+use crate::types::attention::{Attention, RoomMention};
+use crate::types::event::{BODY_BYTES_MAX, Besides, Body, Direct, MENTIONS_MAX, Msg};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::message::{Extras, MessageDetails};
+use crate::types::time::Now;
+use crate::wire::session::Why;
+
+/// A message that is about to be accepted.
+#[derive(Clone, Copy)]
+pub(super) struct Draft<'a> {
+    pub(super) room: RoomId,
+    pub(super) author: AccountId,
+    pub(super) body: &'a Body,
+    pub(super) extras: &'a Extras,
+}
+
+impl Draft<'_> {
+    /// The participants that it mentions, excluding its author, and how it asks for attention. A direct message
+    /// always notifies its recipient, and mentions nobody.
+    pub(super) fn resolve(
+        self,
+        chat: &Chat,
+        node: &Node,
+        now: Now,
+    ) -> Result<(Vec<AccountId>, Attention), Refusal> {
+        let Self { room, author, body, extras } = self;
+        let is_mentionable = |who: &AccountId| *who != author && chat.is_participant(room, *who);
+        let (mut mentioned, mut recipients, mut room_mention) = (Vec::new(), Vec::new(), None);
+        match body {
+            Body::Msg(Msg { text, .. }) => {
+                let text = extras.file.as_ref().map_or(text.as_str(), |file| file.caption(text));
+                if extras.is_urgent {
+                    recipients =
+                        at_mentions(text, |name| chat.rooms.account(name).filter(is_mentionable));
+                }
+                let mut others = mentions(text, &chat.rooms, is_mentionable);
+                others.retain(|account| !recipients.contains(account));
+                mentioned.extend(recipients.iter().copied().chain(others).take(MENTIONS_MAX));
+                room_mention = RoomMention::find(text, |name| chat.rooms.account(name).is_some())
+                    .filter(|_| self.can_mention_room(chat, node.clock.client_time_ms(now)));
+            }
+            Body::Direct(Direct { to, .. }) if extras.is_urgent && *to != author => {
+                recipients.push(*to);
+            }
+            _ => {}
+        }
+        if !extras.needs_activity() && room_mention.is_none() {
+            return Ok((mentioned, Attention::default()));
+        }
+        match node.check_feature(ACTIVITY_USED) {
+            Err(error) if extras.is_urgent => {
+                Err((Why::Forbidden, format!("urgent messages are not available yet: {error}")))
+            }
+            Err(_) => Ok((mentioned, Attention::default())),
+            Ok(()) => {
+                self.check_recipients(recipients.len())?;
+                let urgent_for = recipients.into_iter().map(|it| (it, chat.nick_of(it))).collect();
+                let is_thread_only = extras.is_thread_only;
+                Ok((mentioned, Attention { is_thread_only, room_mention, urgent_for }))
+            }
+        }
+    }
+
+    fn can_mention_room(self, chat: &Chat, now_ms: u64) -> bool {
+        RoomMentionRule::of(&chat.rooms, self.room).is_none_or(|rule| !rule.is_restricted)
+            || chat.check_access(now_ms, self.author, self.room, Permission::SetRoom).is_ok()
+    }
+
+    fn check_recipients(self, count: usize) -> Result<(), Refusal> {
+        let nobody = |reason: &str| Err((Why::NoSuchPerson, reason.into()));
+        match (count, self.body) {
+            (0, _) if !self.extras.is_urgent => Ok(()),
+            (0, Body::Direct(_)) => nobody("you can't send an urgent message to yourself"),
+            (0, _) => {
+                nobody("an urgent message must mention someone else in the room, as in @name")
+            }
+            (1..=MENTIONS_MAX, _) => Ok(()),
+            _ => Err((
+                Why::Full,
+                format!(
+                    "an urgent message can mention at most {MENTIONS_MAX} people; send several"
+                ),
+            )),
+        }
+    }
+
+    /// Encodes the message, and writes the marker that must precede it if it asks for attention.
+    pub(super) fn encode(
+        self,
+        chat: &mut Chat,
+        node: &mut Node,
+        now: Now,
+        besides: &Besides,
+        attention: Attention,
+    ) -> Result<Vec<u8>, Refusal> {
+        let details = MessageDetails::with_extras(chat.salts.next(), self.extras.clone());
+        let details = MessageDetails { attention, ..details };
+        let bytes = details.encode_after(self.body, besides);
+        if details.attention.is_urgent() && bytes.len() > BODY_BYTES_MAX {
+            let reason = format!(
+                "with the names of its recipients, this urgent message is {} bytes too long; shorten it",
+                bytes.len() - BODY_BYTES_MAX
+            );
+            return Err((Why::Invalid, reason));
+        }
+        if details.attention != Attention::default() {
+            activity::begin_using(chat, node, now, self.author)?;
+        }
+        Ok(bytes)
+    }
+}
