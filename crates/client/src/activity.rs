@@ -10,6 +10,7 @@ use chatty_core::chat::features::timeline::typing::Typing;
 use chatty_core::event::Body;
 use chatty_core::id::AccountId;
 use chatty_core::session::{Line, Target, by_id};
+use chatty_core::types::attention::{ACKNOWLEDGEMENT, Attention};
 use chatty_core::types::file::Attachment;
 use chatty_core::types::message::{MessageRef, MessageUpdate, Reaction, Reply};
 
@@ -63,6 +64,8 @@ pub struct DetailedMessage {
     pub replies: u32,
     /// Its file. The text then starts with a label: see [`Self::caption`].
     pub file: Option<Box<Attachment>>,
+    /// Whether it is urgent, mentions the whole room, or stays in its thread.
+    pub attention: Attention,
 }
 
 impl DetailedMessage {
@@ -86,12 +89,18 @@ impl DetailedMessage {
             reactions: annotations.reactions,
             replies: annotations.replies,
             file: details.file,
+            attention: details.attention,
         })
     }
 
     /// Its text without the label of its file, such as `[file: deck.jpg, 1.2 MB]`.
     pub fn caption(&self) -> &str {
         self.file.as_ref().map_or(&self.text, |file| file.caption(&self.text))
+    }
+
+    /// Whether this user has acknowledged it, which they do by reacting with ✅.
+    pub fn is_acknowledged_by(&self, account: AccountId) -> bool {
+        self.reactions.iter().any(|it| it.emoji == ACKNOWLEDGEMENT && it.includes(account))
     }
 
     /// What a reply to this message refers to.

@@ -31,6 +31,7 @@
 //!
 //! [`Events::next_activity`] also reports edits, deletions, reactions and typing. Answer with
 //! [`Chat::reply`] or [`Chat::react`]. [`Chat::upload`] and [`Chat::download`] transfer files.
+//! [`Chat::list_activity`] lists the account's mentions and threads.
 //!
 //! With [`Options::outbox`], messages that are not yet replicated survive the process. The next
 //! process that uses the same file resends them with the same IDs, and [`Chat::left`] lists them.
@@ -62,20 +63,25 @@ pub use query as ask;
 pub use sanitize as safe;
 
 pub use activity::{Activity, DetailedMessage, MessageChange};
+pub use chat::{ActivityEntries, ActivityEntry};
 pub use chat::{Chat, ConnectError, Events, History, Left, Options, Start};
 pub use chat::{DetailedHistory, SearchMatch, SearchMatches, parse_emoji};
 pub use chatty_core::chat::features::account::api_tokens::{ApiToken, ApiTokenId, CreatedApiToken};
 pub use chatty_core::chat::features::moderation::removed::Rejoin;
+pub use chatty_core::chat::features::timeline::activity::{ActivityFilter, ActivityKind};
 pub use chatty_core::chat::features::timeline::annotations::MessagesStale;
+pub use chatty_core::chat::features::timeline::flags::MarkAllRead;
 pub use chatty_core::chat::features::timeline::search::Search;
 pub use chatty_core::chat::features::timeline::typing::Typing;
 pub use chatty_core::client::{Attached, Failure, LostWhy, MessageState, Ticket};
 pub use chatty_core::event::Identity as MessageId;
 pub use chatty_core::id::{AccountId, Mid, RoomId};
 pub use chatty_core::session::{Code, Direct, Level, Mode, Target, Why};
+pub use chatty_core::types::attention::{Attention, RoomMention};
 pub use chatty_core::types::file::{Attachment, Dimensions};
 pub use chatty_core::types::message::{
-    Annotations, Edit, MessageAction, MessageRef, MessageUpdate, Reaction, Reply, UpdateCause,
+    Annotations, Edit, Extras, MessageAction, MessageRef, MessageUpdate, Reaction, Reply,
+    UpdateCause,
 };
 pub use chatty_view::model::RoomRestrictions;
 pub use cluster::{Cluster, ClusterError};

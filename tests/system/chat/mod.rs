@@ -2,6 +2,7 @@
 
 mod account_deletion;
 mod accounts;
+mod activity;
 mod files;
 mod identities;
 mod invitations;

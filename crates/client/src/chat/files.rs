@@ -58,8 +58,23 @@ impl Chat {
         caption: &str,
         reply: Option<Reply>,
     ) -> Result<Identity, Failure> {
-        let (text, extras) = (file.text_with(caption), Extras::new(reply, Some(file.clone())));
-        let sent = self.enqueue_and_wait(to.clone(), &text, Level::Replicated, extras).await?;
+        self.send_file_with(to, file, caption, Extras::new(reply, None)).await
+    }
+
+    /// Like [`Self::send_file`], with any extras: see [`Self::say_with`].
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn send_file_with(
+        &self,
+        to: Target,
+        file: &Attachment,
+        caption: &str,
+        mut extras: Extras,
+    ) -> Result<Identity, Failure> {
+        extras.file = Some(Box::new(file.clone()));
+        let text = file.text_with(caption);
+        let sent = self.say_with(to.clone(), &text, Level::Replicated, extras).await?;
         let room = match sent.room {
             Some(room) => room,
             None => self.conversation_id(&to).await?,

@@ -98,7 +98,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn say(&self, to: Target, text: &str, level: Level) -> Result<MessageState, Failure> {
-        self.enqueue_and_wait(to, text, level, Extras::default()).await
+        self.say_with(to, text, level, Extras::default()).await
     }
 
     /// Replies to a message in its room or direct conversation. Returns like [`Self::send`].
@@ -125,7 +125,7 @@ impl Chat {
         level: Level,
         reply: Reply,
     ) -> Result<MessageState, Failure> {
-        self.enqueue_and_wait(to, text, level, Extras::new(Some(reply), None)).await
+        self.say_with(to, text, level, Extras::new(Some(reply), None)).await
     }
 
     /// Sends a message without waiting for the response, which arrives as [`Event::State`] or
@@ -155,7 +155,26 @@ impl Chat {
         self.enqueue(to, text, level, Extras::new(Some(reply), None), None).await
     }
 
-    pub(super) async fn enqueue_and_wait(
+    /// Like [`Self::submit`], with any extras: see [`Self::say_with`].
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn submit_with(
+        &self,
+        to: Target,
+        text: &str,
+        level: Level,
+        extras: Extras,
+    ) -> Result<Ticket, Failure> {
+        self.enqueue(to, text, level, extras, None).await
+    }
+
+    /// Like [`Self::say`], for a message that is [urgent](Extras::is_urgent), or a reply that
+    /// [stays in its thread](Extras::is_thread_only).
+    ///
+    /// # Errors
+    /// See [`Failure`]. An urgent message to a room must mention a member with `@`.
+    pub async fn say_with(
         &self,
         to: Target,
         text: &str,

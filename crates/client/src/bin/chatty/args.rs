@@ -10,6 +10,7 @@ use chatty_client::{Cluster, Direct, IdentityAt, Level, Options, OutboxAt, Start
 use chatty_core::event::Rank;
 use chatty_core::id::{DeviceId, Mid};
 use chatty_core::session::check_room;
+use chatty_core::time::Key;
 use clap::{Parser, Subcommand, ValueEnum};
 
 use crate::commands::messages::AuthorArg;
@@ -24,7 +25,7 @@ pub struct Args {
     #[arg(long, global = true, value_name = "DIR|URL", env = "CHATTY_CLUSTER")]
     cluster: Option<String>,
 
-    /// The server to connect to first. `history`, `search`, `rooms`, `who`, `pins` and `people` query only this
+    /// The server to connect to first. `history`, `search`, `activity`, `rooms`, `who`, `pins` and `people` query only this
     /// server; `status` and `verify` query all.
     #[arg(long, global = true, value_name = "NAME|ADDR")]
     pub server: Option<String>,
@@ -157,7 +158,7 @@ pub enum Command {
         #[arg(long, value_enum, default_value_t = Safety::Replicated)]
         level: Safety,
         #[command(flatten)]
-        reply: ReplyArgs,
+        extras: ExtrasArgs,
     },
     /// Send a direct message.
     Dm {
@@ -167,7 +168,7 @@ pub enum Command {
         /// The message, or `-` to read it from standard input. Put `--` before a message that starts with a dash.
         text: String,
         #[command(flatten)]
-        reply: ReplyArgs,
+        extras: ExtrasArgs,
     },
     #[command(flatten)]
     Message(crate::commands::messages::MessageCommand),
@@ -184,6 +185,10 @@ pub enum Command {
     Export(crate::commands::export::Arguments),
     /// Find messages in your rooms and direct conversations, newest first.
     Search(crate::commands::search::Options),
+    /// List your mentions and the threads that you follow, newest first.
+    ///
+    /// Unread items have a star. Listing them doesn't mark them as read.
+    Activity(crate::commands::activity::Options),
     /// Follow new messages in rooms, and your direct messages.
     Tail {
         /// The rooms' names.
@@ -403,15 +408,21 @@ pub struct InRoom {
     pub whom: String,
 }
 
-/// The arguments that make a message a reply.
+/// The arguments that make a message a reply, or urgent.
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("author", |author| author.requires("reply_to")))]
-pub struct ReplyArgs {
+pub struct ExtrasArgs {
     /// Reply to the message with this ID: `mid` in the output of `history --json`.
     #[arg(long, value_name = "MID", value_parser = mid)]
     pub reply_to: Option<Mid>,
     #[command(flatten)]
     pub author: AuthorArg,
+    /// Show the reply only in its thread, and not in the room.
+    #[arg(long, requires = "reply_to")]
+    pub thread_only: bool,
+    /// Keep notifying the users that you mention with @, or the recipient of a direct message, until they acknowledge it.
+    #[arg(long)]
+    pub urgent: bool,
 }
 
 /// Where a command reads passwords from.
@@ -477,6 +488,10 @@ pub fn room_name(text: &str) -> Result<String, Infallible> {
 
 pub fn mid(text: &str) -> Result<Mid, &'static str> {
     text.parse().map_err(|_| "not a message ID; see `mid` in `chatty history --json`")
+}
+
+pub fn key(text: &str) -> Result<Key, &'static str> {
+    text.parse().map_err(|_| "not a message's key; see `key` in `chatty search --json`")
 }
 
 fn device(text: &str) -> Result<DeviceId, &'static str> {

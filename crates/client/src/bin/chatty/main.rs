@@ -127,22 +127,23 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         Some(Command::DeleteAccount(arguments)) => {
             commands::delete_account::run(context, arguments).await
         }
-        Some(Command::Send { room, text, stdin: true, level, reply }) => {
+        Some(Command::Send { room, text, stdin: true, level, extras }) => {
             debug_assert!(text.is_none());
-            commands::send::stdin(context, room, (*level).into(), reply).await
+            commands::send::stdin(context, room, (*level).into(), extras).await
         }
-        Some(Command::Send { room, text, stdin: false, level, reply }) => {
+        Some(Command::Send { room, text, stdin: false, level, extras }) => {
             let text = text.as_deref().unwrap_or_default();
-            commands::send::one(context, room, text, (*level).into(), reply).await
+            commands::send::one(context, room, text, (*level).into(), extras).await
         }
-        Some(Command::Dm { whom: nick, text, reply }) => {
-            commands::send::dm(context, nick, text, reply).await
+        Some(Command::Dm { whom: nick, text, extras }) => {
+            commands::send::dm(context, nick, text, extras).await
         }
         Some(Command::Message(command)) => commands::messages::run(context, command).await,
         Some(Command::Upload(arguments)) => commands::upload::run(context, arguments).await,
         Some(Command::Download(arguments)) => commands::download::run(context, arguments).await,
         Some(Command::Export(arguments)) => commands::export::run(context, arguments).await,
         Some(Command::Search(options)) => commands::search::run(context, options).await,
+        Some(Command::Activity(options)) => commands::activity::run(context, options).await,
         Some(Command::Tail { rooms, last, until_idle }) => {
             commands::tail::run(context, rooms, *last, *until_idle).await
         }

@@ -8,7 +8,18 @@ use super::Command;
 const GROUPS: &[(&str, &[&str])] = &[
     (
         "Messages",
-        &["send", "dm", "edit", "delete-message", "react", "tail", "history", "search", "pins"],
+        &[
+            "send",
+            "dm",
+            "edit",
+            "delete-message",
+            "react",
+            "tail",
+            "history",
+            "search",
+            "activity",
+            "pins",
+        ],
     ),
     ("Files", &["upload", "download", "export"]),
     ("Rooms", &["rooms", "join", "leave", "new", "group", "who", "topic"]),

@@ -1,6 +1,7 @@
 //! The non-interactive subcommands, and the input handling that they share.
 
 pub(crate) mod accounts;
+pub(crate) mod activity;
 pub(crate) mod admin;
 pub(crate) mod delete_account;
 pub(crate) mod download;

@@ -7,7 +7,7 @@ use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 
 use crate::Trouble;
-use crate::args::{Answers, room_name};
+use crate::args::{Answers, key, room_name};
 use crate::commands::run::{CommandContext, require_room, target};
 use crate::output::clock::local_zone;
 use crate::output::printer;
@@ -65,10 +65,6 @@ fn period(text: &str, zone: &TimeZone) -> Result<Period, &'static str> {
         parse().map_err(|_| "expected a date such as 2026-11-23, or 2026-11-23T14:30")?;
     let ms = |at: Timestamp| u64::try_from(at.as_millisecond()).unwrap_or(0);
     Ok(Period { start_ms: ms(start), end_ms: ms(end) })
-}
-
-fn key(text: &str) -> Result<Key, &'static str> {
-    text.parse().map_err(|_| "not a message's key; see `key` in `chatty search --json`")
 }
 
 pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {

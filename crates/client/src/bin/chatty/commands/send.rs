@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use chatty_client::{
-    Chat, Event, Events, Failure, Left, Level, MessageState, Reply, Target, Ticket, Why,
+    Chat, Event, Events, Extras, Failure, Left, Level, MessageState, Reply, Target, Ticket, Why,
 };
 use chatty_core::client::DRAFTS_MAX;
 use chatty_core::event::TEXT_BYTES_MAX;
@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 
 use crate::Trouble;
-use crate::args::{Answers, ReplyArgs};
+use crate::args::{Answers, ExtrasArgs};
 use crate::commands::run::{CommandContext, target};
 use crate::commands::{line_reader, messages};
 use crate::output::json::{PersistedObject, Receipt, RefusedObject, RestoredObject, target_name};
@@ -33,11 +33,22 @@ async fn start(context: &CommandContext) -> Result<(Chat, Events), Trouble> {
     Ok(crate::commands::waiting::start(&context.cluster, options).await?)
 }
 
-/// Looks up what the messages reply to. Without a server, a reply can't enter the outbox.
-pub async fn find_parent(
+/// The extras that the arguments ask for.
+pub async fn resolve_extras(
     chat: &Chat,
     to: &Target,
-    args: &ReplyArgs,
+    args: &ExtrasArgs,
+) -> Result<Extras, Trouble> {
+    let mut extras = Extras::new(find_parent(chat, to, args).await?, None);
+    (extras.is_thread_only, extras.is_urgent) = (args.thread_only, args.urgent);
+    Ok(extras)
+}
+
+/// Looks up what the messages reply to. Without a server, a reply can't enter the outbox.
+async fn find_parent(
+    chat: &Chat,
+    to: &Target,
+    args: &ExtrasArgs,
 ) -> Result<Option<Reply>, Trouble> {
     let Some(mid) = args.reply_to else { return Ok(None) };
     let found = match chat.attached().await {
@@ -138,20 +149,21 @@ async fn send_text(
     to: Target,
     text: &str,
     level: Level,
-    reply: &ReplyArgs,
+    extras: &ExtrasArgs,
 ) -> Result<(), Trouble> {
     let out = context.out;
     let text = &read_text(text).await?;
     let (chat, mut events) = start(context).await?;
     let mut leftover = RestoredMessages::of(&chat);
-    let reply = find_parent(&chat, &to, reply).await?;
+    let extras = resolve_extras(&chat, &to, extras).await?;
     let sending = async {
-        if let Some(reply) = reply {
-            return chat.say_reply(to.clone(), text, level, reply).await.map(|state| (state, None));
+        if extras.reply.is_some() {
+            return chat.say_with(to.clone(), text, level, extras).await.map(|state| (state, None));
         }
         // Look the room up first, because sending creates it.
         let new_room = crate::commands::rooms::new_room_warning(&chat, &to);
-        let (new_room, sending) = tokio::join!(new_room, chat.say(to.clone(), text, level));
+        let (new_room, sending) =
+            tokio::join!(new_room, chat.say_with(to.clone(), text, level, extras));
         sending.map(|state| (state, new_room))
     };
     let sending = tokio::time::timeout(ACK_TIMEOUT, sending);
@@ -215,19 +227,19 @@ pub async fn one(
     room: &str,
     text: &str,
     level: Level,
-    reply: &ReplyArgs,
+    extras: &ExtrasArgs,
 ) -> Result<(), Trouble> {
-    send_text(context, target(room)?, text, level, reply).await
+    send_text(context, target(room)?, text, level, extras).await
 }
 
 pub async fn dm(
     context: &CommandContext,
     nick: &str,
     text: &str,
-    reply: &ReplyArgs,
+    extras: &ExtrasArgs,
 ) -> Result<(), Trouble> {
     let nick = nick.strip_prefix('@').unwrap_or(nick);
-    send_text(context, Target::Nick(nick.to_owned()), text, Level::Replicated, reply).await
+    send_text(context, Target::Nick(nick.to_owned()), text, Level::Replicated, extras).await
 }
 
 type Submitting = Pin<Box<dyn Future<Output = Result<Ticket, Failure>>>>;
@@ -307,11 +319,11 @@ pub async fn stdin(
     context: &CommandContext,
     room: &str,
     level: Level,
-    reply: &ReplyArgs,
+    extras: &ExtrasArgs,
 ) -> Result<(), Trouble> {
     let (to, out) = (target(room)?, context.out);
     let (chat, mut events) = start(context).await?;
-    let reply = find_parent(&chat, &to, reply).await?;
+    let extras = resolve_extras(&chat, &to, extras).await?;
     let (asker, room) = (chat.clone(), to.clone());
     tokio::spawn(async move {
         crate::commands::rooms::new_room_warning(&asker, &room)
@@ -368,13 +380,8 @@ pub async fn stdin(
                             lines.refuse(out, &RefusedObject::new(lines.read, &reason, false, code))?;
                         }
                         Ok(text) => {
-                            let (chat, to) = (chat.clone(), to.clone());
-                            let submit = async move {
-                                match reply {
-                                    Some(reply) => chat.submit_reply(to, &text, level, reply).await,
-                                    None => chat.submit(to, &text, level).await,
-                                }
-                            };
+                            let (chat, to, extras) = (chat.clone(), to.clone(), extras.clone());
+                            let submit = async move { chat.submit_with(to, &text, level, extras).await };
                             submitting = Some((lines.read, Box::pin(submit)));
                         }
                     }

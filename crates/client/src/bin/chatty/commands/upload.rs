@@ -8,16 +8,16 @@ use std::time::{Duration, Instant};
 
 use chatty_client::sanitize::one_line;
 use chatty_client::transfer::{Source, TransferFailure, Uploaded};
-use chatty_client::{Chat, MessageId, Reply, Target};
+use chatty_client::{Chat, Extras, MessageId, Target};
 use chatty_core::types::file::format_size;
 use serde::Serialize;
 use tokio::time::timeout;
 
 use crate::Trouble;
-use crate::args::{ReplyArgs, room_name};
+use crate::args::{ExtrasArgs, room_name};
 use crate::commands::rooms::{new_room_warning, shell_quote};
 use crate::commands::run::{CommandContext, target};
-use crate::commands::send::{ACK_TIMEOUT, find_parent};
+use crate::commands::send::{ACK_TIMEOUT, resolve_extras};
 use crate::commands::signals::StopSignals;
 use crate::files::{LocalFile, Metadata};
 use crate::output::json::{FileObject, milliseconds};
@@ -46,7 +46,7 @@ pub struct Arguments {
     #[arg(long)]
     original: bool,
     #[command(flatten)]
-    reply: ReplyArgs,
+    extras: ExtrasArgs,
 }
 
 /// The receipt of a file.
@@ -69,7 +69,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     let (to, caption) = (target(&arguments.room)?, arguments.text.as_deref().unwrap_or_default());
     let input = Input::open(&arguments.file)?;
     let chat = context.connect_for_transfer().await?;
-    let reply = find_parent(chat, &to, &arguments.reply).await?;
+    let extras = resolve_extras(chat, &to, &arguments.extras).await?;
     let mut file = match input {
         Input::File(file) => file,
         Input::Stream(stream, name) => spool(chat, stream, &name).await?,
@@ -81,7 +81,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
 
     let mut stop = StopSignals::listen()?;
     let upload = Upload { chat, room: &arguments.room, source: &source };
-    let message = upload.send_message(&mut stop, to, caption, reply).await?;
+    let message = upload.send_message(&mut stop, to, caption, extras).await?;
     let uploaded = upload.send_bytes(&mut stop, message).await?;
     let file = source.attachment();
     let object = UploadedObject {
@@ -178,9 +178,9 @@ impl Upload<'_> {
         stop: &mut StopSignals,
         to: Target,
         caption: &str,
-        reply: Option<Reply>,
+        extras: Extras,
     ) -> Result<MessageId, Trouble> {
-        let sending = self.chat.send_file(to, self.source.attachment(), caption, reply);
+        let sending = self.chat.send_file_with(to, self.source.attachment(), caption, extras);
         tokio::pin!(sending);
         let unsure = || format!("the message was not acknowledged{}", self.chat.troubles());
         match stop.unless_stopped(timeout(ACK_TIMEOUT, &mut sending)).await {

@@ -112,6 +112,9 @@ impl<'a> StaleObject<'a> {
 /// nothing. The parent's author is named if they wrote one of the `listed` messages.
 pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<String> {
     let mut marks = Vec::new();
+    if message.attention.is_urgent() {
+        marks.push("urgent".to_owned());
+    }
     if let Some(reply) = message.reply {
         marks.push(match listed.iter().find(|other| other.account == reply.parent.author) {
             Some(other) => {

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use chatty_client::sanitize::rfc3339;
 use chatty_client::{
-    Attachment, DetailedMessage, Failure, Happening, Left, Level, MessageState, Target, What, Why,
+    Attachment, DetailedMessage, Failure, Happening, Left, Level, MessageState, RoomMention,
+    Target, What, Why,
 };
 use chatty_core::event::Retention;
 use chatty_core::session::{ClosedWhy, Participant, RoomClosed, RoomInfo};
@@ -43,6 +44,22 @@ pub struct MessageObject<'a> {
     bot: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     imported: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    thread_only: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    room_mention: Option<&'static str>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    urgent: bool,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    urgent_for: Vec<RecipientObject<'a>>,
+}
+
+/// A user who must acknowledge an urgent message.
+#[derive(Serialize)]
+struct RecipientObject<'a> {
+    nick: &'a str,
+    account: String,
+    acknowledged: bool,
 }
 
 /// A message's file.
@@ -77,6 +94,12 @@ struct ThreadKeys {
 impl<'a> MessageObject<'a> {
     /// As part of a timeline.
     pub fn of(message: &'a DetailedMessage) -> Self {
+        let attention = &message.attention;
+        let recipients = attention.urgent_for.iter().map(|(account, nick)| RecipientObject {
+            nick,
+            account: account.to_string(),
+            acknowledged: message.is_acknowledged_by(*account),
+        });
         Self {
             kind: None,
             room: &message.room,
@@ -100,6 +123,12 @@ impl<'a> MessageObject<'a> {
             file: message.file.as_ref().map(|file| FileObject::new(file, message.caption())),
             bot: message.account.is_webhook(),
             imported: message.account.is_imported(),
+            thread_only: attention.is_thread_only,
+            room_mention: attention
+                .room_mention
+                .map(|it| if it == RoomMention::Here { "here" } else { "channel" }),
+            urgent: attention.is_urgent(),
+            urgent_for: recipients.collect(),
         }
     }
 

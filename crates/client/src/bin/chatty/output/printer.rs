@@ -137,7 +137,7 @@ pub fn print(line: &str) -> Result<(), Trouble> {
 }
 
 /// `23:31:07 lobby ann: hello`, or with the date in front.
-fn message_line(paint: Paint, message: &Message) -> String {
+pub fn message_line(paint: Paint, message: &Message) -> String {
     let time = paint.dim(&format_time(message.time_ms));
     let late = if message.late { paint.dim("(late) ") } else { String::new() };
     let room = sanitize::one_line(&message.room);

@@ -1,0 +1,103 @@
+//! `activity`: lists the user's mentions, followed threads and saved messages.
+
+use chatty_client::{ActivityEntry, ActivityFilter, ActivityKind};
+use chatty_core::time::Key;
+use serde::Serialize;
+
+use crate::Trouble;
+use crate::args::{Answers, key};
+use crate::commands::run::CommandContext;
+use crate::output::json::MessageObject;
+use crate::output::printer::{self, Paint};
+
+/// The most items that one command lists.
+const LIMIT_MAX: i64 = 100_000;
+
+#[derive(Debug, clap::Args)]
+pub struct Options {
+    /// List only what you haven't read.
+    #[arg(long)]
+    unread: bool,
+    /// List the messages that you saved for later instead.
+    #[arg(long, conflicts_with_all = ["unread", "mark_read"])]
+    saved: bool,
+    /// How many items to list.
+    #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=LIMIT_MAX))]
+    limit: u32,
+    /// Continue an earlier list: list only items before this `key`.
+    #[arg(long, value_name = "KEY", value_parser = key)]
+    before: Option<Key>,
+    /// Mark the listed items as read, on all your devices.
+    #[arg(long)]
+    mark_read: bool,
+}
+
+#[derive(Serialize)]
+struct ItemObject<'a> {
+    kind: &'static str,
+    unread: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    new_replies: Option<u8>,
+    #[serde(flatten)]
+    message: MessageObject<'a>,
+}
+
+impl<'a> ItemObject<'a> {
+    fn of(entry: &'a ActivityEntry) -> Self {
+        Self {
+            kind: kind_name(entry.kind),
+            unread: entry.is_unread,
+            new_replies: (entry.kind == ActivityKind::Thread).then_some(entry.new_replies),
+            message: MessageObject::of(&entry.message),
+        }
+    }
+}
+
+const fn kind_name(kind: ActivityKind) -> &'static str {
+    match kind {
+        ActivityKind::Urgent => "urgent",
+        ActivityKind::RoomMention => "channel",
+        ActivityKind::Thread => "thread",
+        ActivityKind::Saved => "saved",
+        _ => "mention",
+    }
+}
+
+/// `* mention 23:31:07 lobby ann: @bob tea?`, with the star only if it is unread.
+fn line(paint: Paint, entry: &ActivityEntry) -> String {
+    let star = if entry.is_unread { '*' } else { ' ' };
+    let kind = paint.dim(&format!("{:7}", kind_name(entry.kind)));
+    let line = format!("{star} {kind} {}", printer::message_line(paint, &entry.message));
+    match entry.new_replies {
+        0 => line,
+        new => {
+            let new = printer::count(new.into(), "new reply", "new replies");
+            format!("{line} {}", paint.dim(&format!("({new})")))
+        }
+    }
+}
+
+pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
+    let (filter, nothing) = match options {
+        Options { saved: true, .. } => (ActivityFilter::Saved, "no saved messages"),
+        Options { unread: true, .. } => (ActivityFilter::Unread, "no unread mentions or replies"),
+        _ => (ActivityFilter::All, "no mentions or replies"),
+    };
+    let chat = context.connect(Answers::ThatServer).await?;
+    let list = chat.list_activity(filter, options.before, options.limit as usize).await?;
+    for entry in &list.entries {
+        context.out.print(&ItemObject::of(entry), |paint| line(paint, entry))?;
+    }
+    if options.mark_read {
+        chat.mark_activity_read(&list.entries).await?;
+    }
+    match list.next {
+        Some(next) => printer::note(&format!("there may be more; continue with --before {next}")),
+        None if list.entries.is_empty() => printer::note(nothing),
+        None => {}
+    }
+    if !list.is_complete {
+        printer::note("incomplete: this server is still indexing, or may be missing messages");
+    }
+    Ok(())
+}
