@@ -201,6 +201,28 @@ fn a_private_rooms_webhook_reveals_nothing_and_posts_nowhere_else() {
 }
 
 #[test]
+fn a_webhook_mentions_the_room_and_sends_urgent_messages() {
+    let cluster = TestCluster::up(1);
+    let (ann, created) = webhook(&cluster);
+    let post = |payload: Value| post(urls(&created)[0], &[], &payload.to_string());
+    let refused = post(json!({"text": "down", "urgent": true}));
+    assert_eq!(refused.outcome(), "400 invalid_payload");
+    assert!(refused.text().contains('@'), "{}", refused.text());
+    for text in ["<!channel> <!here> down", "<!everyone> down", "<!here> down", "`<!here>`"] {
+        assert_eq!(post(json!({"text": text})).outcome(), "200 ok");
+    }
+    assert_eq!(post(json!({"text": "@ann down", "urgent": true})).outcome(), "200 ok");
+
+    let column = |command: &[&str], key: &str| {
+        Value::from_iter(ann.ok(command).iter().map(|message| message[key].clone()))
+    };
+    let mentions = json!(["channel", "channel", "here", null, null]);
+    assert_eq!(column(&["history", "ops"], "room_mention"), mentions);
+    assert_eq!(column(&["activity"], "kind"), json!(["urgent", "channel", "channel"]));
+    assert_eq!(column(&["activity"], "urgent_for")[0][0]["nick"], "ann");
+}
+
+#[test]
 fn webhooks_and_departed_users_can_be_named_as_authors() {
     let cluster = TestCluster::up_with_irc(1);
     cluster.owner("ann");

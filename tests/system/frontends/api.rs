@@ -1,5 +1,6 @@
 //! The HTTP API, with real servers and tokens from `chatty token create`.
 
+mod activity;
 mod bots;
 mod events;
 mod privacy;

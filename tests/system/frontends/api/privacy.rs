@@ -37,6 +37,8 @@ fn private_room_looks_like_a_missing_one_to_outsiders_and_former_members() {
         user.ok(&["join", "lobby"]);
     }
     let [member, removed, outsider] = [&ann, &bob, &eve].map(|user| Api::of(&cluster, user));
+    member.send("secret-den", "@bob Secret mention");
+    assert!(removed.ok("GET /activity").to_string().contains("Secret"));
     let mut streams = [&removed, &outsider].map(|api| api.events(None));
     let starts = streams.each_ref().map(|stream| stream.last_id.clone());
     ann.ok(&["kick", "secret-den", "bob"]);
@@ -46,7 +48,7 @@ fn private_room_looks_like_a_missing_one_to_outsiders_and_former_members() {
     member.json(&format!("PATCH {path}"), &json!({"text": "Secret words"})).ok();
     member.ok(&format!("PUT {path}/reactions/{THUMBS_UP}"));
     member.send("@ann", "Secret note");
-    member.wait_for_search("q=secret", 2);
+    member.wait_for_search("q=secret", 3);
 
     let missing = responses(&outsider, "no-den", &message);
     assert!(missing.iter().all(|response| response.starts_with("404")), "{missing:?}");
@@ -59,8 +61,14 @@ fn private_room_looks_like_a_missing_one_to_outsiders_and_former_members() {
             let path = path.replace("secret-den", room);
             ["", "/file", "/replies"].map(|rest| api.call(&format!("GET {path}{rest}")).summary())
         }));
-        let lists =
-            ["/rooms", "/dms", "/search?q=secret", "/search?q=&from=ann", "/rooms/@ann/messages"];
+        let lists = [
+            "/rooms",
+            "/dms",
+            "/activity",
+            "/search?q=secret",
+            "/search?q=&from=ann",
+            "/rooms/@ann/messages",
+        ];
         seen.extend(lists.map(|path| api.ok(&format!("GET {path}")).to_string()));
         assert!(!seen.concat().contains("Secret"), "{seen:?}");
         assert_eq!(api.events_with("?duration=0", Some(&starts[nth])).next(), None);

@@ -9,7 +9,9 @@ mod payload;
 
 use std::time::Duration;
 
-use chatty_core::chat::features::room::webhooks::{PATH_PREFIX, PostWebhook, RetryIds};
+use chatty_core::chat::features::room::webhooks::{
+    PATH_PREFIX, PostUrgentWebhook, PostWebhook, RetryIds,
+};
 use chatty_core::id::{AccountId, Mid};
 use chatty_core::session::{self, Item, Plain, Why};
 use chatty_core::types::secret::Secret;
@@ -25,6 +27,7 @@ use super::assets::{HttpResponse, plain_text, response, set_header};
 use super::idempotency::IdempotencyKey;
 use super::{Caller, Exposure, WebGateway, origin};
 use crate::gateway::local::{LocalSession, Rejection};
+use payload::Message;
 
 pub(super) const PREFIX: &str = PATH_PREFIX;
 /// The largest body, in bytes.
@@ -85,7 +88,10 @@ impl From<Rejection> for HookError {
             Why::Unknown | Why::BadLink => (StatusCode::NOT_FOUND, "no_service"),
             Why::NoSuchRoom => (StatusCode::GONE, "channel_is_archived"),
             Why::Forbidden => (StatusCode::FORBIDDEN, "action_prohibited"),
-            Why::Invalid => (StatusCode::BAD_REQUEST, "invalid_payload"),
+            // An urgent message needs a recipient, and must not have too many.
+            Why::Invalid | Why::NoSuchPerson | Why::Full => {
+                (StatusCode::BAD_REQUEST, "invalid_payload")
+            }
             Why::Busy => (StatusCode::TOO_MANY_REQUESTS, "rate_limited"),
             _ => (StatusCode::SERVICE_UNAVAILABLE, "service_unavailable"),
         };
@@ -144,9 +150,14 @@ impl WebGateway {
         // Check the secret first, so that strangers can't make the server hold and parse bodies.
         let check = PostWebhook::new(secret.clone(), String::new(), None);
         session.call_feature(Mid::default(), &check).await?;
-        let text = payload::message_text(&read_body(body).await?)?;
+        let Message { text, is_urgent } = payload::message(&read_body(body).await?)?;
         let retry = retry_ids(&mut session, &request.headers).await?;
-        session.call_feature(Mid::default(), &PostWebhook::new(secret, text, retry)).await?;
+        let post = PostWebhook::new(secret, text, retry);
+        if is_urgent {
+            session.call_feature(Mid::default(), &PostUrgentWebhook::new(post)).await?;
+        } else {
+            session.call_feature(Mid::default(), &post).await?;
+        }
         Ok(())
     }
 }

@@ -21,7 +21,7 @@ use super::input::{Json, RequestBody};
 use super::messages::{Destination, Receipt, reused_key};
 use super::multipart::FileBody;
 use super::output::Output;
-use super::parameters::{Account, MessageId, MessageQuery, Text};
+use super::parameters::{Account, Flag, MessageId, MessageQuery, Text};
 use crate::files::Spool;
 use crate::gateway::web::files::StreamedResponse;
 
@@ -36,6 +36,12 @@ pub(super) struct UploadQuery {
     reply_to: Option<MessageId>,
     /// That message's `account`. Needed only if several authors used its ID.
     reply_to_author: Option<Account>,
+    /// Whether the web app and the terminal show the reply only in its thread. Ignored without `reply_to`.
+    #[serde(default)]
+    thread_only: Flag,
+    /// Whether it keeps notifying the users that it mentions with `@`, or its recipient, until they acknowledge it.
+    #[serde(default)]
+    urgent: Flag,
 }
 
 pub(super) async fn upload(
@@ -67,10 +73,14 @@ pub(super) async fn upload(
         spool.append(piece).await?;
     }
     let caption = query.caption.map(|Text(caption)| caption).unwrap_or_default();
+    let attachment = spool.attachment(&name);
+    let text = attachment.text_with(&caption);
+    let mut extras = Extras::new(to.reply, Some(attachment));
+    (extras.is_thread_only, extras.is_urgent) = (query.thread_only.0, query.urgent.0);
     // Once the message is posted, its file must follow even if the client has left.
     let posted = tokio::spawn(async move {
         let _permit = permit;
-        post(call, to, &spool, &name, &caption).await
+        post(call, to, &spool, &text, &extras).await
     });
     posted.await.map_err(|_| ApiError::unavailable("the server is stopping; try another one"))?
 }
@@ -79,12 +89,10 @@ async fn post(
     mut call: Call,
     to: Destination,
     spool: &Spool,
-    name: &str,
-    caption: &str,
+    text: &str,
+    extras: &Extras,
 ) -> Result<Json<Receipt>, ApiError> {
-    let file = spool.attachment(name);
-    let text = file.text_with(caption);
-    let mut sent = to.post(&mut call, &text, &Extras::new(to.reply, Some(file))).await?;
+    let mut sent = to.post(&mut call, text, extras).await?;
     let message = Identity { room: sent.room, account: call.account(), mid: sent.mid };
     let status = store(&mut call, message, spool).await;
     // With a key, a retry completes the file. Without one, it would post another message.

@@ -6,6 +6,7 @@ use chatty_core::chat::features::timeline::search::{
     HITS_MAX, QUERY_BYTES_MAX, Search, SearchResults,
 };
 use chatty_core::session::{Line, PAGE_LINES_MAX, ROOM_CHARS_MAX, Why};
+use chatty_core::types::time::Key;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +14,7 @@ use super::call::{Call, Conversation, into_page, updates};
 use super::error::ApiError;
 use super::input::Json;
 use super::objects::Message;
-use super::parameters::{Account, MessageQuery, Number, Position, Text};
+use super::parameters::{Account, Flag, MessageQuery, Number, Position, Text};
 
 const DEFAULT_LIMIT: u32 = 50;
 
@@ -21,7 +22,7 @@ type PageLimit = Number<1, { PAGE_LINES_MAX as u64 }>;
 /// A time in Unix milliseconds, which fits a timestamp's 48 bits.
 type UnixMs = Number<0, { (1 << 48) - 1 }>;
 
-fn limit<const MAX: u64>(limit: Option<Number<1, MAX>>) -> u32 {
+pub(super) fn limit<const MAX: u64>(limit: Option<Number<1, MAX>>) -> u32 {
     limit.and_then(|Number(limit)| limit.try_into().ok()).unwrap_or(DEFAULT_LIMIT)
 }
 
@@ -61,18 +62,32 @@ pub(super) struct PageQuery {
     after: Option<Position>,
     /// The maximum number of messages, 50 by default.
     limit: Option<PageLimit>,
+    /// Whether to leave out the replies that stay in their thread, as the web app does.
+    #[serde(default)]
+    skip_thread_only: Flag,
 }
 
 pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Json<Page>, ApiError> {
     let conversation = call.conversation().await?;
     let (before, limit) = (query.before.map(|Position(key)| key), limit(query.limit));
+    let Flag(skip_thread_only) = query.skip_thread_only;
     let Some(Position(key)) = query.after else {
-        let of = conversation.target.clone();
-        let page = call.request(|request| History { request, of, before, limit }.into()).await?;
+        let page = if skip_thread_only {
+            let key = before.unwrap_or(Key::MAX);
+            call.select(&conversation, Selection::RoomBefore { key, limit }).await?
+        } else {
+            let of = conversation.target.clone();
+            call.request(|request| History { request, of, before, limit }.into()).await?
+        };
         let page = into_page(page)?;
         return Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())));
     };
-    let mut page = into_page(call.select(&conversation, Selection::After { key, limit }).await?)?;
+    let selection = if skip_thread_only {
+        Selection::RoomAfter { key, limit }
+    } else {
+        Selection::After { key, limit }
+    };
+    let mut page = into_page(call.select(&conversation, selection).await?)?;
     let end =
         page.lines.partition_point(|message| before.is_none_or(|before| message.key() < before));
     page.more &= end == page.lines.len();

@@ -4,6 +4,7 @@ use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMess
 use chatty_core::chat::features::timeline::files::SendFile;
 use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::chat::features::timeline::replies::SendReply;
+use chatty_core::chat::features::timeline::urgent::SendMessage;
 use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::id::Mid;
 use chatty_core::session::{Item, Level, Request, Send, Sent, Why, check_text};
@@ -31,6 +32,12 @@ pub(super) struct NewMessage {
     reply_to: Option<MessageId>,
     /// That message's `account`. Needed only if several authors used its ID.
     reply_to_author: Option<Account>,
+    /// Whether the web app and the terminal show the reply only in its thread. Ignored without `reply_to`.
+    #[serde(default)]
+    thread_only: bool,
+    /// Whether it keeps notifying the users that it mentions with `@`, or its recipient, until they acknowledge it.
+    #[serde(default)]
+    urgent: bool,
 }
 
 /// A message that was sent.
@@ -125,6 +132,7 @@ impl Destination {
         call.request(|request| {
             let send = Send { request, to, mid, text, level: Level::Replicated };
             match (&extras.file, extras.reply) {
+                _ if extras.needs_activity() => SendMessage::request(send, extras.clone()),
                 (Some(file), reply) => SendFile::request(send, reply, (**file).clone()),
                 (None, Some(reply)) => SendReply::request(send, reply),
                 (None, None) => Request::Send(send),
@@ -160,7 +168,9 @@ pub(super) async fn send(
 ) -> Result<Json<Receipt>, ApiError> {
     check_text(&message.text).map_err(ApiError::invalid)?;
     let to = Destination::of(&mut call, message.reply_to, message.reply_to_author).await?;
-    let sent = to.post(&mut call, &message.text, &Extras::new(to.reply, None)).await?;
+    let mut extras = Extras::new(to.reply, None);
+    (extras.is_thread_only, extras.is_urgent) = (message.thread_only, message.urgent);
+    let sent = to.post(&mut call, &message.text, &extras).await?;
     Ok(Json(Receipt::new(to.conversation.name, &sent)))
 }
 

@@ -4,7 +4,7 @@
 //! - `routes`: the table of routes, which drives both dispatch and `openapi`
 //! - `route`, `input`, `output`, `parameters`, `error`: how a typed handler maps to HTTP
 //! - `call`: a request's session, and the lookups that handlers share
-//! - `rooms`, `history`, `messages`, `files`, `events`: the handlers
+//! - `rooms`, `history`, `activity`, `messages`, `files`, `events`: the handlers
 //! - `objects`: messages and changes as JSON
 //! - `cursor`: the event stream's position
 
@@ -18,6 +18,7 @@ mod error;
 mod call;
 mod rooms;
 mod history;
+mod activity;
 mod messages;
 mod files;
 mod multipart;

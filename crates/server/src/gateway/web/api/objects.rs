@@ -6,6 +6,7 @@ use chatty_archive::Timestamp;
 use chatty_core::event::Body;
 use chatty_core::id::AccountId;
 use chatty_core::session::Line;
+use chatty_core::types::attention::RoomMention;
 use chatty_core::types::message::{self, MessageAction, MessageUpdate};
 use chatty_core::types::strings::hex;
 use schemars::JsonSchema;
@@ -56,6 +57,27 @@ pub(super) struct Message {
     /// Present if its author is a user of another chat, from which it was imported.
     #[serde(skip_serializing_if = "Not::not")]
     imported: bool,
+    /// Present if it is a reply that the web app and the terminal show only in its thread.
+    #[serde(skip_serializing_if = "Not::not")]
+    thread_only: bool,
+    /// `channel` or `here`, if it notifies the whole room.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    room_mention: Option<&'static str>,
+    /// Present if it is urgent.
+    #[serde(skip_serializing_if = "Not::not")]
+    urgent: bool,
+    /// The users who must acknowledge it, if it is urgent.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    urgent_for: Vec<Recipient>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Recipient {
+    /// Their name at the time.
+    nick: String,
+    account: String,
+    /// Whether they have reacted with ✅.
+    acknowledged: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -101,6 +123,13 @@ impl Message {
             _ => return None,
         };
         let details = event.details();
+        let recipient = |(account, nick): &(AccountId, String)| Recipient {
+            nick: nick.clone(),
+            account: account.to_string(),
+            acknowledged: !details.awaits_acknowledgement(*account),
+        };
+        let urgent_for = details.attention.urgent_for.iter().map(recipient).collect();
+        let attention = details.attention;
         let (reply, state) = (details.reply, details.annotations.unwrap_or_default());
         let file = details.file.map(|file| File {
             caption: file.caption(&text).to_owned(),
@@ -131,6 +160,12 @@ impl Message {
             file,
             bot: event.actor.is_webhook(),
             imported: event.actor.is_imported(),
+            thread_only: attention.is_thread_only,
+            room_mention: attention
+                .room_mention
+                .map(|it| if it == RoomMention::Here { "here" } else { "channel" }),
+            urgent: attention.is_urgent(),
+            urgent_for,
         })
     }
 }

@@ -19,6 +19,17 @@ pub(super) trait Output: 'static {
     fn into_response(self) -> StreamedResponse;
 }
 
+/// A success without content.
+impl Output for () {
+    fn describe(_: &mut SchemaGenerator) -> Value {
+        json!({"204": {"description": "Done."}})
+    }
+
+    fn into_response(self) -> StreamedResponse {
+        streamed(empty(StatusCode::NO_CONTENT))
+    }
+}
+
 /// A change, and how durable it is.
 impl Output for Level {
     fn describe(_: &mut SchemaGenerator) -> Value {

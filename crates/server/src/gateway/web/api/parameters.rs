@@ -131,6 +131,21 @@ impl<const MIN: u64, const MAX: u64> TryFrom<String> for Number<MIN, MAX> {
     }
 }
 
+/// A boolean in a query.
+#[derive(Clone, Copy, Default, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Flag(pub(super) bool);
+
+schema!(Flag, {"type": "boolean"});
+
+impl TryFrom<String> for Flag {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        text.parse().map(Self).map_err(|_| "expected `true` or `false`")
+    }
+}
+
 /// A text with this many characters.
 #[derive(Deserialize)]
 #[serde(try_from = "String")]

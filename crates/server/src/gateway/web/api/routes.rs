@@ -6,7 +6,7 @@ use hyper::Method;
 
 use super::parameters::{IDEMPOTENCY_KEY, LAST_EVENT_ID};
 use super::route::Route;
-use super::{events, files, history, messages, rooms};
+use super::{activity, events, files, history, messages, rooms};
 
 pub(super) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     const MEMBERSHIP: &str = "/rooms/{room}/membership";
@@ -44,6 +44,12 @@ pub(super) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         Route::new(Method::GET, "/rooms/{room}/messages/{mid}/file", files::download)
             .named("downloadFile", "Download a message's file"),
         Route::new(Method::GET, "/search", history::search).named("search", "Search messages"),
+        Route::new(Method::GET, "/activity", activity::list)
+            .named("listActivity", "List your mentions, followed threads or saved messages"),
+        Route::new(Method::PUT, "/activity/read", activity::mark_all_read)
+            .named("markActivityRead", "Mark all your mentions and threads as read"),
+        Route::new(Method::PUT, "/rooms/{room}/messages/{mid}/read", activity::mark_read)
+            .named("markMessageRead", "Mark a mention, or a thread up to a reply, as read"),
         Route::new(Method::GET, "/events", events::stream)
             .named("streamEvents", "Follow your rooms and direct conversations")
             .with_header(&LAST_EVENT_ID),

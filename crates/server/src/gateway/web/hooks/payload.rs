@@ -21,15 +21,24 @@ pub(super) fn invalid(reason: impl Into<String>) -> HookError {
     HookError::new(StatusCode::BAD_REQUEST, "invalid_payload", reason)
 }
 
-/// The text of the message, which is not empty and fits.
-pub(super) fn message_text(body: &[u8]) -> Result<String, HookError> {
-    let text = slack::payload_text(&parse(&String::from_utf8_lossy(body))?).replace("\r\n", "\n");
+/// What a request asks to post.
+#[derive(Debug)]
+pub(super) struct Message {
+    /// It is not empty, and fits.
+    pub(super) text: String,
+    pub(super) is_urgent: bool,
+}
+
+pub(super) fn message(body: &[u8]) -> Result<Message, HookError> {
+    let payload = parse(&String::from_utf8_lossy(body))?;
+    let text = slack::payload_text(&payload).replace("\r\n", "\n");
     if text.trim().is_empty() {
         let reason =
             r#"the payload needs "text", "blocks" or "attachments" with something to show"#;
         return Err(HookError::new(StatusCode::BAD_REQUEST, "no_text", reason));
     }
-    Ok(shorten(text))
+    // Any other value is the sender's own data, which must not cost it the message.
+    Ok(Message { text: shorten(text), is_urgent: payload["urgent"] == true })
 }
 
 /// Reads JSON, or a form with the JSON in [`FORM_FIELD`].
@@ -104,13 +113,23 @@ mod tests {
 
     #[test]
     fn unusable_bodies_get_slacks_error_codes() {
-        let code = |body: &str| message_text(body.as_bytes()).unwrap_err().code;
+        let code = |body: &str| message(body.as_bytes()).unwrap_err().code;
         let deep = "[".repeat(100_000);
         for body in ["", "hello", "text=hello", "payload=", r#"{"text":"#, "[]", "7", &deep] {
             assert_eq!(code(body), "invalid_payload", "{body}");
         }
         for body in ["{}", r#"{"text":" \n"}"#, r#"{"text":null,"attachments":[{}]}"#] {
             assert_eq!(code(body), "no_text", "{body}");
+        }
+    }
+
+    #[test]
+    fn only_true_makes_a_message_urgent() {
+        for (value, is_urgent) in
+            [("true", true), ("false", false), ("null", false), ("\"no\"", false)]
+        {
+            let body = format!(r#"{{"text":"@ann down","urgent":{value}}}"#);
+            assert_eq!(message(body.as_bytes()).unwrap().is_urgent, is_urgent, "{value}");
         }
     }
 
