@@ -9,7 +9,11 @@ echo '=== result'
 echo "joined without the file: $(($(bytes 2) < 300000))"
 as bob 2 download deck "$chart" -o /tmp/chart >&2
 cmp "$work"/10.0.0.{1,2}/tmp/chart
-as ann 1 status --json | jq -r '"\(.server) \(.state) \(.network.site) \(.network.links[0].sent_bytes > 0)"'
+statuses() { as ann 1 status --json | jq -r '"\(.server) \(.state) \(.network.site) \(.network.links[0].sent_bytes > 0)"'; }
+# Servers count their traffic periodically.
+is_counted() { [[ $(statuses | grep -c 'ready .* true$') == 2 ]]; }
+within 60 is_counted
+statuses
 
 link 2 cut
 on 2 systemctl restart chatty
