@@ -2,11 +2,11 @@
 
 use chatty_simulations::scenarios::push::SCRIPTS;
 
-/// The script that simulates a whole hour.
-const SLOW: &str = "too-old";
+/// The scripts that simulate twenty minutes or more.
+const SLOW: [&str; 2] = ["too-old", "urgent"];
 
-fn run_scripts(slow: bool) {
-    for (script, seed) in SCRIPTS.iter().zip(1..).filter(|(it, _)| (it.name == SLOW) == slow) {
+fn run_scripts(is_chosen: impl Fn(&str) -> bool) {
+    for (script, seed) in SCRIPTS.iter().zip(1..).filter(|(it, _)| is_chosen(it.name)) {
         if let Err(failure) = script.run(seed) {
             panic!("{}, seed {seed}: {} at {:?}", script.name, failure.what, failure.at);
         }
@@ -15,12 +15,17 @@ fn run_scripts(slow: bool) {
 
 #[test]
 fn every_push_script_gets_exactly_its_pushes() {
-    run_scripts(false);
+    run_scripts(|name| !SLOW.contains(&name));
 }
 
 mod long {
     #[test]
     fn message_that_is_an_hour_late_is_not_pushed() {
-        super::run_scripts(true);
+        super::run_scripts(|name| name == "too-old");
+    }
+
+    #[test]
+    fn urgent_message_notifies_while_servers_are_killed_until_it_is_acknowledged() {
+        super::run_scripts(|name| name == "urgent");
     }
 }

@@ -130,6 +130,17 @@ const REQUESTS: Numbers = &[
     ("admin::roster::GetRoster", 116),
     ("admin::cluster_settings::ListClusterSettings", 117),
     ("admin::cluster_settings::SetClusterSetting", 118),
+    ("timeline::activity::WatchActivity", 119),
+    ("timeline::activity::ListActivity", 120),
+    ("timeline::activity::GetThreads", 121),
+    ("timeline::flags::SetFlags", 122),
+    ("timeline::flags::MarkAllRead", 123),
+    ("timeline::flags::MarkPosition", 124),
+    ("timeline::urgent::SendMessage", 125),
+    ("timeline::urgent::GetMissingSites", 126),
+    ("account::notifications::SetNotificationPreferences", 127),
+    ("room::room_mentions::SetRoomMentions", 128),
+    ("room::webhooks::PostUrgentWebhook", 129),
 ];
 
 /// The updates.
@@ -187,6 +198,13 @@ const UPDATES: Numbers = &[
     ("admin::cluster_settings::ErasureWarning", 66),
     ("admin::sites::SitesUpdate", 67),
     ("admin::sites::NetworkStatus", 68),
+    ("timeline::activity::ActivityUpdate", 69),
+    ("timeline::activity::ActivityPage", 70),
+    ("timeline::activity::ThreadSummaries", 71),
+    ("timeline::urgent::MissingSites", 72),
+    ("account::notifications::NotificationPreferences", 73),
+    ("account::notifications::Alert", 74),
+    ("room::room_mentions::RoomMentionRule", 75),
 ];
 
 /// The values stored on disk.
@@ -231,6 +249,10 @@ const STORED: Numbers = &[
     ("READ_TIME", 44),
     ("CLUSTER_SETTING", 45),
     ("CHECKPOINT", 46),
+    ("FLAG", 47),
+    ("ACTIVITY_USED", 48),
+    ("NOTIFICATIONS", 49),
+    ("ROOM_MENTIONS", 50),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

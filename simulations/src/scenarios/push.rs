@@ -1,6 +1,7 @@
 //! Scripts on push notifications. Each has a world of its own, in which Ann writes and Bob has
 //! subscribed, and asserts exactly which pushes a simulated push service accepts.
 
+mod attention;
 mod delivery;
 mod recipients;
 mod steps;
@@ -48,6 +49,9 @@ pub const SCRIPTS: &[Script] = &[
     script("behind", delivery::a_server_that_is_behind_waits)
         .with(|swarm| swarm.limits.attach_lag = 3),
     script("too-old", delivery::a_message_arrives_an_hour_late),
+    script("urgent", attention::servers_are_killed_in_turn),
+    script("quiet", attention::only_urgent_messages_disturb),
+    script("threads", attention::threads_and_room_mentions_notify),
 ];
 
 const fn script(name: &'static str, play: Play) -> Script {

@@ -10,7 +10,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use chatty_client::{Chat, Cluster, IdentityAt, Options};
 use chatty_core::chat::push::rank_score;
 use chatty_core::id::Slot;
-use chatty_core::session::Target;
+use chatty_core::session::{Level, Target};
+use chatty_core::types::message::Extras;
 use chatty_core::types::push::Subscription;
 use chatty_tests::{Browser, LONG, Server, TestCluster, eventually, http_get, repository};
 use serde_json::{Value, json};
@@ -148,6 +149,23 @@ async fn three_servers_push_once_and_not_what_was_read() {
     }
     assert_eq!(["/accept/bob", "/gone/bob"].map(|path| test.requests_to(path).len()), [1, 1]);
     assert!(test.requests_to("/refuse-once/cid").iter().all(|request| request["status"] == 403));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn urgent_push_names_its_round_and_has_a_topic_of_its_own() {
+    let Some(test) = PushTest::start(1, "") else { return };
+    let ann = test.user("ann", &[]).await;
+    let _bob = test.user("bob", &["/accept/bob"]).await;
+    let mut extras = Extras::default();
+    extras.is_urgent = true;
+    ann.say_with(Target::Room("tea".into()), "@bob help", Level::Stored, extras).await.unwrap();
+    let urgent = test.wait_for("/accept/bob", 1);
+    let payload = &urgent["payload"];
+    assert_eq!((&payload["urgent"], &payload["round"]), (&json!(true), &json!(0)));
+
+    ann.send("tea", "@bob tea?").await.unwrap();
+    let ordinary = test.wait_for("/accept/bob", 2);
+    assert_ne!(urgent["headers"]["topic"], ordinary["headers"]["topic"]);
 }
 
 /// The room and the key of its first message, once this user's server has it.

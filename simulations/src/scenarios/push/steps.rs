@@ -4,11 +4,13 @@ use std::time::Duration;
 
 use chatty_core::chat::features::Feature;
 use chatty_core::chat::features::account::push::SubscribePush;
+use chatty_core::chat::features::timeline::urgent::SendMessage;
 use chatty_core::chat::push::rank_score;
 use chatty_core::event::Identity;
 use chatty_core::id::RoomId;
-use chatty_core::session::{Item, Target};
+use chatty_core::session::{Item, Level, Send, Target};
 use chatty_core::time::Key;
+use chatty_core::types::message::Extras;
 use chatty_core::types::push::{Authority, Push, PushOutcome, PushSettings, Subscription};
 
 use crate::scenarios::context::ScenarioContext;
@@ -111,6 +113,28 @@ impl<'a> PushScenario<'a> {
     /// Ann mentions Bob in the room.
     pub(super) fn mention(&mut self, text: &str) -> ScenarioResult<(Identity, Key)> {
         self.post(&format!("@{} {text}", self.bob.nick))
+    }
+
+    /// Ann sends a message with extras to the room.
+    pub(super) fn post_with(
+        &mut self,
+        text: &str,
+        extras: &Extras,
+    ) -> ScenarioResult<(Identity, Key)> {
+        let (mid, room) = (self.stage.mid(), &self.room_name);
+        let answer = self.stage.call(self.ann.id, |request| {
+            let (to, text, level) = (Target::Room(room.clone()), text.into(), Level::Stored);
+            SendMessage::request(Send { request, to, mid, text, level }, extras.clone())
+        })?;
+        let Item::Sent(sent) = answer else { return Err(ScenarioStop::Inconclusive) };
+        Ok((Identity { room: sent.room, account: self.ann.account, mid }, sent.key))
+    }
+
+    /// Ann mentions Bob in an urgent message.
+    pub(super) fn urgent(&mut self, text: &str) -> ScenarioResult<(Identity, Key)> {
+        let mut extras = Extras::default();
+        extras.is_urgent = true;
+        self.post_with(&format!("@{} {text}", self.bob.nick), &extras)
     }
 
     /// Ann sends Bob a direct message.

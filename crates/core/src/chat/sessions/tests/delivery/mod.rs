@@ -1,6 +1,7 @@
 //! Tests of delivery: fan-out, subscriptions, withholding and backpressure.
 
 pub(crate) mod access_dependencies;
+mod alerts;
 pub(crate) mod backpressure;
 pub(crate) mod fanout;
 pub(crate) mod follow;

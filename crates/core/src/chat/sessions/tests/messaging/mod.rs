@@ -1,6 +1,7 @@
 //! Tests of sending messages, history, pins and read markers.
 
 pub(crate) mod annotations;
+pub(crate) mod attention;
 pub(crate) mod files;
 pub(crate) mod long_term_reads;
 pub(crate) mod pages;

@@ -32,16 +32,22 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
     let costs = by(&all_tries(), |handler| handler.cost());
     let changes = [
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 60,
-        62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107, 112, 118,
+        62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107, 112, 118, 123, 127, 128,
     ];
     let expected = [
-        (1, BTreeSet::from([26, 27, 33, 43, 48, 54, 56, 67, 74, 75, 76, 93, 95, 102, 110])),
-        (5, BTreeSet::from([109])),
+        (
+            1,
+            BTreeSet::from([
+                26, 27, 33, 43, 48, 54, 56, 67, 74, 75, 76, 93, 95, 102, 110, 125, 126, 129,
+            ]),
+        ),
+        (5, BTreeSet::from([109, 124])),
         (
             10,
             BTreeSet::from([
                 2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 65, 69, 73,
-                77, 78, 80, 81, 83, 84, 86, 94, 97, 105, 106, 108, 111, 113, 114, 116, 117,
+                77, 78, 80, 81, 83, 84, 86, 94, 97, 105, 106, 108, 111, 113, 114, 116, 117, 119,
+                120, 121, 122,
             ]),
         ),
         (20, BTreeSet::from(changes)),
@@ -59,7 +65,7 @@ fn long_responses_are_declared() {
         long[&true],
         BTreeSet::from([
             2, 3, 4, 16, 20, 24, 29, 30, 44, 49, 51, 65, 69, 73, 77, 83, 84, 86, 97, 98, 105, 106,
-            108, 111, 114, 116
+            108, 111, 114, 116, 120, 121
         ])
     );
 }
@@ -90,7 +96,7 @@ fn every_text_field_has_a_length_limit() {
     texts.remove("");
     let expected = [
         ("emoji", BTreeSet::from([47, 113])),
-        ("name, text", BTreeSet::from([48, 94])),
+        ("name, text", BTreeSet::from([48, 94, 125])),
         ("name, text, list of tags", BTreeSet::from([93])),
         ("name, text, name, name", BTreeSet::from([53])),
         ("push endpoint", BTreeSet::from([57, 58, 115])),
@@ -98,7 +104,7 @@ fn every_text_field_has_a_length_limit() {
         ("query, name", BTreeSet::from([51])),
         ("text", BTreeSet::from([45])),
         ("link", BTreeSet::from([18, 20, 31])),
-        ("link, text", BTreeSet::from([67])),
+        ("link, text", BTreeSet::from([67, 129])),
         ("link, password, device name", BTreeSet::from([41])),
         (
             "name",
@@ -117,6 +123,7 @@ fn every_text_field_has_a_length_limit() {
         ("password, password", BTreeSet::from([15])),
         ("reason", BTreeSet::from([5, 21, 76])),
         ("topic, name", BTreeSet::from([102])),
+        ("time zone", BTreeSet::from([127])),
         ("token name", BTreeSet::from([60])),
         ("word", BTreeSet::from([6])),
     ];

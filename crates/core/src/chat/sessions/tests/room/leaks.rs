@@ -9,6 +9,7 @@ use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
 use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
 use crate::chat::features::account::login::Login;
+use crate::chat::features::account::notifications::SetNotificationPreferences;
 use crate::chat::features::account::password::ChangePassword;
 use crate::chat::features::account::positions::{GetCursor, ReadTime, SaveCursor};
 use crate::chat::features::account::push::TestPush;
@@ -50,13 +51,18 @@ use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::modes::{GetRoomModes, RoomMode, SetRoomMode};
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
+use crate::chat::features::room::room_mentions::{RoomMentionRule, SetRoomMentions};
 use crate::chat::features::room::webhooks::{
-    CreateWebhook, ListWebhooks, PostWebhook, RevokeWebhook,
+    CreateWebhook, ListWebhooks, PostUrgentWebhook, PostWebhook, RevokeWebhook,
+};
+use crate::chat::features::timeline::activity::{
+    ActivityFilter, GetThreads, ListActivity, WatchActivity,
 };
 use crate::chat::features::timeline::annotations::ClearReaction;
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFile};
+use crate::chat::features::timeline::flags::{FlagChange, MarkAllRead, MarkPosition, SetFlags};
 use crate::chat::features::timeline::latest::ReadLatest;
 use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
@@ -65,6 +71,7 @@ use crate::chat::features::timeline::search::Search;
 use crate::chat::features::timeline::signals::{SendSignal, Signal};
 use crate::chat::features::timeline::tagged::SendTagged;
 use crate::chat::features::timeline::typing::{StartTyping, Typing};
+use crate::chat::features::timeline::urgent::{GetMissingSites, SendMessage};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
     Close, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, NUMBERS, Nick, Open, Role,
@@ -73,6 +80,7 @@ use crate::chat::features::{
 use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
+use crate::types::attention::ACKNOWLEDGEMENT;
 use crate::types::event::{Rank, Retention};
 use crate::types::file::{Attachment, PieceHashes};
 use crate::types::id::{AccountId, DeviceId, Mid, RequestId, RoomId, SessionId};
@@ -117,6 +125,15 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
     };
     let file = Attachment::new("a.txt", 0, b"", &PieceHashes::of(b""));
     let upload = SendFile { to: to.clone(), text: file.text_with(""), level, reply: None, file };
+    let message_with = |is_urgent| SendMessage {
+        to: Target::Room(name()),
+        text: "@ann, what?".into(),
+        level,
+        reply: Some(Reply::to(secret, None)),
+        file: None,
+        is_thread_only: true,
+        is_urgent,
+    };
     let selections = [
         Selection::These(vec![secret]),
         Selection::WithId(secret.mid),
@@ -264,6 +281,20 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &ReadTime::List),
         numbered_request(n, &ReadTime::Advance(room, WALL_MS)),
         numbered_request(n, &ReadLatest),
+        numbered_request(n, &WatchActivity {}),
+        numbered_request(n, &ListActivity::new(1, ActivityFilter::All, None, 50)),
+        numbered_request(n, &GetThreads::new(room, vec![secret])),
+        numbered_request(n, &SetFlags::new(room, vec![FlagChange::Save(secret, true)])),
+        numbered_request(n, &SetFlags::new(room, vec![FlagChange::Follow(secret, true)])),
+        numbered_request(n, &MarkAllRead::Conversation(room)),
+        numbered_request(n, &MarkPosition::new(vec![(room, Key::MAX)])),
+        numbered_request(n, &message_with(false)),
+        numbered_request(n, &message_with(true)),
+        numbered_request(n, &React::new(message, ACKNOWLEDGEMENT.into(), true)),
+        numbered_request(n, &GetMissingSites::new(room, Key::MAX)),
+        numbered_request(n, &SetNotificationPreferences::new(Default::default())),
+        numbered_request(n, &SetRoomMentions::new(RoomMentionRule::new(room, true))),
+        numbered_request(n, &PostUrgentWebhook::new(PostWebhook::new(password(), name(), None))),
         reply(&name()),
         reply("lobby"),
     ];
@@ -372,6 +403,7 @@ fn makes_room(request: &Request) -> bool {
             SendReply::NUMBER,
             SendFile::NUMBER,
             SendTagged::NUMBER,
+            SendMessage::NUMBER,
         ]
         .contains(&feature_request.number),
         _ => false,

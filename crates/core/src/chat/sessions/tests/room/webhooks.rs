@@ -8,20 +8,22 @@ use crate::chat::features::moderation::quiet::SetReadOnly;
 use crate::chat::features::room::naming::{DeleteRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, SetRoom, Writers};
 use crate::chat::features::room::webhooks::{
-    CreateWebhook, CreatedWebhook, ListWebhooks, PostWebhook, RetryIds, RevokeWebhook,
-    WEBHOOKS_PER_ROOM_MAX, WebhookInfo, WebhookList,
+    CreateWebhook, CreatedWebhook, ListWebhooks, PostUrgentWebhook, PostWebhook, RetryIds,
+    RevokeWebhook, WEBHOOKS_PER_ROOM_MAX, WebhookInfo, WebhookList,
 };
 use crate::chat::features::timeline::annotations::DeleteMessage;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Feature, History, Kick, Role, Tell};
 use crate::chat::rooms::members::Switch;
 use crate::chat::sessions::messages::webhook::WEBHOOK_BURST;
+use crate::chat::sessions::request::rate_limit::URGENT_BURST;
 use crate::chat::sessions::tests::admin::owner::{once, owned, submit};
 use crate::chat::sessions::tests::delivery::follow::with_disk_of;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
 use crate::store::register::{Register, RegisterKey};
+use crate::types::attention::RoomMention;
 use crate::types::event::{Identity, Rank};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId, Slot};
 use crate::types::push::{Authority, PushSettings, Subscription};
@@ -143,6 +145,22 @@ fn a_webhook_posts_in_a_private_announcement_room_under_a_name_that_no_user_can_
     assert_eq!(setup.world.transcript(setup.ann), ["ann~hook: down"]);
     assert!(check_nick("ann~hook").is_err());
     assert_eq!(setup.world.replica.chat.rooms.members(ops()).count(), 2);
+}
+
+#[test]
+fn its_urgent_messages_become_ordinary_ones_beyond_the_limit() {
+    let Setup { mut world, secret, ann_account, .. } = Setup::new();
+    let mut post = |text: &str| {
+        let (sender, post) = (world.session(), PostWebhook::new(secret.clone(), text.into(), None));
+        let answer = once(&mut world, sender, 0, &PostUrgentWebhook::new(post));
+        (answer, world.written.last().unwrap().details().attention)
+    };
+    assert!(post("down").0.ends_with("as in @name"));
+    for n in 0..=URGENT_BURST {
+        let (answer, attention) = post("@ann @here down");
+        assert_eq!((answer.as_str(), attention.room_mention), (POSTED, Some(RoomMention::Here)));
+        assert_eq!(attention.is_urgent_for(ann_account), n < URGENT_BURST);
+    }
 }
 
 #[test]
