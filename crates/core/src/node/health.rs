@@ -6,7 +6,7 @@
 //! not declare its peers dead, so a gap of over a second between ticks extends all deadlines by
 //! that gap.
 //!
-//! Those timeouts are minimums, and grow with the round trip. Between sites, one end pings every [`SITE_PING_PERIOD`].
+//! Those timeouts are minimums, and grow with the round trip. Between sites, one end pings every `SITE_PING_PERIOD`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
