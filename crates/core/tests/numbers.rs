@@ -205,6 +205,7 @@ const UPDATES: Numbers = &[
     ("account::notifications::NotificationPreferences", 73),
     ("account::notifications::Alert", 74),
     ("room::room_mentions::RoomMentionRule", 75),
+    ("account::positions::ReplayEnd", 76),
 ];
 
 /// The values stored on disk.

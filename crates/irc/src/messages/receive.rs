@@ -1,7 +1,7 @@
 //! Decides which posts a client gets, and under which target.
 
 use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::positions::{Cursor, ReadTimeChanged};
+use chatty_core::chat::features::account::positions::{Cursor, ReadTimeChanged, ReplayEnd};
 use chatty_core::chat::features::account::settings::{Setting, Settings};
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::{Fact, Item};
@@ -63,6 +63,8 @@ impl<H: Host> Connection<H> {
     fn on_message_update(&mut self, update: &Fact, delivery: &Delivery) -> bool {
         if let Some(Cursor(cursor)) = Cursor::read(update) {
             self.messages.replay.advance(&cursor);
+        } else if let Some(ReplayEnd(stored)) = ReplayEnd::read(update) {
+            self.messages.replay.stored_before = stored;
         } else if let Some(changed) = ReadTimeChanged::read(update) {
             self.client.on_read_time_changed(&changed, delivery);
         } else if let Some(Settings { settings }) = Settings::read(update) {
@@ -83,9 +85,7 @@ impl<H: Host> Connection<H> {
             return;
         }
         let is_own = post.author.account == self.client.account;
-        let replay = &self.messages.replay;
-        let is_replayed = replay.device.is_some()
-            && post.key.is_some_and(|key| key.hlc.ms() < replay.connected_ms);
+        let is_replayed = post.key.is_some_and(|key| self.messages.replay.is_history(key));
         if is_replayed && self.client.has(Cap::Batch) {
             return self.show_replayed(post);
         }

@@ -30,6 +30,8 @@ pub(crate) struct Replay {
     pub(crate) device: Option<String>,
     /// When the client connected, in Unix milliseconds. Older messages are history.
     pub(crate) connected_ms: u64,
+    /// The events that the server had then. Their messages are history too, although a clock may have been ahead.
+    pub(super) stored_before: Vector,
     /// The events that were handled, apart from the gaps.
     handled: Vector,
     /// The conversations in which the server dropped messages, and what was handled before.
@@ -55,6 +57,12 @@ impl Replay {
             self.fetched.as_ref().is_some_and(|it| it.0 == post.room && it.1.covers(event));
         // Filling a gap will show it, in order.
         !(self.is_finished || was_fetched || self.gaps.contains_key(&post.room))
+    }
+
+    /// Whether a message is from before the client connected.
+    pub(super) fn is_history(&self, key: Key) -> bool {
+        self.device.is_some()
+            && (self.stored_before.covers(key.event()) || key.hlc.ms() < self.connected_ms)
     }
 
     /// Records that the session has been sent everything up to a cursor.
@@ -208,5 +216,23 @@ impl<H: Host> Connection<H> {
     fn note(&mut self, channel: Option<String>, text: &str) {
         let target = channel.unwrap_or_else(|| self.client.nick());
         self.client.out.send(&self.client.server_line("NOTICE").param(target).text(text));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::id::Origin;
+    use chatty_core::time::Hlc;
+
+    use super::*;
+
+    #[test]
+    fn message_that_was_stored_before_connecting_is_history_whatever_its_timestamp() {
+        let key = |seq, ms| Key { hlc: Hlc::at_ms(ms), origin: Origin::new(1), seq };
+        let stored_before = [(key(2, 0).event().log, 2)].into_iter().collect();
+        let device = Some("bot".into());
+        let replay = Replay { device, connected_ms: 1000, stored_before, ..Replay::default() };
+        let keys = [key(1, 1000), key(2, 5000), key(3, 999), key(3, 1000)];
+        assert_eq!(keys.map(|key| replay.is_history(key)), [true, true, true, false]);
     }
 }

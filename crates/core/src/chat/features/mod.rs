@@ -327,6 +327,7 @@ updates! {
     73 => account::notifications::NotificationPreferences,
     74 => account::notifications::Alert,
     75 => room::room_mentions::RoomMentionRule,
+    76 => account::positions::ReplayEnd,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
@@ -428,6 +429,11 @@ pub(crate) trait FeatureHandler {
     /// Its text fields, which are validated before the request is queued.
     fn texts(&self) -> Vec<TextField<'_>> {
         Vec::new()
+    }
+
+    /// Whether it is a list of fixed-size entries whose number it limits itself, so that the limit in bytes does not apply.
+    fn has_bounded_list(&self) -> bool {
+        false
     }
 
     /// Whether the response may be long. Such a request waits until the client has consumed earlier

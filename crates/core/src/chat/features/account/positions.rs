@@ -30,6 +30,12 @@ pub struct Cursor(pub Vector);
 
 impl Tell for Cursor {}
 
+/// Precedes a replay. The messages that this covers were stored before the session began, whatever their timestamps say.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReplayEnd(pub Vector);
+
+impl Tell for ReplayEnd {}
+
 /// Advances the cursor from which a device's next gateway session is replayed. Answered by done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SaveCursor {

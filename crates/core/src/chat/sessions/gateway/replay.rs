@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::features::account::positions::Cursor;
+use crate::chat::features::account::positions::{Cursor, ReplayEnd};
 use crate::chat::features::account::settings::{Setting, Settings};
 use crate::chat::positions::{self, Position, PositionKey};
 use crate::chat::sessions::{Session, Sessions};
@@ -58,6 +58,8 @@ pub(crate) fn begin(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) -
     if !has_cursor {
         return Some(Replay::Nothing);
     }
+    let stored = ReplayEnd(node.broadcast.durable().without_imports());
+    chat.send_update(node, vec![id], &stored);
     let Some(cursor) = load_cursor(chat, node, key).filter(|_| !bug!(CursorIgnored)) else {
         let shown = chat.withheld.shown(node.broadcast.durable());
         save_cursor(chat, node, now, key, &shown);
