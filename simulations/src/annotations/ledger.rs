@@ -11,6 +11,7 @@ use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMess
 use chatty_core::chat::features::timeline::files::SendFile;
 use chatty_core::chat::features::timeline::replies::SendReply;
 use chatty_core::chat::features::timeline::typing::StartTyping;
+use chatty_core::chat::features::timeline::urgent::SendMessage;
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use chatty_core::session::{Asked, Request};
@@ -167,7 +168,9 @@ fn intent_of(request: &Request) -> Option<(RequestId, Mid, Intent)> {
     };
     let reply = |send: SendReply| Intent::Send { text: send.text, reply: Some(send.reply) };
     let file = |send: SendFile| Intent::Send { text: send.text, reply: send.reply };
+    let any = |send: SendMessage| Intent::Send { text: send.text, reply: send.reply };
     let intent = (decode(feature).map(reply))
+        .or_else(|| decode(feature).map(any))
         .or_else(|| decode(feature).map(file))
         .or_else(|| decode(feature).map(Intent::Edit))
         .or_else(|| decode(feature).map(Intent::React))

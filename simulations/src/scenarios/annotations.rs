@@ -1,10 +1,11 @@
-//! Scripts in which edits, deletions, reactions and replies meet partitions, failovers and damaged
+//! Scripts in which edits, deletions, reactions, replies and mentions meet partitions, failovers and damaged
 //! disks.
 //!
 //! A script has a world of its own without random faults. Visitors act at chosen servers, while two
 //! programs and two front ends watch. A script asserts that it has set up its case. The outcome is
 //! also checked as in every run: all servers, programs and screens must agree with the model.
 
+mod activity;
 mod clients;
 mod servers;
 mod steps;
@@ -58,6 +59,10 @@ pub const SCRIPTS: &[Script] = &[
         .with(|swarm| swarm.limits.session_queue_bytes = 2000),
     script("deletion-during-read", clients::a_message_is_deleted_while_it_is_read)
         .with(|swarm| swarm.read_micros = 200_000),
+    script("late-mention", activity::a_mention_arrives_late),
+    script("mentions", activity::mentions_meet_random_faults),
+    script("mention-and-ban", activity::a_mentioned_user_is_banned),
+    script("saved-and-deleted", activity::a_saved_message_is_deleted),
 ];
 
 const fn script(

@@ -45,6 +45,27 @@ fn compress(data: &Path) {
 }
 
 #[test]
+fn deleted_mention_in_a_thread_leaves_activity_and_every_file() {
+    let cluster = TestCluster::up(3);
+    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s1"));
+    bob.ok(&["join", ROOM]);
+    let (root, marker) = (send(&bob, ROOM, "any news?"), Marker::random());
+    let secret = format!("@bob {}", marker.as_str());
+    ann.ok(&["send", ROOM, &secret, "--urgent", "--reply-to", &root, "--thread-only"]);
+    marker.wait_until_stored(&cluster);
+    let listed = bob.ok(&["activity", "--json", "--mark-read"]);
+    let item: serde_json::Value =
+        serde_json::from_str(listed.lines().next().expect("an item")).expect("JSON");
+    assert_eq!(item["text"], secret.as_str());
+    ann.ok(&["delete-message", ROOM, item["mid"].as_str().expect("an ID")]);
+    assert_all_purged(&cluster);
+    for server in ["s1", "s2", "s3"] {
+        assert_eq!(marker.find_in(cluster.server(server).home()), []);
+        assert_eq!(cluster.user("bob").on(server).ok(&["activity", "--json"]), "");
+    }
+}
+
+#[test]
 fn deleted_message_and_its_edits_are_in_no_file_after_a_purge() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s2"));

@@ -192,7 +192,8 @@ impl<V: View> Plan<'_, V> {
             self.on_account_erased(AccountId::new(account), key);
         }
         if matches!(name, RegisterKey::Feature(ACTIVITY_USED, ..)) && lost != Some(key) {
-            self.superseded.insert(key, Some(Successor::Activity(None)));
+            let next = self.index_older(key, None)?;
+            self.superseded.extend(next.map(|_| (key, Some(Successor::Activity(next)))));
         }
         if let Some(account) = deleted_by(&name) {
             self.forget_activity_of(account)?;

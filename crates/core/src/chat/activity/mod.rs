@@ -41,20 +41,19 @@ fn first_use(chat: &Chat) -> Option<Key> {
     chat.rooms.written_by(&RegisterKey::Feature(ACTIVITY_USED, RoomId::cluster(), 0))
 }
 
-/// Prepares to write a flag, or a message that older servers would store differently. The first one writes a marker
-/// that keeps those servers away from the cluster and its data, and starts indexing the messages that they stored.
+/// Prepares to use Activity. The first time, it writes a marker that keeps older servers away from the cluster and its
+/// data, and starts indexing the messages that they stored. Returns the marker's key then.
 pub(crate) fn begin_using(
     chat: &mut Chat,
     node: &mut Node,
     now: Now,
-    account: AccountId,
-) -> Result<(), Refusal> {
+) -> Result<Option<Key>, Refusal> {
     if first_use(chat).is_some() {
-        return Ok(());
+        return Ok(None);
     }
     let marker = FeatureKey::new(ACTIVITY_USED, RoomId::cluster(), 0);
-    chat.write_change(node, now, Author::without_session(account), marker, Merge::First, &())
-        .map(drop)
+    let nobody = Author::without_session(AccountId::new(0));
+    chat.write_change(node, now, nobody, marker, Merge::First, &()).map(Some)
 }
 
 /// The query for an account's Activity in one conversation or in all.
@@ -145,7 +144,7 @@ fn write_flags(
         return Ok(None);
     }
     Chat::check_writable(node, RequestId(0))?;
-    begin_using(chat, node, now, account)?;
+    begin_using(chat, node, now)?;
     let mut last = None;
     for (message, flag) in flags {
         let change = flag.to_change((*message).into());

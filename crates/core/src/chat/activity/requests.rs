@@ -66,9 +66,11 @@ fn read(context: &mut RequestContext<'_>, room: Option<RoomId>, detail: Detail, 
 }
 
 pub(crate) fn list(context: &mut RequestContext<'_>, list: &ListActivity) {
-    let account = context.account();
     // Until it succeeds, items follow the read markers.
-    _ = begin_using(context.chat, context.node, context.now, account);
+    if let Ok(Some(marker)) = begin_using(context.chat, context.node, context.now) {
+        context.chat.sessions.await_own(context.id, marker);
+        return context.rerun_when_durable();
+    }
     let (before, limit) =
         (list.before.unwrap_or(Key::MAX), (list.limit as usize).clamp(1, ITEMS_MAX));
     let step = Step::List {
@@ -178,7 +180,8 @@ fn respond_with_page(
     was_complete: bool,
     found: FoundActivity,
 ) {
-    let is_complete = was_complete && context.chat.is_complete(context.node, context.now);
+    let is_complete =
+        was_complete && !found.is_indexing && context.chat.is_complete(context.node, context.now);
     let mut page = ActivityPage { id, items: Vec::new(), next: found.next, is_complete };
     let (mut bytes, mut last_key) = (0, None);
     for (item, entry) in found.items.into_iter().zip(found.lines) {

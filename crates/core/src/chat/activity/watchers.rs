@@ -164,7 +164,7 @@ impl Activity {
 pub(crate) fn watch(context: &mut RequestContext<'_>) {
     let (account, RequestContext { chat, node, now, id, .. }) = (context.account(), &mut *context);
     // Until it succeeds, items follow the read markers.
-    _ = begin_using(chat, node, *now, account);
+    _ = begin_using(chat, node, *now);
     let watcher = chat.activity.watchers.entry(account).or_default();
     watcher.sessions.insert(*id);
     watcher.new.insert(*id);

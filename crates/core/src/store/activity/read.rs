@@ -10,7 +10,7 @@ use crate::bugs::bug;
 use crate::store::annotations::AnnotationReader;
 use crate::store::execute_query::{cutoff_ms, entry_at};
 use crate::store::timeline::{Timeline, just_before};
-use crate::store::{View, is_before_cutoff};
+use crate::store::{Successor, View, is_before_cutoff};
 use crate::types::event::Identity;
 use crate::types::flag::Flag;
 use crate::types::id::{AccountId, Log, RoomId};
@@ -83,6 +83,8 @@ pub struct FoundActivity {
     pub items: Vec<FoundItem>,
     /// For a page, the message or the newest reply of each item.
     pub lines: Vec<Line>,
+    /// For a page, whether older messages are still being indexed.
+    pub is_indexing: bool,
     /// Where to continue, if items were left out.
     pub next: Option<Key>,
     /// The saved messages, newest first in each conversation.
@@ -146,6 +148,8 @@ pub(in crate::store) fn answer<V: View>(
         }
         Detail::Page { filter, before, limit } => {
             reading.page(*filter, *before, *limit, &mut found)?;
+            let queued = view.superseded(Some(just_before(query.first_use)), 1)?;
+            found.is_indexing = matches!(queued[..], [(_, Successor::Activity(_))]);
             return Ok(found);
         }
         Detail::Threads(roots) => {

@@ -137,7 +137,7 @@ pub struct ActivityPage {
     pub items: Vec<ActivityItem>,
     /// Where to continue, if there may be older items.
     pub next: Option<Key>,
-    /// Whether the server had everything that the other servers have.
+    /// Whether the server had everything that the other servers have, and had indexed it.
     pub is_complete: bool,
 }
 

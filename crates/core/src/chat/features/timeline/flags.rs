@@ -96,6 +96,10 @@ impl FeatureHandler for SetFlags {
         cost::READ
     }
 
+    fn has_bounded_list(&self) -> bool {
+        true
+    }
+
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         requests::set_flags(context, self)
     }
@@ -114,6 +118,10 @@ impl FeatureHandler for MarkAllRead {
 impl FeatureHandler for MarkPosition {
     fn cost(&self) -> u64 {
         cost::READ / 2
+    }
+
+    fn has_bounded_list(&self) -> bool {
+        true
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {

@@ -96,7 +96,7 @@ impl Draft<'_> {
         }
     }
 
-    /// Encodes the message, and writes the marker that must precede it if it asks for attention.
+    /// Encodes the message, and writes the marker that must precede it if it concerns anyone's Activity.
     pub(super) fn encode(
         self,
         chat: &mut Chat,
@@ -116,7 +116,10 @@ impl Draft<'_> {
             return Err((Why::Invalid, reason));
         }
         if details.attention != Attention::default() {
-            activity::begin_using(chat, node, now, self.author)?;
+            activity::begin_using(chat, node, now)?;
+        } else if !besides.mentions.is_empty() {
+            // Until this succeeds, mentions follow the read markers.
+            _ = activity::begin_using(chat, node, now);
         }
         Ok(bytes)
     }

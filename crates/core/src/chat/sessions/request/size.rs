@@ -28,10 +28,11 @@ pub(crate) fn too_long(request: &Request) -> Option<String> {
         Some(format!("the {label} is {} bytes long; the limit is {max}", text.len()))
     });
     let has_message = || with_texts(request, |texts| texts.iter().any(|t| t.max == TEXT_BYTES_MAX));
+    let has_list = || feature(request).is_some_and(|handler| handler.has_bounded_list());
     text.or_else(|| match request {
         // The other fields of a reply or an edit have fixed sizes.
         Request::Feature(feature_request)
-            if feature_request.what.len() > FEATURE_BYTES_MAX && !has_message() =>
+            if feature_request.what.len() > FEATURE_BYTES_MAX && !has_message() && !has_list() =>
         {
             let bytes = feature_request.what.len();
             Some(format!("the request is {bytes} bytes long; the limit is {FEATURE_BYTES_MAX}"))

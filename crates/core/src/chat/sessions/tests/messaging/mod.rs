@@ -1,5 +1,6 @@
 //! Tests of sending messages, history, pins and read markers.
 
+pub(crate) mod activity;
 pub(crate) mod annotations;
 pub(crate) mod attention;
 pub(crate) mod files;

@@ -17,8 +17,12 @@ use crate::chat::features::room::export::{ExportStep, NextExportStep};
 use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::naming::DeleteRoom;
 use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::features::timeline::activity::{
+    ActivityFilter, ActivityPage, ActivityUpdate, GetThreads, ListActivity, WatchActivity,
+};
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::chat::features::timeline::files::GetFileTickets;
+use crate::chat::features::timeline::flags::{FlagChange, MarkAllRead, SetFlags};
 use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::search::Search;
@@ -79,6 +83,8 @@ impl Club {
             ann,
             &Pin { room: club(), author: message.account, line: message.mid, place: Place::Up }
         ));
+        this.world.send_message(ann, room("club"), 1000, "secret for @bob");
+        assert!(this.save(bob));
         this
     }
 
@@ -124,6 +130,16 @@ impl Club {
         self.request(by, |request| {
             Request::Send(Send { request, to, mid, text, level: Level::Stored })
         })
+    }
+
+    fn save(&mut self, by: SessionId) -> bool {
+        self.call(by, &SetFlags::new(club(), vec![FlagChange::Save(self.message.into(), true)]))
+    }
+
+    fn lists(&mut self, filter: ActivityFilter) -> bool {
+        let page: Option<ActivityPage> =
+            self.query(self.user, &ListActivity::new(1, filter, None, 9));
+        page.is_some_and(|page| !page.items.is_empty())
     }
 
     fn open(&mut self, mode: Mode) -> bool {
@@ -247,6 +263,17 @@ const USES: &[Row] = &[
         it.query(it.user, &NextExportStep::new(None))
             .is_some_and(|step: ExportStep| step.room.is_some())
     }),
+    ("activity", |it| it.lists(ActivityFilter::All)),
+    ("saved", |it| it.lists(ActivityFilter::Saved)),
+    ("unread items", |it| {
+        it.call(it.user, &WatchActivity {});
+        it.world.pass_ms(300);
+        it.query(it.user, &ListPins { room: club() })
+            .is_some_and(|update: ActivityUpdate| !update.rooms.is_empty())
+    }),
+    ("threads", |it| it.call(it.user, &GetThreads::new(club(), vec![it.message.into()]))),
+    ("save", |it| it.save(it.user)),
+    ("mark as read", |it| it.call(it.user, &MarkAllRead::Conversation(club()))),
     ("members", |it| it.request(it.user, |request| Who { request, room: "club".into() })),
     ("read the topic", |it| {
         it.request(it.user, |request| Topic { request, room: "club".into(), text: None })

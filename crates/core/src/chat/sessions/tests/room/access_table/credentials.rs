@@ -41,7 +41,7 @@ pub(super) const TOKENS: &[Token] = &[
     (
         "an API token",
         |it| api_token(it).reveal().into(),
-        &["pins", "export", "read the topic", "set the topic"],
+        &["pins", "export", "unread items", "threads", "read the topic", "set the topic"],
     ),
 ];
 
