@@ -9,6 +9,7 @@
 
 mod account;
 mod action;
+mod attention;
 mod author;
 mod conversation;
 mod credential;
@@ -30,6 +31,10 @@ pub use account::{
     RoomSummary, UserSummary,
 };
 pub use action::{Action, Viewport, Visibility};
+pub use attention::{
+    ActivityFilter, ActivityItem, ActivityKind, ActivityPanel, ActivityState, AttentionAction,
+    DoNotDisturb, NotificationSettings, ThreadPreview, Urgency,
+};
 pub use author::{Author, author_label, author_tag};
 pub use conversation::{
     ActiveConversation, ConversationId, ConversationSummary, HistoryState, Member, MemberList,

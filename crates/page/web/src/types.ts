@@ -127,7 +127,8 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "retry_upload": UploadId }
   | { "cancel_upload": UploadId } | "quit"
   | { "request": Request }
-  | { "in_thread": Action };
+  | { "in_thread": Action }
+  | { "attention": AttentionAction };
 
 export type ActiveConversation = {
 /** The conversation's id. */
@@ -180,7 +181,82 @@ read_only_reason: string | null,
 is_draft_pending: boolean,
 /** Whether every message in it notifies the user, as set by `/notify all`. */
 notifies_all: boolean,
+/** Whether the next message from the composer is urgent. Sending it turns this off. */
+is_draft_urgent: boolean,
+/** Whether only moderators can use `@channel` and `@here`. */
+restricts_room_mentions: boolean,
+/** The number of messages that are still unread; 100 means 100 or more. Always 0 without Activity. */
+unread: number,
 };
+
+export type ActivityFilter = "all" | "unread" | "mentions" | "threads" | "saved";
+
+export type ActivityItem = {
+/** Identifies it. No two items have the same. */
+id: string,
+/** Why it is there. */
+kind: ActivityKind,
+/** What to call it, such as `Mention in planning` or `2 new replies in operations`. */
+title: string,
+/** Its message's link. */
+link: string,
+/** Where the message was sent. */
+conversation: ConversationId,
+/** The conversation's name, without `#` or `@`. */
+name: string,
+/** The message's author. */
+author: Author,
+/** The message's time in unix milliseconds. */
+time_ms: number,
+/** The message's first 200 characters on one line, without formatting but with mentions. */
+excerpt: Array<TextSpan>,
+/** Whether the user has yet to see it. */
+is_unread: boolean,
+/** A thread's unread replies; 100 means 100 or more. */
+new_replies: number,
+};
+
+export type ActivityKind = "urgent" | "mention" | "room_mention" | "thread" | "saved";
+
+export type ActivityPanel = {
+/** Which items it lists. */
+filter: ActivityFilter,
+/** The status of the latest page. The items stay while they are refreshed. */
+status: RequestStatus,
+/** The items so far, newest first. */
+items: Array<ActivityItem>,
+/** Whether [`AttentionAction::LoadMoreActivity`] may find older items. */
+has_more: boolean,
+/** Whether items may be missing, because the server is still catching up. */
+is_incomplete: boolean,
+};
+
+export type ActivityState = {
+/** The number of unread items in all conversations. */
+unread: number,
+/** The panel, if it is open. It stays open when the user switches conversations. */
+panel: ActivityPanel | null,
+/** When the user is notified. */
+notifications: NotificationSettings,
+};
+
+export type AttentionAction = { "shown": Array<EntryId> }
+  | { "open_activity": ActivityFilter } | "load_more_activity" | "close_activity"
+  | { "open_item": string }
+  | { "dismiss_item": string } | "mark_activity_read"
+  | { "mark_conversation_read": ConversationId } | "mark_everything_read"
+  | { "mark_unread": EntryId }
+  | { "set_saved": [EntryId, boolean] }
+  | { "set_following": boolean }
+  | { "set_also_send_to_room": boolean } | "jump_to_latest_reply"
+  | { "set_urgent": boolean }
+  | { "acknowledge": EntryId }
+  | { "restrict_room_mentions": boolean }
+  | { "set_do_not_disturb": DoNotDisturb }
+  | { "set_quiet_hours": [number, number] | null }
+  | { "set_requires_at": boolean }
+  | { "set_silences_urgent": boolean }
+  | { "set_time_zone": [string, Array<[number, number]>] };
 
 export type Author = {
 /** Their account. */
@@ -205,6 +281,12 @@ author: string,
 text: string,
 /** The message's time in unix milliseconds. A push for the same message has the same time. */
 time_ms: number,
+/** The message's link, for [`Action::OpenMessage`](super::Action::OpenMessage), if it is known. */
+link: string | null,
+/** Whether the message asks the user for an acknowledgement. Show it even if the front end is visible. */
+is_urgent: boolean,
+/** 0 for a new message, and from 1 for the reminders of an urgent one. */
+round: number,
 };
 
 export type ChatSetting = {
@@ -319,6 +401,9 @@ topic: string,
 members: number,
 };
 
+export type DoNotDisturb = "off" | "on"
+  | { "until": number };
+
 export type EntryId = number;
 
 export type EntryKind = "message" | "emote" | "notice" | "event" | "info" | "error";
@@ -366,6 +451,9 @@ export type Focus = {
 entry: EntryId,
 /** Grows with every jump, also to the same entry. Scroll to the entry once for each value. */
 serial: number,
+/** Whether it is the first unread entry, where a conversation or thread opens. Scroll it to the top, below its
+ * divider, and don't highlight it. */
+is_first_unread: boolean,
 };
 
 export type HistoryState = "loaded" | "unloaded" | "loading" | "complete";
@@ -439,6 +527,21 @@ id: string,
 secrets: Array<string>,
 /** What to tell the user if each URL depends on one server. */
 warning: string | null,
+};
+
+export type NotificationSettings = {
+/** Whether notifications are paused. */
+do_not_disturb: DoNotDisturb,
+/** The minutes after local midnight at which quiet hours start and end. */
+quiet_hours: [number, number] | null,
+/** The name of their time zone, which may be empty. */
+time_zone: string,
+/** Whether do not disturb or quiet hours apply now. */
+is_quiet: boolean,
+/** Whether only `@name` mentions the user, and their name alone does not. */
+requires_at: boolean,
+/** Whether urgent messages obey muting, do not disturb and quiet hours. */
+silences_urgent: boolean,
 };
 
 export type PreparedFile = {
@@ -662,6 +765,8 @@ push: PushState,
 uploads: Array<Upload>,
 /** The results of the latest [`Action::CheckUpload`](super::Action::CheckUpload) for each size. */
 upload_checks: Array<UploadCheck>,
+/** The user's Activity. If absent, offer no [`AttentionAction`](super::AttentionAction). */
+activity: ActivityState | null,
 };
 
 export type TextSpan = { "text": string }
@@ -703,6 +808,24 @@ draft_has_password: boolean,
 composer_mode: ComposerMode | null,
 /** The answers and errors since that composer was last submitted. They are also in the conversation's timeline. */
 notes: Array<TimelineEntry>,
+/** Whether the user follows it. */
+is_following: boolean,
+/** Whether the next reply also appears in the conversation's timeline. Sending it turns this off. */
+also_sends_to_room: boolean,
+/** The reply to scroll to. */
+focus: Focus | null,
+/** Whether the loaded replies end before the newest. Offer
+ * [`AttentionAction::JumpToLatestReply`](super::AttentionAction::JumpToLatestReply) then. */
+has_unloaded_newer: boolean,
+};
+
+export type ThreadPreview = {
+/** Up to five of those who replied last. Empty until the entry has been [shown](AttentionAction::Shown). */
+repliers: Array<Author>,
+/** The time of the newest reply in unix milliseconds; 0 if not known yet. */
+last_reply_ms: number,
+/** The unread replies, if the user follows the thread; 100 means 100 or more. */
+new_replies: number,
 };
 
 export type TimelineEntry = {
@@ -745,6 +868,15 @@ can_react: boolean,
 can_reply: boolean,
 /** Its file. */
 file: FileSummary | null,
+/** The thread that it starts, if it has replies and Activity is on. */
+thread: ThreadPreview | null,
+/** Whether it stands for a thread's first message that is gone. It has no author, its text says so, and only
+ * [`Action::OpenThread`](super::Action::OpenThread) applies to it. */
+is_placeholder: boolean,
+/** Its state, if it is urgent. */
+urgency: Urgency | null,
+/** Whether the user has saved it for later. */
+is_saved: boolean,
 };
 
 export type Upload = {
@@ -779,6 +911,17 @@ export type UploadId = number;
 
 export type UploadReport = { "progress": number }
   | { "failed": string } | "replicated";
+
+export type Urgency = {
+/** The recipients who have acknowledged it. */
+acknowledged: Array<Author>,
+/** The recipients who have not. Both lists are empty until a server has stored the message. */
+waiting: Array<Author>,
+/** Whether the user has yet to acknowledge it. Offer [`AttentionAction::Acknowledge`] then. */
+needs_my_acknowledgement: boolean,
+/** For its sender, the sites that don't have it yet. */
+missing_sites: Array<string>,
+};
 
 export type UserSummary = {
 /** Their account. */

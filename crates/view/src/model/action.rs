@@ -4,8 +4,8 @@ use chatty_core::types::secret::Secret;
 use serde::Deserialize;
 
 use super::{
-    AccountAction, ConversationId, EntryId, FileMessage, PreparedFile, Request, UploadId,
-    UploadReport,
+    AccountAction, AttentionAction, ConversationId, EntryId, FileMessage, PreparedFile, Request,
+    UploadId, UploadReport,
 };
 
 /// Something that the user does. An [`EntryId`] names an entry of the active conversation or of its open thread.
@@ -134,6 +134,8 @@ pub enum Action {
     /// Performs an action with the open thread's own draft instead of the conversation's, for a front end with a
     /// second composer: [`Self::SetDraft`], [`Self::Submit`], [`Self::StartReply`] or [`Self::CancelComposerMode`].
     InThread(Box<Action>),
+    /// Concerns Activity, unread state, following, urgent messages or notifications.
+    Attention(AttentionAction),
 }
 
 /// The part of the active conversation's timeline that a snapshot includes.

@@ -105,6 +105,12 @@ pub struct ActiveConversation {
     pub is_draft_pending: bool,
     /// Whether every message in it notifies the user, as set by `/notify all`.
     pub notifies_all: bool,
+    /// Whether the next message from the composer is urgent. Sending it turns this off.
+    pub is_draft_urgent: bool,
+    /// Whether only moderators can use `@channel` and `@here`.
+    pub restricts_room_mentions: bool,
+    /// The number of messages that are still unread; 100 means 100 or more. Always 0 without Activity.
+    pub unread: u8,
 }
 
 /// What precedes the entries in the viewport.

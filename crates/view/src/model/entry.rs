@@ -4,7 +4,7 @@ use chatty_core::id::Mid;
 use chatty_core::types::text::{Span, url_of};
 use serde::{Deserialize, Serialize};
 
-use super::{Author, FileStatus, FileSummary, Quote, ReactionSummary};
+use super::{Author, FileStatus, FileSummary, Quote, ReactionSummary, ThreadPreview, Urgency};
 
 /// Identifies a timeline entry within one session. It stays the same when the entry is sent, moved or edited.
 #[derive(
@@ -58,6 +58,15 @@ pub struct TimelineEntry {
     pub can_reply: bool,
     /// Its file.
     pub file: Option<FileSummary>,
+    /// The thread that it starts, if it has replies and Activity is on.
+    pub thread: Option<ThreadPreview>,
+    /// Whether it stands for a thread's first message that is gone. It has no author, its text says so, and only
+    /// [`Action::OpenThread`](super::Action::OpenThread) applies to it.
+    pub is_placeholder: bool,
+    /// Its state, if it is urgent.
+    pub urgency: Option<Urgency>,
+    /// Whether the user has saved it for later.
+    pub is_saved: bool,
     /// Its text with the markup left in and its file's label, if it has either, for the released types.
     #[serde(skip)]
     pub(crate) unformatted: Option<Vec<Span>>,

@@ -86,6 +86,15 @@ pub struct Thread {
     pub composer_mode: Option<ComposerMode>,
     /// The answers and errors since that composer was last submitted. They are also in the conversation's timeline.
     pub notes: Vec<TimelineEntry>,
+    /// Whether the user follows it.
+    pub is_following: bool,
+    /// Whether the next reply also appears in the conversation's timeline. Sending it turns this off.
+    pub also_sends_to_room: bool,
+    /// The reply to scroll to.
+    pub focus: Option<Focus>,
+    /// Whether the loaded replies end before the newest. Offer
+    /// [`AttentionAction::JumpToLatestReply`](super::AttentionAction::JumpToLatestReply) then.
+    pub has_unloaded_newer: bool,
 }
 
 /// The entry that a link, a quote or a search hit led to.
@@ -98,4 +107,7 @@ pub struct Focus {
     pub entry: EntryId,
     /// Grows with every jump, also to the same entry. Scroll to the entry once for each value.
     pub serial: u64,
+    /// Whether it is the first unread entry, where a conversation or thread opens. Scroll it to the top, below its
+    /// divider, and don't highlight it.
+    pub is_first_unread: bool,
 }

@@ -5,8 +5,8 @@ use chatty_core::types::problem::Problem;
 use serde::Serialize;
 
 use super::{
-    ActiveConversation, ChatSummary, ConversationId, ConversationSummary, PushState, SearchState,
-    Upload, UploadCheck,
+    ActiveConversation, ActivityState, ChatSummary, ConversationId, ConversationSummary, PushState,
+    SearchState, Upload, UploadCheck,
 };
 
 /// Everything that a front end draws.
@@ -42,6 +42,8 @@ pub struct Snapshot {
     pub uploads: Vec<Upload>,
     /// The results of the latest [`Action::CheckUpload`](super::Action::CheckUpload) for each size.
     pub upload_checks: Vec<UploadCheck>,
+    /// The user's Activity. If absent, offer no [`AttentionAction`](super::AttentionAction).
+    pub activity: Option<ActivityState>,
 }
 
 /// The state of the connection to the cluster.
@@ -118,6 +120,12 @@ pub struct Notification {
     pub text: String,
     /// The message's time in unix milliseconds. A push for the same message has the same time.
     pub time_ms: u64,
+    /// The message's link, for [`Action::OpenMessage`](super::Action::OpenMessage), if it is known.
+    pub link: Option<String>,
+    /// Whether the message asks the user for an acknowledgement. Show it even if the front end is visible.
+    pub is_urgent: bool,
+    /// 0 for a new message, and from 1 for the reminders of an urgent one.
+    pub round: u8,
 }
 
 /// A site that the user's server can't reach.
