@@ -2,11 +2,11 @@
 // holds only view state.
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
-import type { Action, ActiveConversation, Request, Snapshot } from "../types";
+import type { Action, ActiveConversation, ActivityFilter, Request, Snapshot } from "../types";
 import { router } from "./routing/router";
 import { useRouting } from "./routing/use-routing";
 import { Composer, withThreadDraft } from "./composer/composer";
-import { showMentionCount } from "./notifications";
+import { openingOf, showMentionCount } from "./notifications";
 import { useNotifications } from "./use-notifications";
 import { MemberPanel } from "./layout/member-list";
 import { ConversationHeader } from "./layout/conversation-header";
@@ -32,6 +32,10 @@ import { TypingIndicator } from "./composer/composer-bars";
 import { editedEntry, isInThread } from "./messages/message-actions";
 import { focusLastVisible } from "./messages/message-focus";
 import { useMessageActions } from "./messages/use-message-actions";
+import { UrgentBanner } from "./messages/urgency";
+import { ActivityPanel } from "./activity/activity-panel";
+import { describePause } from "./dialogs/notifications";
+import { ShownEntries } from "./timeline/shown-entries";
 import { SearchPanel } from "./search/search-panel";
 import { ThreadPanel } from "./thread/thread-panel";
 import { clickedMessage } from "./util/links";
@@ -52,6 +56,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const draw = useCallback(() => redraw(undefined), []);
   const afterRender = useAfterRender();
   const messageWindow = useMemo(() => new MessageWindow(session), [session]);
+  const shown = useMemo(() => new ShownEntries(session), [session]);
   const timeline = useRef<Timeline>(null);
   const composer = useRef<Composer>(null);
   /** The composer that replaces the thread's own while one of its messages is edited. */
@@ -68,13 +73,15 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const snapshot = messageWindow.update(timeline.current?.anchor() ?? null);
   // After a reload, show the stored nickname until a server reports the current one.
   snapshot.me ||= localSettings.name;
-  const { active: conversation, conversations: list, me, connection: connectionState } = snapshot;
-  const mentions = totalMentions(list);
+  const { active: conversation, conversations: list, me, connection: connectionState, activity } = snapshot;
+  const mentions = totalMentions(snapshot);
   const hasThread = Boolean(conversation?.thread);
   // The search takes the thread's place until it is closed.
   if (conversation && isSearching) conversation.thread = null;
   const thread = conversation?.thread ?? null;
-  const hasPanel = isSearching || thread !== null;
+  // Activity returns when a search or a thread that was opened over it is closed.
+  const activityPanel = isSearching || thread ? null : (activity?.panel ?? null);
+  const hasPanel = isSearching || thread !== null || activityPanel !== null;
   const hasMemberPanel = isWide && !hasPanel;
   const isRoom = conversation !== null && "room" in conversation.id;
   // A drawer is hidden while there is space for its content.
@@ -84,6 +91,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       : hasSidebar && (kind === "conversations" || kind === "home");
   const open = requestedDialog && !isHidden(requestedDialog) ? requestedDialog : null;
   const isCovered = hasPanel && !isWide;
+  const hasDrawer = open?.kind === "conversations" || open?.kind === "home";
   const isEditingInThread =
     conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
   const selected = open && open.kind !== "viewer" && "entry" in open ? open.entry : null;
@@ -107,10 +115,16 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const focusComposer = () => {
     if (hasKeys) composer.current?.focus();
   };
+  /** Closes a search or Activity that would hide the conversation. */
+  const uncover = () => {
+    if (!isCovered) return;
+    setSearching(false);
+    if (activity?.panel) act({ attention: "close_activity" });
+  };
   const go = (to: Action) => {
     setOpen(null);
-    if (isCovered) setSearching(false);
     act(to);
+    uncover();
     afterRender(focusComposer);
   };
   const send = (request: Request) => {
@@ -138,10 +152,23 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       searchField.current?.select();
     });
   };
+  /** Closes a search or a thread that would hide Activity. */
+  const revealActivity = () => {
+    setSearching(false);
+    if (isEditingInThread) act("cancel_composer_mode");
+    if (hasThread) act("close_thread");
+  };
+  const openActivity = (filter: ActivityFilter) => {
+    if (!activity) return;
+    setOpen(null);
+    revealActivity();
+    act({ attention: { open_activity: filter } });
+    afterRender(() => document.querySelector<HTMLElement>(".activity")?.focus());
+  };
   const closePanel = () => {
     router.dismissPanel();
     if (isEditingInThread) act("cancel_composer_mode");
-    act(isSearching ? "close_search" : "close_thread");
+    act(isSearching ? "close_search" : thread ? "close_thread" : { attention: "close_activity" });
     setSearching(false);
     afterRender(focusComposer);
   };
@@ -149,10 +176,8 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     const link = clickedMessage(event, (origin) => session.hasOrigin(origin));
     if (link === null) return;
     event.preventDefault();
-    if (isCovered) {
-      setSearching(false);
-      act("close_thread");
-    }
+    uncover();
+    if (isCovered) act("close_thread");
     act({ open_message: link });
   };
 
@@ -171,14 +196,17 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   useEffect(() => {
     if (isNewOwner && isOwner && chatName === null) setOpen({ kind: "chat_name" });
   }, [isNewOwner, isOwner]);
-  const hasOffer = useNotifications(session, snapshot, go);
-  // A slash command can start a search or open a thread, too.
+  const { hasOffer, urgent, hideUrgent } = useNotifications(session, snapshot, go);
+  // A slash command can start a search, or open a thread or Activity, too.
   useLayoutEffect(() => {
     if (snapshot.search) setSearching(true);
   }, [snapshot.search?.query]);
   useLayoutEffect(() => {
     if (hasThread) setSearching(false);
   }, [hasThread]);
+  useLayoutEffect(() => {
+    if (activity?.panel) revealActivity();
+  }, [activity?.panel?.filter]);
   const wasEditingInThread = useRef(false);
   useLayoutEffect(() => {
     if (wasEditingInThread.current && !isEditingInThread && hasKeys) threadComposer.current?.focus();
@@ -204,6 +232,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     else if (shortcut === "first_unread") timeline.current?.toFirstUnread();
     else if (shortcut === "newest") timeline.current?.toNewest();
     else if (shortcut === "search") openSearch();
+    else if (shortcut === "activity") openActivity("all");
     else if (shortcut === "select_message") selectMessage();
     else if (shortcut === "escape") escape();
     else if (shortcut === "write") focusField(isCovered || isEditingInThread);
@@ -245,6 +274,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     <Composer
       {...{ handle, id, conversation, session, onMount }}
       isInThread={handle === threadComposer}
+      canBeUrgent={activity !== null && handle === composer}
       redraw={draw}
       onSent={() => (handle === threadComposer ? draw() : timeline.current?.toEnd())}
       onKeys={() => setOpen({ kind: "shortcuts" })}
@@ -257,6 +287,10 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     <Sidebar
       snapshot={snapshot}
       go={(conversationId) => go({ open: conversationId })}
+      filter={activityPanel?.filter ?? null}
+      openActivity={openActivity}
+      markAllRead={() => act({ attention: "mark_everything_read" })}
+      openNotifications={() => setOpen({ kind: "notifications" })}
       jump={() => setOpen({ kind: "switcher" })}
       browse={() => setOpen({ kind: "browse" })}
       invite={() => setOpen({ kind: "invite" })}
@@ -282,6 +316,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             conversation={conversation}
             isMuted={list.some((entry) => entry.is_active && entry.is_muted)}
             list={list}
+            mentions={mentions}
+            pause={activity && describePause(activity.notifications, snapshot.clock_ms)}
+            openNotifications={() => setOpen({ kind: "notifications" })}
             openSidebar={() => setOpen({ kind: "conversations" })}
             openMembers={hasMemberPanel ? null : () => setOpen({ kind: "members" })}
             openSearch={openSearch}
@@ -295,6 +332,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         {snapshot.offers_password && !(connectionState !== "connected" && "closed" in connectionState) && (
           <PasswordReminder isOwner={isOwner} onAccept={() => setOpen({ kind: "account" })} />
         )}
+        {urgent && <UrgentBanner message={urgent} open={() => go(openingOf(urgent))} dismiss={hideUrgent} />}
         {hasOffer && (
           <NotificationBanner
             session={session}
@@ -308,11 +346,12 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             conversation={conversation}
             now={snapshot.clock_ms}
             messageWindow={messageWindow}
+            shown={shown}
             session={session}
             redraw={draw}
             actions={actions}
             selected={selected}
-            isCovered={isCovered}
+            isCovered={isCovered || hasDrawer}
           />
         )}
         {conversation && (
@@ -335,9 +374,26 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           onClose={closePanel}
         />
       )}
+      {activity && activityPanel && (
+        <ActivityPanel
+          panel={activityPanel}
+          unread={activity.unread}
+          now={snapshot.clock_ms}
+          act={(attention) => act({ attention })}
+          open={(id) => {
+            act({ attention: { open_item: id } });
+            uncover();
+          }}
+          isCovering={isCovered}
+          onClose={closePanel}
+        />
+      )}
       {conversation && thread && (
         <ThreadPanel
-          {...{ conversation, thread, selected, actions }}
+          {...{ conversation, thread, selected, actions, shown }}
+          now={snapshot.clock_ms}
+          hasActivity={activity !== null}
+          isCovered={hasDrawer}
           isCovering={isCovered}
           onClose={closePanel}
         >

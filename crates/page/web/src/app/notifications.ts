@@ -1,9 +1,14 @@
 // Notifications for mentions and direct messages: tab title, favicon, system notification and sound.
 
-import { show_notification } from "../service-worker/notification-data";
-import type { ChatNotification, ConversationId } from "../types";
+import {
+  type MessageNotification,
+  as_urgent,
+  conversation_of,
+  show_notification,
+} from "../service-worker/notification-data";
+import type { Action, ChatNotification, ConversationId } from "../types";
 import { needsHomeScreen } from "./util/home-screen";
-import { linkTo, linkToPerson } from "./util/links";
+import { linkTo, linkToMessage, linkToPerson } from "./util/links";
 import { formatCount } from "./util/unread-counts";
 import { localSettings } from "./local-settings";
 import { conversationKey } from "./chat-session";
@@ -43,28 +48,35 @@ export async function askToNotify(): Promise<boolean> {
 
 let last = -MIN_INTERVAL_MS;
 
-/** Notifies the user, at most once per `MIN_INTERVAL_MS`. A click on the notification calls `go`. */
-export function notify(message: ChatNotification, go: (conversationId: ConversationId) => void): void {
-  const shouldNotify =
-    isNotifyingEnabled() && !(document.visibilityState === "visible" && document.hasFocus());
+/** The action that shows a notification's message. */
+export const openingOf = ({ link, conversation }: ChatNotification): Action =>
+  link === null ? { open: conversation } : { open_message: link };
+
+/** Notifies the user, at most once per `MIN_INTERVAL_MS` unless it is urgent. A click on the notification calls `go`. */
+export function notify(message: ChatNotification, go: (action: Action) => void): void {
+  const { conversation, is_urgent: isUrgent } = message;
+  const isLooking = document.visibilityState === "visible" && document.hasFocus();
+  const shouldNotify = isNotifyingEnabled() && (isUrgent || !isLooking);
   const now = performance.now();
-  if ((!shouldNotify && !localSettings.hasSound) || now - last < MIN_INTERVAL_MS) return;
+  if ((!shouldNotify && !localSettings.hasSound) || (!isUrgent && now - last < MIN_INTERVAL_MS)) return;
   last = now;
   if (localSettings.hasSound) playSound();
   if (!shouldNotify) return;
-  const title = "room" in message.conversation ? `${message.author} in ${message.name}` : message.author;
-  const options = {
+  const sender = "room" in conversation ? `${message.author} in ${message.name}` : message.author;
+  const title = isUrgent ? `Urgent: ${sender}` : sender;
+  const target =
+    message.link === null
+      ? { link: "room" in conversation ? linkTo(message.name) : linkToPerson(conversation.person) }
+      : { link: linkToMessage(message.link), message: message.link };
+  const plain: MessageNotification = {
     body: message.text.slice(0, BODY_LENGTH_MAX),
-    tag: conversationKey(message.conversation),
+    tag: conversationKey(conversation),
     icon: "/icon-192.png",
+    data: { go: conversation, ...target, time_ms: message.time_ms },
   };
+  const options = isUrgent ? as_urgent(plain, message.round) : plain;
   // The service worker forwards a click to a tab, or opens a new one.
-  const showInWorker = async () => {
-    const link =
-      "room" in message.conversation ? linkTo(message.name) : linkToPerson(message.conversation.person);
-    const data = { go: message.conversation, link, time_ms: message.time_ms };
-    await show_notification(await navigator.serviceWorker.ready, title, { ...options, data });
-  };
+  const showInWorker = async () => show_notification(await navigator.serviceWorker.ready, title, options);
   // A push for the same message may follow, and the service worker only sees its own notifications.
   if ("serviceWorker" in navigator && navigator.serviceWorker.controller) {
     void showInWorker();
@@ -77,7 +89,7 @@ export function notify(message: ChatNotification, go: (conversationId: Conversat
     notification.onclick = () => {
       window.focus();
       notification.close();
-      go(message.conversation);
+      go(openingOf(message));
     };
   } catch {
     // On Android only the service worker can notify.
@@ -85,11 +97,12 @@ export function notify(message: ChatNotification, go: (conversationId: Conversat
   }
 }
 
-/** Removes the notification of a conversation that the user is looking at. */
+/** Removes the notifications of a conversation that the user is looking at. */
 export function clearNotifications(conversationId: ConversationId): void {
   if (!isNotifyingEnabled() || !("serviceWorker" in navigator)) return;
   void navigator.serviceWorker.ready
-    .then((worker) => worker.getNotifications({ tag: conversationKey(conversationId) }))
+    .then((worker) => worker.getNotifications())
+    .then((shown) => shown.filter(({ tag }) => conversation_of(tag) === conversationKey(conversationId)))
     .then((shown) => shown.forEach((notification) => notification.close()));
 }
 

@@ -2,17 +2,23 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type NotificationTarget, take_target } from "../service-worker/notification-data";
-import type { Action, Snapshot } from "../types";
+import type { Action, ChatNotification, Snapshot } from "../types";
 import type { ChatSession } from "./chat-session";
+import { threadEntries } from "./messages/message-actions";
 import { clearNotifications, notify, shouldOfferNotifications } from "./notifications";
 import { syncPush } from "./push";
 import { isInstalled } from "./util/home-screen";
+import { localTimeZone, offsetsOf } from "./util/time-zone";
 import { totalMentions } from "./util/unread-counts";
 
-/** `go` closes any dialog and performs an action. Returns whether to show the offer to enable notifications. */
+/**
+ * `go` closes any dialog and performs an action. Returns whether to offer enabling notifications, and the latest urgent
+ * message until the user acknowledges or hides it.
+ */
 export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (action: Action) => void) {
-  const { push, active, conversations } = snapshot;
+  const { push, active, activity } = snapshot;
   const [hasReason, setReason] = useState(false);
+  const [urgent, setUrgent] = useState<ChatNotification | null>(null);
   const latestGo = useRef(go);
   latestGo.current = go;
 
@@ -31,7 +37,8 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
     const workers = navigator.serviceWorker as ServiceWorkerContainer | undefined;
     workers?.addEventListener("message", onMessage);
     const stop = session.onNotification((message) => {
-      notify(message, (conversationId) => latestGo.current({ open: conversationId }));
+      notify(message, (action) => latestGo.current(action));
+      if (message.is_urgent) setUrgent(message);
       setReason(true);
     });
     return () => {
@@ -43,6 +50,24 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
   useEffect(() => void syncPush(session), [session, push.key, push.account]);
 
   useEffect(() => {
+    if (!activity) return;
+    const zone = localTimeZone();
+    session.act({ attention: { set_time_zone: [zone, offsetsOf(zone, Date.now())] } });
+  }, [session, activity === null, push.account]);
+
+  const isAcknowledged =
+    urgent !== null &&
+    active !== null &&
+    [...active.entries, ...threadEntries(active)].some(
+      ({ link, urgency }) => link === urgent.link && urgency?.needs_my_acknowledgement === false,
+    );
+  useEffect(() => {
+    if (!isAcknowledged) return;
+    setUrgent(null);
+    clearNotifications(urgent.conversation);
+  }, [isAcknowledged]);
+
+  useEffect(() => {
     const clear = () => active && document.hasFocus() && clearNotifications(active.id);
     clear();
     addEventListener("focus", clear);
@@ -50,12 +75,12 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
   }, [JSON.stringify(active?.id)]);
 
   // On a phone the app is rarely open when a message arrives, so a waiting message counts as a reason too.
-  const isAddressed = totalMentions(conversations) > 0 || (active !== null && "person" in active.id);
+  const isAddressed = totalMentions(snapshot) > 0 || (active !== null && "person" in active.id);
   const wouldPush = push.key !== null && (isInstalled() || (isAddressed && navigator.maxTouchPoints > 0));
   const isWanted = wouldPush || active?.notifies_all === true;
   useEffect(() => {
     if (isWanted) setReason(true);
   }, [isWanted]);
 
-  return hasReason && shouldOfferNotifications();
+  return { hasOffer: hasReason && shouldOfferNotifications(), urgent, hideUrgent: () => setUrgent(null) };
 }

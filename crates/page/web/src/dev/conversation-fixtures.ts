@@ -1,6 +1,15 @@
 // Fixtures for the fake session: the conversations of a ship's crew.
 
-import type { ComposerMode, ConversationId, Focus, TimelineEntry, Member, Quote, TextSpan } from "../types";
+import type {
+  Author,
+  ComposerMode,
+  ConversationId,
+  Focus,
+  TimelineEntry,
+  Member,
+  Quote,
+  TextSpan,
+} from "../types";
 import { plainText } from "../app/timeline/message-text";
 
 export const NOW = new Date(2026, 11, 18, 17, 34).getTime();
@@ -22,6 +31,12 @@ export interface FakeConversation {
   /** The first entry of the open thread. */
   threadRoot: number | null;
   threadDraft: { draft: string; quote: Quote | null };
+  /** The replies that appear only in their thread. */
+  threadOnly: number[];
+  isFollowing: boolean;
+  alsoSendsToRoom: boolean;
+  isDraftUrgent: boolean;
+  restrictsRoomMentions: boolean;
   typing: string[];
   people: Member[];
   draft: string;
@@ -38,6 +53,13 @@ export interface FakeConversation {
 export const room = (name: string): ConversationId => ({ room: `room-${name}` });
 export const person = (nick: string): ConversationId => ({ person: `account-${nick}` });
 
+export const author = (nick: string): Author => ({
+  account: `account-${nick}`,
+  nick,
+  is_me: nick === "bosun",
+  tag: null,
+});
+
 let lastId = 0;
 
 /** Makes a replicated timeline entry. */
@@ -53,7 +75,7 @@ export function entry(
   return {
     id,
     kind,
-    author: nick ? { account: `account-${nick}`, nick, is_me: nick === "bosun", tag: null } : null,
+    author: nick ? author(nick) : null,
     time_ms: NOW - minutesAgo * MINUTE,
     text: spans,
     delivery: "replicated",
@@ -70,6 +92,10 @@ export function entry(
     can_react: isMessage,
     can_reply: isMessage,
     file: null,
+    thread: null,
+    is_placeholder: false,
+    urgency: null,
+    is_saved: false,
   };
 }
 
@@ -171,6 +197,11 @@ export function fakeConversation(
     mode: null,
     threadRoot: null,
     threadDraft: { draft: "", quote: null },
+    threadOnly: [],
+    isFollowing: true,
+    alsoSendsToRoom: false,
+    isDraftUrgent: false,
+    restrictsRoomMentions: false,
     typing: [],
     people: "room" in conversationId ? CREW : [],
     draft: "",

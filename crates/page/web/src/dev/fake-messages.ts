@@ -6,7 +6,7 @@ import { filterOf } from "../app/search/search-query";
 import { type FakeConversation, quoteOf, spansOf } from "./conversation-fixtures";
 
 /** Added to a reply's ID in a thread, where the view gives it another one. */
-const THREAD_IDS = 1_000_000;
+export const THREAD_IDS = 1_000_000;
 const HITS_PER_PAGE = 20;
 /** How many entries are loaded after an old message, at first and with each further page. */
 const PAGE = 30;
@@ -16,7 +16,7 @@ interface Host {
   conversations: () => FakeConversation[];
   active: () => FakeConversation | undefined;
   open: (conversation: FakeConversation) => void;
-  send: (text: string, quote: Quote) => void;
+  send: (text: string, quote: Quote) => TimelineEntry;
 }
 
 export class FakeMessages {
@@ -71,11 +71,14 @@ export class FakeMessages {
     else if ("search" in action) [this.#query, this.#pages] = [action.search, 1];
   }
 
-  #actInThread({ entries, threadRoot, threadDraft }: FakeConversation, action: Action): void {
+  #actInThread(conversation: FakeConversation, action: Action): void {
+    const { entries, threadRoot, threadDraft } = conversation;
     const quote = (id: number | null) => entries.filter((it) => it.id === id).map(quoteOf)[0] ?? null;
     const parent = threadDraft.quote ?? quote(threadRoot);
     if (action === "submit" && parent) {
-      this.#host.send(threadDraft.draft, parent);
+      const { id } = this.#host.send(threadDraft.draft, parent);
+      if (!conversation.alsoSendsToRoom) conversation.threadOnly.push(id);
+      conversation.alsoSendsToRoom = false;
       Object.assign(threadDraft, { draft: "", quote: null });
     } else if (typeof action === "string") threadDraft.quote = null;
     else if ("set_draft" in action) threadDraft.draft = action.set_draft;
@@ -139,12 +142,18 @@ export class FakeMessages {
         conversation.unloadedNewer = all.slice(end);
       }
       this.#host.open(conversation);
-      conversation.focus = { entry: entry.id, serial: ++this.#jumps };
+      const isInThread = conversation.threadOnly.includes(entry.id);
+      if (isInThread) conversation.threadRoot = rootOf(all, entry).id;
+      conversation.focus = {
+        entry: entry.id + (isInThread ? THREAD_IDS : 0),
+        serial: ++this.#jumps,
+        is_first_unread: false,
+      };
     }
   }
 }
 
-const allOf = ({ unloaded, entries, unloadedNewer }: FakeConversation) => [
+export const allOf = ({ unloaded, entries, unloadedNewer }: FakeConversation) => [
   ...unloaded,
   ...entries,
   ...unloadedNewer,
@@ -161,6 +170,9 @@ export function threadOf({
   entries,
   threadRoot,
   threadDraft: { draft, quote },
+  focus,
+  isFollowing,
+  alsoSendsToRoom,
 }: FakeConversation): Thread | null {
   if (threadRoot === null) return null;
   const members = entries.filter((entry) => rootOf(entries, entry).id === threadRoot);
@@ -170,7 +182,17 @@ export function threadOf({
     quote: entry.quote?.link === members[0]?.link ? null : entry.quote,
   }));
   const composer = { draft, draft_has_password: false, composer_mode: quote && { reply: quote }, notes: [] };
-  return { ...composer, root, root_status: root ? "loaded" : "deleted", replies, history: "complete" };
+  return {
+    ...composer,
+    root,
+    root_status: root ? "loaded" : "deleted",
+    replies,
+    history: "complete",
+    is_following: isFollowing,
+    also_sends_to_room: alsoSendsToRoom,
+    focus: focus && focus.entry > THREAD_IDS ? focus : null,
+    has_unloaded_newer: false,
+  };
 }
 
 function toggle(entry: TimelineEntry, emoji: string): void {

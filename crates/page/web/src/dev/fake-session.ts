@@ -22,6 +22,7 @@ import {
   MINUTE,
   NOW,
   type FakeConversation,
+  author,
   entry,
   olderMessages,
   person,
@@ -31,9 +32,10 @@ import {
   spansOf,
 } from "./conversation-fixtures";
 import { users, rooms, devices, directory, identities, restrictions } from "./account-fixtures";
+import { FakeActivity } from "./fake-activity";
 import { FakeCredentials } from "./fake-credentials";
 import { FakeFiles, checksum } from "./fake-files";
-import { FakeMessages, rootOf, threadOf } from "./fake-messages";
+import { FakeMessages, THREAD_IDS, rootOf, threadOf } from "./fake-messages";
 import { type ChatSession, conversationKey } from "../app/chat-session";
 
 /** How many older entries are loaded at a time. */
@@ -86,6 +88,11 @@ export class FakeSession implements ChatSession {
     active: () => this.#active,
     open: (conversation) => this.#go(conversation),
     send: (text, quote) => this.#send(spansOf(text), "message", quote),
+  });
+  readonly activity = new FakeActivity({
+    conversations: () => this.#conversations,
+    active: () => this.#active,
+    openMessage: (link) => this.messages.act({ open_message: link }),
   });
   readonly files = new FakeFiles({ put: (entry) => this.put(entry), remove: (id) => this.#take(id) });
   /** The addresses of the servers for files. */
@@ -144,6 +151,8 @@ export class FakeSession implements ChatSession {
     else if ("set_draft" in act) {
       if (conversation) conversation.draft = act.set_draft;
       return;
+    } else if ("attention" in act) {
+      if (!this.activity.act(act.attention)) return;
     } else if ("request" in act) this.#handleRequest(act.request);
     else if ("account" in act) this.#handleAccountAction(act.account);
     else if ("open" in act) {
@@ -187,6 +196,7 @@ export class FakeSession implements ChatSession {
       uploads: this.files.uploads(),
       upload_checks: this.files.checks,
       push: this.push,
+      activity: this.activity.state(),
     });
   }
 
@@ -259,9 +269,32 @@ export class FakeSession implements ChatSession {
       target.unread += 1;
       target.mentions += Number(mentions);
       for (const callback of mentions ? this.#notificationListeners : [])
-        callback({ conversation: conversationId, name: target.name, author: nick, text, time_ms: NOW });
+        callback({
+          conversation: conversationId,
+          name: target.name,
+          author: nick,
+          text,
+          time_ms: NOW,
+          link: sent.link,
+          is_urgent: false,
+          round: 0,
+        });
     }
     this.changed();
+  }
+
+  /** Notifies the user of the last urgent message in `deck`. */
+  remind(round: number): void {
+    const { link = null, time_ms = NOW } =
+      this.conversation(room("deck"))?.entries.findLast((one) => one.urgency) ?? {};
+    const message = {
+      conversation: room("deck"),
+      name: "deck",
+      author: "skipper",
+      text: "The anchor drags.",
+    };
+    for (const callback of this.#notificationListeners)
+      callback({ ...message, time_ms, link, is_urgent: true, round });
   }
 
   /** Appends an entry to the active conversation. */
@@ -460,16 +493,26 @@ export class FakeSession implements ChatSession {
     text: TimelineEntry["text"],
     kind: TimelineEntry["kind"] = "message",
     quote: Quote | null = null,
-  ): void {
+  ): TimelineEntry {
     const sent: TimelineEntry = { ...entry(kind, this.me, text), quote, delivery: "sending" };
     if (sent.author) sent.author.is_me = true;
     if (quote) rootOf(this.#active?.entries ?? [], sent).reply_count += 1;
+    if (this.#active?.isDraftUrgent) {
+      sent.urgency = {
+        acknowledged: [],
+        waiting: [author("cook")],
+        needs_my_acknowledgement: false,
+        missing_sites: ["ship"],
+      };
+      this.#active.isDraftUrgent = false;
+    }
     this.put(sent);
-    if (this.connectionState !== "connected") return;
+    if (this.connectionState !== "connected") return sent;
     setTimeout(() => {
       sent.delivery = this.rejection ? { rejected: this.rejection } : "replicated";
       this.changed();
     }, this.#delay);
+    return sent;
   }
 
   #take(id: number): TimelineEntry | undefined {
@@ -480,31 +523,32 @@ export class FakeSession implements ChatSession {
 }
 
 function activeConversationOf(target: FakeConversation, viewport: Viewport, role: Role): ActiveConversation {
+  const entries = target.entries.filter(({ id }) => !target.threadOnly.includes(id));
   const found =
     viewport.last === null
       ? -1
-      : target.entries.findIndex((entry) => entry.id === viewport.last && entry.delivery !== "sending");
-  const end = found < 0 ? target.entries.length : found + 1;
+      : entries.findIndex((entry) => entry.id === viewport.last && entry.delivery !== "sending");
+  const end = found < 0 ? entries.length : found + 1;
   const start = Math.max(0, end - viewport.count);
   const { conversationId, name, topic, pins, people, draft, readOnlyReason } = target;
   const here = people.filter((one) => one.presence === "online").length;
-  const firstUnread = target.entries.findIndex((entry) => entry.is_first_unread);
+  const firstUnread = entries.findIndex((entry) => entry.is_first_unread);
   return {
     id: conversationId,
     name,
     topic,
     pins,
     draft,
-    entries: target.entries.slice(start, end),
+    entries: entries.slice(start, end),
     history:
       start > 0 ? "loaded" : target.isLoading ? "loading" : target.unloaded.length ? "unloaded" : "complete",
-    newer: target.entries.length - end,
+    newer: entries.length - end,
     has_unloaded_newer: target.unloadedNewer.length > 0,
-    focus: target.focus,
+    focus: target.focus && target.focus.entry < THREAD_IDS ? target.focus : null,
     thread: threadOf(target),
     typing: target.typing,
     composer_mode: target.mode,
-    first_unread: target.entries[firstUnread]?.id ?? null,
+    first_unread: entries[firstUnread]?.id ?? null,
     has_unread_above:
       target.unloaded.some((entry) => entry.is_first_unread) || (firstUnread >= 0 && firstUnread < start),
     members: { total: people.length, online: here, people },
@@ -514,6 +558,9 @@ function activeConversationOf(target: FakeConversation, viewport: Viewport, role
     draft_has_password: false,
     is_draft_pending: false,
     notifies_all: false,
+    is_draft_urgent: target.isDraftUrgent,
+    restricts_room_mentions: target.restrictsRoomMentions,
+    unread: Math.min(target.unloadedNewer.length, 100),
     rules: [target.isPrivate ? "invited" : "open", "listed", "all"],
   };
 }

@@ -6,6 +6,7 @@ import { render } from "preact";
 import { App } from "../app/app";
 import { guardComposition } from "../app/input/ime-guard";
 import { LoginScreen } from "../app/auth/login-screen";
+import { addActivity } from "./activity-fixtures";
 import { discussion } from "./conversation-fixtures";
 import { FakeSession, entry, room } from "./fake-session";
 import { InvitationScreen } from "../app/auth/invitation-screen";
@@ -55,6 +56,10 @@ switch (parameters.get("scene")) {
     break;
   case "discussion":
     Object.assign(fake.conversation(room("deck")) ?? {}, { entries: discussion(), typing: ["cook"] });
+    void open();
+    break;
+  case "activity":
+    addActivity(fake);
     void open();
     break;
   case "integrations": {

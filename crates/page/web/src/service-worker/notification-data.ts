@@ -16,18 +16,29 @@ export interface NotificationData extends NotificationTarget {
   link: string;
   /** The message's time. It identifies the message, because a tab may not know its link. */
   time_ms: number;
+  /** Only for an urgent message: 0 at first, and from 1 for its reminders. */
+  round?: number;
 }
 
 export interface MessageNotification extends NotificationOptions {
-  /** The conversation's key. A conversation has one notification at a time. */
+  /** The conversation's key. A conversation has one notification at a time, apart from its urgent messages. */
   tag: string;
   data: NotificationData;
 }
 
+/** The options for an urgent message. It stays until the user reacts, and later messages don't replace it. */
+export function as_urgent(options: MessageNotification, round: number): MessageNotification {
+  const tag = `${options.tag} ${String(options.data.time_ms)}`;
+  return { ...options, tag, data: { ...options.data, round }, requireInteraction: true, silent: false };
+}
+
+/** The key of the conversation that a notification with this tag belongs to. */
+export const conversation_of = (tag: string) => tag.split(" ")[0];
+
 /**
  * Shows a notification in place of its conversation's previous one. An open tab and a push can report the same message,
- * in either order, so only a newer message alerts. Something is shown in any case, because Safari cancels a
- * subscription after three pushes that show nothing.
+ * in either order, so only a newer message or a further reminder alerts. Something is shown in any case, because Safari
+ * cancels a subscription after three pushes that show nothing.
  */
 export async function show_notification(
   registration: ServiceWorkerRegistration,
@@ -36,12 +47,15 @@ export async function show_notification(
 ): Promise<void> {
   const earlier = await registration.getNotifications({ tag: options.tag }).catch(() => []);
   const shown = earlier.at(-1);
-  const shown_ms = (shown?.data as Partial<NotificationData> | null | undefined)?.time_ms ?? -1;
-  const is_new = options.data.time_ms > shown_ms;
+  const shown_data = shown?.data as Partial<NotificationData> | null | undefined;
+  const order =
+    options.data.time_ms - (shown_data?.time_ms ?? -1) ||
+    (options.data.round ?? 0) - (shown_data?.round ?? 0);
+  const is_new = order > 0;
   // Safari on a Mac plays a sound only for an explicit `silent: false`.
   const alert = { renotify: is_new, silent: options.silent === true || !is_new };
   // Pushes can arrive out of order.
-  const newer = shown && shown_ms > options.data.time_ms ? shown : undefined;
+  const newer = shown && order < 0 ? shown : undefined;
   const content = newer && { body: newer.body, data: newer.data as unknown };
   // iOS does not replace a notification by its tag.
   for (const notification of earlier) notification.close();

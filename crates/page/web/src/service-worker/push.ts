@@ -1,6 +1,6 @@
 /** The service worker's handlers for Web Push and for clicks on notifications. */
 
-import { type NotificationData, show_notification, store_target } from "./notification-data.js";
+import { type NotificationData, as_urgent, show_notification, store_target } from "./notification-data.js";
 
 declare const self: ServiceWorkerGlobalScope;
 
@@ -13,6 +13,9 @@ interface Payload {
   /** The message's URL fragment. */
   link: string;
   time_ms: number;
+  urgent?: boolean;
+  /** For an urgent message: 0 at first, and from 1 for its reminders. */
+  round?: number;
 }
 
 /** The app's open tabs, most recently focused first. */
@@ -38,13 +41,15 @@ export async function show_push(push: PushMessageData | null): Promise<void> {
       });
       return;
     }
-    const { title, body, tag, link, time_ms } = payload;
+    const { title, body, tag, link, time_ms, urgent, round = 0 } = payload;
     // A tab that runs the previous build can only open conversations.
     const go = tag.startsWith("#") ? { room: tag.slice(1) } : { person: tag.slice(1) };
     const data = { go, message: link, link: `/#${link}`, time_ms };
     const silent = (await tabs()).some((tab) => tab.focused);
     // No icon: the browser would wait for its download, and this origin's server may be down.
-    await show_notification(self.registration, title, { body, tag, data, silent });
+    const options = { body, tag, data, silent };
+    if (urgent) await show_notification(self.registration, `Urgent: ${title}`, as_urgent(options, round));
+    else await show_notification(self.registration, title, options);
   } catch {
     await show_generic("You have a new message.");
   }

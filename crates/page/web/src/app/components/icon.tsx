@@ -16,6 +16,12 @@ const PATHS = {
   link: "M9 15l6-6M11 7l2-2a4 4 0 0 1 6 6l-2 2M13 17l-2 2a4 4 0 0 1-6-6l2-2",
   pin: "M9 4h6l-1 6 4 4H6l4-4zM12 14v7",
   camera: "M4 8h3l2-3h6l2 3h3v11H4zM9 13a3 3 0 1 0 6 0 3 3 0 1 0-6 0",
+  bell: "M6 16V11a6 6 0 0 1 12 0v5l2 2H4zM10 21h4",
+  moon: "M20 14.5A8.5 8.5 0 0 1 9.5 4 8.5 8.5 0 1 0 20 14.5z",
+  bookmark: "M7 4h10v17l-5-4-5 4z",
+  check: "M5 12.5l4.5 4.5L19 7.5",
+  unread: "M4 7h9M4 12h16M4 17h16M17 7a1.5 1.5 0 1 0 3 0 1.5 1.5 0 1 0-3 0",
+  urgent: "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M12 7.5V13M12 16.2v.3",
   trash: "M5 7h14M10 7V4h4v3M7 7l1 13h8l1-13",
 };
 
@@ -39,11 +45,13 @@ interface ButtonProps {
   opensDialog?: boolean;
   /** Whether a click leaves the focus where it is. */
   keepsFocus?: boolean;
+  /** Makes it a toggle. */
+  isPressed?: boolean;
   onClick: (button: Element) => void;
 }
 
 /** A button that shows only an icon. */
-export function IconButton({ icon, label, opensDialog, keepsFocus, onClick }: ButtonProps) {
+export function IconButton({ icon, label, opensDialog, keepsFocus, isPressed, onClick }: ButtonProps) {
   return (
     <button
       type="button"
@@ -51,6 +59,7 @@ export function IconButton({ icon, label, opensDialog, keepsFocus, onClick }: Bu
       aria-label={label}
       title={label}
       aria-haspopup={opensDialog ? "dialog" : undefined}
+      aria-pressed={isPressed}
       onMouseDown={(event) => keepsFocus && event.preventDefault()}
       onClick={(event) => onClick(event.currentTarget)}
     >

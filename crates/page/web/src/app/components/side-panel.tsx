@@ -1,4 +1,4 @@
-// The panel next to the conversation, for a thread or a search. In a narrow window it covers the conversation.
+// The panel next to the conversation, for a thread, a search or Activity. In a narrow window it covers the conversation.
 
 import type { ComponentChildren } from "preact";
 import { IconButton } from "./icon";
@@ -7,17 +7,20 @@ interface Props {
   /** The accessible name. */
   name: string;
   title: ComponentChildren;
+  /** A button next to the title. */
+  action?: ComponentChildren;
   /** Whether it covers the conversation. It is then the page's main content. */
   isCovering: boolean;
   onClose: () => void;
   children: ComponentChildren;
 }
 
-export function SidePanel({ name, title, isCovering, onClose, children }: Props) {
+export function SidePanel({ name, title, action, isCovering, onClose, children }: Props) {
   return (
     <div class="panel" role={isCovering ? "main" : "complementary"} aria-label={name}>
       <div class="panel-header">
         <h2 aria-level={isCovering ? 1 : 2}>{title}</h2>
+        {action}
         <IconButton icon="close" label={`Close ${name.toLowerCase()}`} onClick={onClose} />
       </div>
       {children}

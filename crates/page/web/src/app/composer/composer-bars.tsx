@@ -1,4 +1,4 @@
-// The lines above and below a composer's text: what the draft edits or replies to, and who is typing.
+// The lines above and below a composer's text: what the draft edits or replies to, whether it is urgent, and who is typing.
 
 import type { Author } from "../../types";
 import { AuthorName } from "../components/author-name";
@@ -32,6 +32,18 @@ export function ReplyBar({
         <b>Replying to {author ? <AuthorName author={author} /> : "a message"}</b> <bdi>{text}</bdi>
       </p>
       <IconButton icon="close" label="Cancel reply" keepsFocus onClick={onCancel} />
+    </div>
+  );
+}
+
+export function UrgentBar({ isRoom, onCancel }: { isRoom: boolean; onCancel: () => void }) {
+  return (
+    <div class="composer-mode urgent">
+      <Icon name="urgent" />
+      <p role="status">
+        <b>Urgent</b> {isRoom ? "@mention who must acknowledge it" : "Repeats until it is acknowledged"}
+      </p>
+      <IconButton icon="close" label="Cancel urgent" keepsFocus onClick={onCancel} />
     </div>
   );
 }

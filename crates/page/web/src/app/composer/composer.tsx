@@ -2,10 +2,11 @@
 
 import { Component, createRef } from "preact";
 import type { Action, ActiveConversation, EntryId } from "../../types";
+import { IconButton } from "../components/icon";
 import { type PasswordIntent, passwordIntentOf } from "../dialogs/account";
 import { SHORTCUTS_COMMANDS } from "../input/shortcuts";
 import { editedEntry, threadEntries } from "../messages/message-actions";
-import { EditBar, ReadOnlyNote, ReplyBar } from "./composer-bars";
+import { EditBar, ReadOnlyNote, ReplyBar, UrgentBar } from "./composer-bars";
 import { InputHistory } from "./input-history";
 import { MessageField } from "./message-field";
 import { type ChatSession, conversationKey } from "../chat-session";
@@ -25,6 +26,8 @@ interface Props {
   /** For a thread, pass it through `withThreadDraft`. */
   conversation: ActiveConversation;
   isInThread: boolean;
+  /** Whether to offer making the message urgent. */
+  canBeUrgent: boolean;
   session: ChatSession;
   redraw: () => void;
   /** Called after a message or command was submitted. */
@@ -139,6 +142,11 @@ export class Composer extends Component<Props> {
   /** Ends an edit or a reply. */
   cancelMode = () => this.#switchMode("cancel_composer_mode");
 
+  #setUrgent(isUrgent: boolean) {
+    this.#act({ attention: { set_urgent: isUrgent } });
+    this.props.redraw();
+  }
+
   #editLast = () => {
     // Not `start_edit_last`, which prefers the open thread. That has a composer of its own.
     const { active } = this.props.session.show({ count: EDIT_LAST_ENTRIES, last: null });
@@ -194,9 +202,11 @@ export class Composer extends Component<Props> {
     onSent();
   };
 
-  override render({ id, conversation, session, isInThread, onAttach }: Props) {
+  override render({ id, conversation, session, isInThread, canBeUrgent, onAttach }: Props) {
     const { name, draft, composer_mode: mode, read_only_reason: readOnlyReason } = conversation;
     const isEditing = editedEntry(conversation) !== null;
+    const hasUrgent = canBeUrgent && !isEditing && readOnlyReason === null;
+    const isUrgent = hasUrgent && conversation.is_draft_urgent;
     return (
       <MessageField
         handle={this.#field}
@@ -212,7 +222,21 @@ export class Composer extends Component<Props> {
         onRecall={this.#recall}
         onBlur={this.flush}
         onAttach={isEditing || readOnlyReason !== null ? undefined : onAttach}
+        button={
+          hasUrgent && (
+            <span class="urgent-toggle">
+              <IconButton
+                icon="urgent"
+                label="Mark as urgent"
+                keepsFocus
+                isPressed={isUrgent}
+                onClick={() => this.#setUrgent(!isUrgent)}
+              />
+            </span>
+          )
+        }
       >
+        {isUrgent && <UrgentBar isRoom={"room" in conversation.id} onCancel={() => this.#setUrgent(false)} />}
         {isEditing && <EditBar onCancel={this.cancelMode} />}
         {mode && "reply" in mode && (
           <ReplyBar author={mode.reply.author} text={mode.reply.text} onCancel={this.cancelMode} />

@@ -38,6 +38,8 @@ interface Props {
   onBlur?: () => void;
   /** Opens the file picker or the camera. Without it, their buttons are hidden. */
   onAttach?: ((source: "files" | "camera") => void) | undefined;
+  /** A further button after the text. */
+  button?: ComponentChildren;
   /** What to show above the text. */
   children?: ComponentChildren;
 }
@@ -261,7 +263,7 @@ export class MessageField extends Component<Props, State> {
   #suggestionId = (at: number) => `${this.props.id}-suggestion-${String(at)}`;
 
   override render(
-    { id, session, label, placeholder, submitLabel, onBlur, onAttach, children }: Props,
+    { id, session, label, placeholder, submitLabel, onBlur, onAttach, button, children }: Props,
     { suggestions, picker }: State,
   ) {
     return (
@@ -330,6 +332,7 @@ export class MessageField extends Component<Props, State> {
               <IconButton icon="camera" label="Take a photo" onClick={() => onAttach("camera")} />
             </span>
           )}
+          {button}
           <IconButton
             icon="emoji"
             label="Insert emoji"

@@ -11,6 +11,7 @@ import { ChatNameDialog } from "./chat-name";
 import { HomeScreenDialog } from "./home-screen";
 import { InviteDialog } from "./invite";
 import { NewGroupDialog } from "./new-group";
+import { NotificationsDialog } from "./notifications";
 import { ShortcutsDialog } from "./shortcuts-help";
 import { AdminDialog } from "../settings/admin";
 import { ChatSettingsDialog } from "../settings/chat-settings";
@@ -61,7 +62,8 @@ interface Props {
 
 export function ActiveDialog(props: Props) {
   const { open, snapshot, session, leave, list, memberList, act, go, send, setOpen } = props;
-  const { active: conversation, me, clock_ms: now } = snapshot;
+  const { active: conversation, me, clock_ms: now, activity } = snapshot;
+  const hasActivity = activity !== null;
   const onClose = () => setOpen(null);
   const joined = snapshot.conversations;
   if (open.kind === "switcher") {
@@ -77,6 +79,16 @@ export function ActiveDialog(props: Props) {
       />
     );
   if (open.kind === "shortcuts") return <ShortcutsDialog onClose={onClose} />;
+  if (open.kind === "notifications")
+    return (
+      activity && (
+        <NotificationsDialog
+          {...{ now, onClose }}
+          settings={activity.notifications}
+          act={(attention) => act({ attention })}
+        />
+      )
+    );
   if (open.kind === "home_screen")
     return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ kind: "account" })} />;
   if (open.kind === "group") return <NewGroupDialog {...{ snapshot, send, onClose }} />;
@@ -113,7 +125,12 @@ export function ActiveDialog(props: Props) {
     );
   }
   if ("entry" in open)
-    return <MessageDialogs {...{ open, conversation, session, onClose }} actions={props.messageActions} />;
+    return (
+      <MessageDialogs
+        {...{ open, conversation, session, hasActivity, onClose }}
+        actions={props.messageActions}
+      />
+    );
   if (open.kind === "account")
     return (
       <AccountDialog
@@ -132,6 +149,7 @@ export function ActiveDialog(props: Props) {
         {...card}
         session={session}
         push={snapshot.push}
+        hasActivity={hasActivity}
         me={me}
         isAway={mine !== undefined && mine.presence !== "online"}
         open={(kind) => setOpen({ kind })}
@@ -150,6 +168,7 @@ export function ActiveDialog(props: Props) {
         {...card}
         conversation={conversation}
         rules={conversation.rules}
+        attend={hasActivity ? (attention) => act({ attention }) : null}
         isMuted={isMuted}
         mute={mute}
         leave={() => go({ leave: conversation.id })}

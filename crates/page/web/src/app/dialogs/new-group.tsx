@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { Request, Snapshot } from "../../types";
-import { Avatar } from "../timeline/message-row";
+import { Avatar } from "../components/avatar";
 import { Dialog } from "../components/dialog";
 
 interface Props {

@@ -21,13 +21,15 @@ interface ProfileMenuProps extends CardProps {
   me: string;
   isAway: boolean;
   push: PushState;
+  /** Whether the server stores notification settings. */
+  hasActivity: boolean;
   /** Replaces this menu with another dialog. */
   open: (dialog: DialogName) => void;
 }
 
 /** The user's own card, with this device's preferences. */
 export function ProfileMenu(props: ProfileMenuProps) {
-  const { beside, onClose, send, session, me, isAway, push, open } = props;
+  const { beside, onClose, send, session, me, isAway, push, hasActivity, open } = props;
   const [nick, setNick] = useState(me);
   const [theme, setTheme] = useState(localSettings.theme);
   const [hasSound, setSound] = useState(localSettings.hasSound);
@@ -65,6 +67,7 @@ export function ProfileMenu(props: ProfileMenuProps) {
             <button onClick={() => open("settings")}>Chat settings</button>
           </>
         )}
+        {hasActivity && <button onClick={() => open("notifications")}>Do not disturb and more…</button>}
         <NotificationSetting {...{ session, push }} explainHomeScreen={() => open("home_screen")} />
         <Switch
           isOn={hasSound}

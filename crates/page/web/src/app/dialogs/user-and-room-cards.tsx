@@ -2,10 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { ActiveConversation, Member, Request } from "../../types";
+import type { ActiveConversation, AttentionAction, Member, Request } from "../../types";
 import { Confirm, ConfirmButton } from "../components/confirm";
 import { absenceOf } from "../layout/member-list";
-import { Avatar } from "../timeline/message-row";
+import { Avatar } from "../components/avatar";
 import { linkTo } from "../util/links";
 import { ReleaseName } from "./release-name";
 import { Dialog } from "../components/dialog";
@@ -159,6 +159,8 @@ interface RoomProps extends CardProps {
   conversation: ActiveConversation;
   /** The room's settings, as arguments of `/room`. */
   rules: string[];
+  /** Null if the server has no Activity. */
+  attend: ((action: AttentionAction) => void) | null;
   isMuted: boolean;
   mute: () => void;
   leave: () => void;
@@ -169,7 +171,8 @@ interface RoomProps extends CardProps {
 
 /** The card of a room or direct conversation. */
 export function RoomCard(props: RoomProps) {
-  const { beside, onClose, send, conversation, rules, isMuted, mute, leave, invite, openWebhooks } = props;
+  const { beside, onClose, send, conversation, rules, attend, isMuted, mute, leave, invite, openWebhooks } =
+    props;
   const [topic, setTopic] = useState(conversation.topic);
   const handlerFor = closeAndSend(onClose, send);
   const isRoom = "room" in conversation.id;
@@ -201,6 +204,16 @@ export function RoomCard(props: RoomProps) {
         </form>
       )}
       <div class="menu">
+        {attend && (
+          <button
+            onClick={() => {
+              onClose();
+              attend({ mark_conversation_read: conversation.id });
+            }}
+          >
+            Mark as read
+          </button>
+        )}
         {isRoom && <button onClick={handlerFor("list_pins")}>Pinned messages</button>}
         {isRoom && (
           <button aria-haspopup="dialog" onClick={props.openRestrictions}>
@@ -229,17 +242,20 @@ export function RoomCard(props: RoomProps) {
           </button>
         )}
       </div>
-      {isModerator && <RoomSettings {...{ conversation, rules, send, handlerFor, openWebhooks }} />}
+      {isModerator && <RoomSettings {...{ conversation, rules, attend, send, handlerFor, openWebhooks }} />}
     </Dialog>
   );
 }
 
-interface RoomSettingsProps extends Pick<RoomProps, "conversation" | "rules" | "send" | "openWebhooks"> {
+interface RoomSettingsProps extends Pick<
+  RoomProps,
+  "conversation" | "rules" | "attend" | "send" | "openWebhooks"
+> {
   handlerFor: (request: Request) => () => void;
 }
 
 /** The room's settings, for moderators. */
-function RoomSettings({ conversation, rules, send, handlerFor, openWebhooks }: RoomSettingsProps) {
+function RoomSettings({ conversation, rules, attend, send, handlerFor, openWebhooks }: RoomSettingsProps) {
   const [name, setName] = useState(conversation.name);
   // Servers report settings at most once a second, so switches update optimistically.
   const [toggled, setToggled] = useState<string[]>([]);
@@ -272,6 +288,13 @@ function RoomSettings({ conversation, rules, send, handlerFor, openWebhooks }: R
       )}
       {rule("Hide from the room directory", "hidden", (isOn) => ({ set_hidden: isOn }))}
       {rule("Only moderators can post", "ops", (isOn) => ({ set_moderated: isOn }))}
+      {attend && (
+        <Switch
+          name="Only moderators can use @channel and @here"
+          isOn={conversation.restricts_room_mentions}
+          toggle={() => attend({ restrict_room_mentions: !conversation.restricts_room_mentions })}
+        />
+      )}
       <button aria-haspopup="dialog" onClick={openWebhooks}>
         Webhooks
       </button>

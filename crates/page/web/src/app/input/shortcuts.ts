@@ -17,6 +17,7 @@ export type Shortcut =
   | "first_unread"
   | "newest"
   | "search"
+  | "activity"
   | "select_message"
   /** Cancels an edit or a reply, closes the side panel, or jumps to the newest message. */
   | "escape"
@@ -38,6 +39,7 @@ export interface KeyContext {
 export const SHORTCUTS: [string, string][] = [
   ["Ctrl K", "Jump to a conversation, or join a room"],
   ["Ctrl F", "Search messages"],
+  ["Alt I", "Activity"],
   ["Alt A", "Next unread conversation"],
   ["Alt U", "First unread message"],
   ["Alt 1…9", "Conversation 1 to 9 in the sidebar"],
@@ -64,6 +66,7 @@ function letterOf({ key, code }: KeyboardEvent): string {
 function shortcutOf(event: KeyboardEvent): Shortcut | null {
   const letter = letterOf(event);
   if (letter === "a") return "next_unread";
+  if (letter === "i") return "activity";
   if (letter === "u") return "first_unread";
   if (letter === "s") return "select_message";
   return /^[1-9]$/.test(letter) ? { nth: Number(letter) } : null;

@@ -3,12 +3,17 @@
 import type { ActiveConversation, ConversationSummary } from "../../types";
 import { Icon, IconButton } from "../components/icon";
 import { PrivateIcon } from "./sidebar";
-import { totalMentions, formatCount } from "../util/unread-counts";
+import { formatCount } from "../util/unread-counts";
 
 interface Props {
   conversation: ActiveConversation;
   isMuted: boolean;
   list: ConversationSummary[];
+  /** The number of unread mentions, direct messages and items of Activity. */
+  mentions: number;
+  /** Why notifications are paused, if they are. */
+  pause: string | null;
+  openNotifications: () => void;
   openSidebar: () => void;
   /** Null if the members are already shown. */
   openMembers: (() => void) | null;
@@ -21,6 +26,9 @@ export function ConversationHeader({
   conversation,
   isMuted,
   list,
+  mentions,
+  pause,
+  openNotifications,
   openSidebar,
   openMembers,
   openSearch,
@@ -30,7 +38,7 @@ export function ConversationHeader({
   const isRoom = "room" in conversation.id;
   return (
     <header class="conversation-header">
-      <SidebarButton list={list} onClick={openSidebar} />
+      <SidebarButton list={list} mentions={mentions} onClick={openSidebar} />
       <h1>
         <bdi>{conversation.name}</bdi>
       </h1>
@@ -43,6 +51,11 @@ export function ConversationHeader({
         <button class="link pins" onClick={pins}>
           {conversation.pins} {conversation.pins === 1 ? "pin" : "pins"}
         </button>
+      )}
+      {pause && (
+        <span class="paused">
+          <IconButton icon="moon" label={pause} opensDialog onClick={openNotifications} />
+        </span>
       )}
       <button class="open-search" onClick={openSearch} aria-label="Search">
         <Icon name="search" />
@@ -62,8 +75,11 @@ export function ConversationHeader({
 }
 
 /** Opens the sidebar on a phone. Its badge counts mentions, or else shows a dot for anything new. */
-function SidebarButton({ list, onClick }: { list: ConversationSummary[]; onClick: () => void }) {
-  const mentions = totalMentions(list);
+function SidebarButton({
+  list,
+  mentions,
+  onClick,
+}: Pick<Props, "list" | "mentions"> & { onClick: () => void }) {
   const unreadLabel = [
     mentions > 0 && `${formatCount(mentions)} ${mentions === 1 ? "mention" : "mentions"}`,
     list.some((entry) => entry.unread > 0) && "unread messages",

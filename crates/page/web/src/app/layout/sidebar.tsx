@@ -1,9 +1,12 @@
-// The sidebar: rooms and direct messages, with their unread counts.
+// The sidebar: Activity, rooms and direct messages, with their unread counts.
 
-import type { ConversationId, ConversationSummary, Snapshot } from "../../types";
-import { Icon } from "../components/icon";
+import { useState } from "preact/hooks";
+import type { ActivityFilter, ConversationId, ConversationSummary, Snapshot } from "../../types";
+import { Confirm } from "../components/confirm";
+import { Icon, IconButton } from "../components/icon";
+import { describePause } from "../dialogs/notifications";
 import { labelOf } from "../input/shortcuts";
-import { Avatar } from "../timeline/message-row";
+import { Avatar } from "../components/avatar";
 import { ClusterLogo } from "../components/cluster-logo";
 import { formatCount } from "../util/unread-counts";
 import { useRovingFocus } from "../input/roving-focus";
@@ -12,6 +15,11 @@ import { conversationKey } from "../chat-session";
 interface Props {
   snapshot: Snapshot;
   go: (conversationId: ConversationId) => void;
+  /** What the Activity panel lists, if it is on screen. */
+  filter: ActivityFilter | null;
+  openActivity: (filter: ActivityFilter) => void;
+  markAllRead: () => void;
+  openNotifications: () => void;
   jump: () => void;
   browse: () => void;
   invite: () => void;
@@ -21,8 +29,12 @@ interface Props {
   me: (beside: Element) => void;
 }
 
-export function Sidebar({ snapshot, go, jump, browse, invite, rename, me }: Props) {
-  const { conversations: list, servers, chat } = snapshot;
+export function Sidebar(props: Props) {
+  const { snapshot, go, filter, openActivity, jump, browse, invite, rename, me } = props;
+  const { conversations: list, servers, chat, activity } = snapshot;
+  const pause = activity && describePause(activity.notifications, snapshot.clock_ms);
+  const hasUnread =
+    activity !== null && (activity.unread > 0 || list.some((entry) => entry.unread + entry.mentions > 0));
   const name = <b dir="auto">{chat.name ?? "chatty"}</b>;
   const conversation = list.find((entry) => entry.is_active);
   const roving = useRovingFocus(
@@ -67,16 +79,63 @@ export function Sidebar({ snapshot, go, jump, browse, invite, rename, me }: Prop
       <button class="jump" onClick={jump}>
         Jump to… <kbd>{labelOf("Ctrl K")}</kbd>
       </button>
+      {activity && (
+        <ul class="places">
+          <li>
+            <button
+              class={activity.unread > 0 ? "unread" : undefined}
+              aria-expanded={filter !== null && filter !== "saved"}
+              onClick={() => openActivity("all")}
+            >
+              <Icon name="bell" />
+              <bdi>Activity</bdi>
+              {activity.unread > 0 && <Count count={activity.unread} what="unread" kind="mention-count" />}
+            </button>
+          </li>
+          <li>
+            <button aria-expanded={filter === "saved"} onClick={() => openActivity("saved")}>
+              <Icon name="bookmark" />
+              <bdi>Saved</bdi>
+            </button>
+          </li>
+        </ul>
+      )}
       <div class="rooms" onKeyDown={roving.onKeyDown}>
+        {hasUnread && <MarkAllRead onConfirm={props.markAllRead} />}
         {part("room", "Rooms", "Browse or create", browse)}
         {part("person", "Direct messages", "Invite people", invite)}
       </div>
+      {pause && (
+        <button class="paused" onClick={props.openNotifications} aria-haspopup="dialog">
+          <Icon name="moon" />
+          {pause}
+        </button>
+      )}
       <button class="me" onClick={(event) => me(event.currentTarget)} aria-haspopup="dialog">
         <Avatar nick={snapshot.me} />
         <bdi>{snapshot.me}</bdi>
         <span class="visually-hidden"> profile and settings</span>
       </button>
     </nav>
+  );
+}
+
+function MarkAllRead({ onConfirm }: { onConfirm: () => void }) {
+  const [isAsking, setAsking] = useState(false);
+  return (
+    <>
+      <IconButton icon="check" label="Mark everything as read" opensDialog onClick={() => setAsking(true)} />
+      {isAsking && (
+        <Confirm
+          title="Mark everything as read?"
+          action="Mark all as read"
+          onConfirm={onConfirm}
+          onClose={() => setAsking(false)}
+        >
+          This includes all conversations, threads and Activity, on all your devices.
+        </Confirm>
+      )}
+    </>
   );
 }
 

@@ -1,6 +1,6 @@
 // What the user can do with a message, wherever it is shown.
 
-import type { Action, ActiveConversation, Author, EntryId, TimelineEntry } from "../../types";
+import type { Action, ActiveConversation, Author, EntryId, Focus, TimelineEntry } from "../../types";
 
 /** A dialog about one message. */
 export interface MessageDialog {
@@ -18,6 +18,7 @@ export interface MessageActions {
   reply: (entry: TimelineEntry) => void;
   edit: (entry: TimelineEntry) => void;
   openThread: (entry: TimelineEntry) => void;
+  markUnread: (entry: TimelineEntry) => void;
   copyText: (entry: TimelineEntry) => void;
   copyLink: (entry: TimelineEntry) => void;
 }
@@ -49,5 +50,6 @@ export function highlightOf(
 ): RowHighlight | null {
   if (id === editedEntry(conversation)) return "editing";
   if (id === selected) return "selected";
-  return id === conversation.focus?.entry ? "target" : null;
+  const isTarget = (focus: Focus | null | undefined) => focus?.entry === id && !focus.is_first_unread;
+  return isTarget(conversation.focus) || isTarget(conversation.thread?.focus) ? "target" : null;
 }

@@ -19,6 +19,8 @@ interface Props {
   conversation: ActiveConversation;
   session: ChatSession;
   actions: MessageActions;
+  /** Whether the server can save messages and mark them as unread. */
+  hasActivity: boolean;
   onClose: () => void;
 }
 
@@ -71,7 +73,14 @@ export function MessageDialogs(props: Props) {
 }
 
 /** A card next to the message, or a sheet at the bottom of a phone's screen. */
-function MessageMenu({ open, conversation, entry, actions, onClose }: Props & { entry: TimelineEntry }) {
+function MessageMenu({
+  open,
+  conversation,
+  entry,
+  actions,
+  hasActivity,
+  onClose,
+}: Props & { entry: TimelineEntry }) {
   const next = (kind: MessageDialog["kind"]) => () => actions.openDialog({ ...open, kind });
   const item = (icon: IconName, label: string, run: (entry: TimelineEntry) => void) => (
     <button
@@ -108,6 +117,17 @@ function MessageMenu({ open, conversation, entry, actions, onClose }: Props & { 
             !isInThread(conversation, entry.id) &&
             item("thread", "Open thread", actions.openThread)}
           {entry.can_edit && item("edit", "Edit", actions.edit)}
+          {hasActivity &&
+            isStored &&
+            item(
+              "bookmark",
+              entry.is_saved ? "Remove from saved" : "Save for later",
+              ({ id, is_saved: isSaved }) => actions.act({ attention: { set_saved: [id, !isSaved] } }),
+            )}
+          {hasActivity &&
+            isStored &&
+            conversation.entries.includes(entry) &&
+            item("unread", "Mark as unread", actions.markUnread)}
           {entry.reactions.length > 0 && item("people", "View reactions", next("reactions"))}
           {entry.text.length > 0 && item("copy", "Copy text", actions.copyText)}
           {isStored && item("link", "Copy link", actions.copyLink)}

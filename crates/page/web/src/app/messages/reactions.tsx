@@ -1,7 +1,10 @@
-// The row below a message: its reactions, and the link to its thread.
+// The row below a message with its reactions.
 
 import type { ReactionSummary, TimelineEntry } from "../../types";
 import type { MessageActions } from "./message-actions";
+
+/** The reaction that acknowledges an urgent message. */
+const ACKNOWLEDGEMENT = "✅";
 
 const list = new Intl.ListFormat("en-GB");
 
@@ -13,22 +16,21 @@ export function reactorsOf({ names, count }: ReactionSummary): string {
   );
 }
 
-export const formatReplyCount = (count: number) => `${String(count)} ${count === 1 ? "reply" : "replies"}`;
-
 interface Props {
   entry: TimelineEntry;
   actions: MessageActions;
-  showsReplies: boolean;
   /** Only the focused message's buttons are Tab stops. */
   tabIndex: number;
 }
 
-export function Reactions({ entry, actions, showsReplies, tabIndex }: Props) {
-  const replies = showsReplies ? entry.reply_count : 0;
-  if (entry.reactions.length === 0 && replies === 0) return null;
+export function Reactions({ entry, actions, tabIndex }: Props) {
+  // An urgent message already lists its acknowledgements.
+  const listed = entry.urgency?.acknowledged.length ?? 0;
+  const reactions = entry.reactions.filter(({ emoji, count }) => emoji !== ACKNOWLEDGEMENT || count > listed);
+  if (reactions.length === 0) return null;
   return (
     <div class="reactions" aria-live="off" onMouseDown={(event) => event.preventDefault()}>
-      {entry.reactions.map((reaction) => (
+      {reactions.map((reaction) => (
         <button
           key={reaction.emoji}
           class="reaction"
@@ -42,11 +44,6 @@ export function Reactions({ entry, actions, showsReplies, tabIndex }: Props) {
           {reaction.emoji} {reaction.count}
         </button>
       ))}
-      {replies > 0 && (
-        <button class="link" tabIndex={tabIndex} onClick={() => actions.openThread(entry)}>
-          {formatReplyCount(replies)}
-        </button>
-      )}
     </div>
   );
 }

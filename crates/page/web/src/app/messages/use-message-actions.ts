@@ -60,6 +60,10 @@ export function useMessageActions(options: Options) {
         act({ open_thread: id });
         latest.current.onThreadOpened();
       },
+      markUnread({ id }) {
+        act({ attention: { mark_unread: id } });
+        setToast({ text: "Marked as unread" });
+      },
       copyText({ text }) {
         void copy(plainText(text), "Text copied", () =>
           setToast({ text: "Your browser doesn't allow this page to copy text." }),

@@ -14,6 +14,7 @@ const DIALOGS = [
   "invite",
   "invite_to_room",
   "members",
+  "notifications",
   "restrictions",
   "settings",
   "shortcuts",
@@ -23,13 +24,13 @@ const DIALOGS = [
 ] as const;
 
 /** The side panels. To add one, name it here and open it in `useRouting`. */
-const PANELS = ["search", "thread"] as const;
+const PANELS = ["activity", "saved", "search", "thread"] as const;
 
 export type DialogName = (typeof DIALOGS)[number];
 
 export interface Panel {
   kind: (typeof PANELS)[number];
-  /** The search query, or the link of the thread's first message. Empty if there is none. */
+  /** The filter of Activity, the search query, or the link of the thread's first message. Empty if there is none. */
   value: string;
 }
 

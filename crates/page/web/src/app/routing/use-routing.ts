@@ -2,7 +2,8 @@
 // shown. Only Back, Forward and a reload work the other way round.
 
 import { useLayoutEffect, useRef } from "preact/hooks";
-import type { Action, Snapshot, TimelineEntry } from "../../types";
+import type { Action, Snapshot, Thread, TimelineEntry } from "../../types";
+import { filterNamed } from "../activity/activity-panel";
 import { type ChatSession, conversationKey } from "../chat-session";
 import type { DialogState } from "../dialogs/active-dialog";
 import { isMedia } from "../files/viewer";
@@ -62,11 +63,16 @@ export function useRouting(state: AppState): void {
 const entriesOf = (active: Snapshot["active"]): TimelineEntry[] =>
   active ? [...active.entries, ...threadEntries(active)] : [];
 
-function routeOf({ snapshot: { active, search }, dialog, isSearching }: AppState): Route {
+/** A link that leads to the thread. A reply's will do if the first message is gone. */
+const linkOf = ({ root, replies }: Thread) => root?.link ?? replies[0]?.link ?? "";
+
+function routeOf({ snapshot: { active, search, activity }, dialog, isSearching }: AppState): Route {
   if (dialog?.kind === "home") return {};
   let panel: Panel | undefined;
   if (isSearching) panel = { kind: "search", value: search?.query ?? "" };
-  else if (active?.thread) panel = { kind: "thread", value: active.thread.root?.link ?? "" };
+  else if (active?.thread) panel = { kind: "thread", value: linkOf(active.thread) };
+  else if (activity?.panel?.filter === "saved") panel = { kind: "saved", value: "" };
+  else if (activity?.panel) panel = { kind: "activity", value: activity.panel.filter };
   const viewer =
     dialog?.kind === "viewer" ? entriesOf(active).find(({ id }) => id === dialog.entry) : undefined;
   return {
@@ -118,10 +124,17 @@ function* restorePanel(panel: Panel | undefined, app: () => AppState): Steps {
   }
   const { active } = app().snapshot;
   if (active?.thread) {
-    if (panel?.value === (active.thread.root?.link ?? "")) return;
+    if (panel?.kind === "thread" && panel.value === linkOf(active.thread)) return;
     if (isInThread(active, editedEntry(active))) act("cancel_composer_mode");
     act("close_thread");
   }
+  if (panel?.kind === "activity" || panel?.kind === "saved") {
+    while (!app().snapshot.activity) yield;
+    act({ attention: { open_activity: panel.kind === "saved" ? "saved" : filterNamed(panel.value) } });
+    yield;
+    return;
+  }
+  if (!panel && snapshot.activity?.panel) act({ attention: "close_activity" });
   if (!panel?.value) return;
   const recent = session.show({ count: THREAD_ROOT_ENTRIES, last: null });
   const root = yield* loadMessage(panel.value, app, recent);

@@ -60,7 +60,10 @@ test("the conversation list is one Tab stop, and the arrow keys move within it",
   const page = await chatty.open();
   const focused = () => page.evaluate(() => document.activeElement?.textContent);
   await page.getByRole("button", { name: "Jump to" }).focus();
-  await page.keyboard.press("Tab");
+  for (const next of ["Activity", "Saved", "", "1deck"]) {
+    await page.keyboard.press("Tab");
+    expect(await focused()).toBe(next);
+  }
   await page.keyboard.press("ArrowDown");
   await page.keyboard.press("ArrowDown");
   expect(await focused()).toContain("watch-plan");
@@ -158,6 +161,9 @@ test.each([
   ["the emoji picker", "/?scene=discussion", "Insert emoji > Flags"],
   ["an edit", "/?scene=discussion", "Anchor is out > Edit"],
   ["a thread", "/?scene=discussion", "2 replies > Sixty metres > Reply"],
+  ["Activity, a thread summary and an urgent message", "/?scene=activity", "Mark as urgent > Alt+i"],
+  ["a thread with new replies", "/?scene=activity", "40 replies"],
+  ["the notification settings", "/", "bosun profile and settings > Do not disturb > Quiet hours > 1 hour"],
   ["search results", "/?scene=discussion", "Control+f > Key+w > Key+Enter > Filters > still slips"],
 ])("axe finds no violations in %s, light or dark", async (_, path, way) => {
   const page = await chatty.open(path);

@@ -175,7 +175,7 @@ test("a notification that replaces an earlier one alerts again", async () => {
   expect(shown).toMatchObject({ tag: "@account-cook", renotify: true });
 });
 
-test("a service worker notification links to the sender's account", async () => {
+test("a service worker notification links to its message", async () => {
   const page = await chatty.open("/", { permissions: ["notifications"] });
   const shown = await page.evaluate(
     () =>
@@ -194,8 +194,11 @@ test("a service worker notification links to the sender's account", async () => 
         window.fake.receive("cook", "soup?", { person: "account-cook" });
       }),
   );
-  const link = `${chatty.address}/#person/account-cook`;
-  expect(shown).toEqual({ go: { person: "account-cook" }, link, time_ms: NOW });
+  const message = await page.evaluate(
+    () => window.fake.conversation({ person: "account-cook" })?.entries.at(-1)?.link,
+  );
+  const link = `${chatty.address}/#${String(message)}`;
+  expect(shown).toEqual({ go: { person: "account-cook" }, link, message, time_ms: NOW });
 });
 
 test("sounds don't pile up while audio is suspended", async () => {

@@ -79,7 +79,14 @@ test("the menu offers only what is allowed, and closes if its message is deleted
   const page = await chatty.open(DISCUSSION);
   await clickAction(message(page, "dinner is at"), "More actions");
   await page.getByRole("dialog").waitFor();
-  expect(await menuItems(page)).toEqual(["Reply", "Open thread", "Copy text", "Copy link"]);
+  expect(await menuItems(page)).toEqual([
+    "Reply",
+    "Open thread",
+    "Save for later",
+    "Mark as unread",
+    "Copy text",
+    "Copy link",
+  ]);
   await page.evaluate(() => window.fake.own());
   const id = Number(await message(page, "dinner is at").getAttribute("data-entry"));
   await button(page, "Pin").click();
@@ -151,6 +158,8 @@ test("a long press opens a message's menu or its reactions, and a tap does not",
     "Reply",
     "Open thread",
     "Edit",
+    "Save for later",
+    "Mark as unread",
     "Copy text",
     "Copy link",
     "Delete…",

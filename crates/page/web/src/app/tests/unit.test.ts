@@ -11,6 +11,7 @@ import { MessageWindow } from "../timeline/message-window";
 import { groupMessages } from "../timeline/message-grouping";
 import { NOW, entry } from "../../dev/conversation-fixtures";
 import { directionOf } from "../timeline/message-text";
+import { offsetsOf } from "../util/time-zone";
 
 vi.stubGlobal("document", { hidden: true });
 
@@ -125,4 +126,16 @@ test("a webhook's consecutive alerts each get a heading", () => {
   const author = { account: "1", nick: "alerts", is_me: false, tag: "bot" };
   const alerts = [2, 1].map((minutesAgo) => ({ ...entry("message", "cook", "down", minutesAgo), author }));
   expect(groupMessages(alerts, NOW).at(-1)).toMatchObject({ isContinuation: false });
+});
+
+test("a time zone's offsets change at the exact minute, for two years", () => {
+  const now = Date.parse("2026-12-18T17:34:56Z");
+  expect(offsetsOf("America/St_Johns", now)).toEqual([
+    [0, -210],
+    [Date.parse("2027-03-14T05:30Z"), -150],
+    [Date.parse("2027-11-07T04:30Z"), -210],
+    [Date.parse("2028-03-12T05:30Z"), -150],
+    [Date.parse("2028-11-05T04:30Z"), -210],
+  ]);
+  expect(offsetsOf("UTC", now)).toEqual([[0, 0]]);
 });

@@ -1,18 +1,21 @@
 // A thread: its first message, the replies, and a composer of its own.
 
-import type { ComponentChildren } from "preact";
+import { type ComponentChildren, Fragment } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { ActiveConversation, EntryId, MessageStatus, Thread, TimelineEntry } from "../../types";
 import { TypingIndicator } from "../composer/composer-bars";
 import { SidePanel } from "../components/side-panel";
 import { type MessageActions, highlightOf } from "../messages/message-actions";
 import { moveMessageFocus } from "../messages/message-focus";
-import { formatReplyCount } from "../messages/reactions";
 import { isContinuationOf } from "../timeline/message-grouping";
 import { MessageRow } from "../timeline/message-row";
+import type { ShownEntries } from "../timeline/shown-entries";
+import { formatReplyCount } from "./thread-summary";
 
 /** Within this distance of the end, the list follows new replies. */
 const AT_END_PX = 8;
+/** The space above the reply at which a thread opens. */
+const CONTEXT_PX = 70;
 
 const MISSING_ROOT: Record<MessageStatus, string> = {
   loading: "Loading…",
@@ -27,6 +30,12 @@ interface Props {
   /** The entry whose dialog is open. */
   selected: EntryId | null;
   actions: MessageActions;
+  shown: ShownEntries;
+  now: number;
+  /** Whether the server supports following, and replies that stay out of the room. */
+  hasActivity: boolean;
+  /** Whether a drawer hides the panel, so that nothing in it is read. */
+  isCovered: boolean;
   isCovering: boolean;
   onClose: () => void;
   /** The composer. */
@@ -38,11 +47,15 @@ export function ThreadPanel({
   thread,
   selected,
   actions,
+  shown,
+  now,
+  hasActivity,
+  isCovered,
   isCovering,
   onClose,
   children,
 }: Props) {
-  const { root, replies, history } = thread;
+  const { root, replies, history, focus } = thread;
   const scroller = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
   const newest = replies.at(-1);
@@ -52,34 +65,67 @@ export function ThreadPanel({
   useLayoutEffect(() => {
     if (newest?.delivery === "sending") isAtEnd.current = true;
   }, [newest?.id]);
+  /** The serial number of the latest jump that was made. */
+  const jumped = useRef<number | null>(null);
+  const report = () => shown.report("thread", isCovered ? null : scroller.current);
+  const trackEnd = ({ scrollHeight, scrollTop, clientHeight }: Element) =>
+    // Following the end of an old part of the thread would load page after page.
+    (isAtEnd.current = !thread.has_unloaded_newer && scrollHeight - scrollTop - clientHeight < AT_END_PX);
   useLayoutEffect(() => {
-    if (isAtEnd.current) scroller.current?.scrollTo({ top: scroller.current.scrollHeight });
+    const list = scroller.current;
+    if (!list) return undefined;
+    const target =
+      focus?.serial !== jumped.current && list.querySelector(`[data-entry="${String(focus?.entry)}"]`);
+    if (target) {
+      jumped.current = focus?.serial ?? null;
+      list.scrollTop += target.getBoundingClientRect().top - list.getBoundingClientRect().top - CONTEXT_PX;
+      trackEnd(list);
+    } else if (isAtEnd.current && !thread.has_unloaded_newer) list.scrollTop = list.scrollHeight;
+    report();
+    document.addEventListener("visibilitychange", report);
+    addEventListener("resize", report);
+    return () => {
+      document.removeEventListener("visibilitychange", report);
+      removeEventListener("resize", report);
+    };
   });
+  useLayoutEffect(() => () => shown.report("thread", null), [shown]);
+  const follow = hasActivity && (
+    <button class="link" onClick={() => actions.act({ attention: { set_following: !thread.is_following } })}>
+      {thread.is_following ? "Unfollow" : "Follow"}
+    </button>
+  );
+  const toNewest = () => {
+    isAtEnd.current = true;
+    actions.act({ attention: "jump_to_latest_reply" });
+  };
   const row = (entry: TimelineEntry, before?: TimelineEntry) => (
     <MessageRow
       key={entry.id}
       entry={entry}
       isContinuation={before !== undefined && isContinuationOf(before, entry)}
       isInThread
+      now={now}
       highlight={highlightOf(conversation, entry.id, selected)}
       actions={actions}
     />
   );
   const count = Math.max(root?.reply_count ?? 0, replies.length);
   return (
-    <SidePanel name="Thread" title="Thread" isCovering={isCovering} onClose={onClose}>
+    <SidePanel name="Thread" title="Thread" action={follow} isCovering={isCovering} onClose={onClose}>
       <div
         ref={scroller}
         class="panel-body thread"
         role="log"
         aria-label="Thread"
-        // Next to the conversation, new replies are already announced there.
-        aria-live={isCovering && history !== "loading" ? "polite" : "off"}
+        // Without Activity, the conversation next to the thread shows and announces every reply.
+        aria-live={(isCovering || hasActivity) && history !== "loading" ? "polite" : "off"}
         tabIndex={0}
         onKeyDown={moveMessageFocus}
-        onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) =>
-          (isAtEnd.current = scrollHeight - scrollTop - clientHeight < AT_END_PX)
-        }
+        onScroll={({ currentTarget }) => {
+          trackEnd(currentTarget);
+          report();
+        }}
       >
         {root ? row(root) : <p class="panel-note">{MISSING_ROOT[thread.root_status]}</p>}
         <p class="reply-count">
@@ -94,9 +140,31 @@ export function ThreadPanel({
             Show older replies
           </button>
         )}
-        {replies.map((entry, at) => row(entry, replies[at - 1]))}
+        {replies.map((entry, at) => (
+          <Fragment key={entry.id}>
+            {entry.is_first_unread && <p class="unread-marker">new</p>}
+            {row(entry, entry.is_first_unread ? undefined : replies[at - 1])}
+          </Fragment>
+        ))}
+        {thread.has_unloaded_newer && (
+          <button class="secondary" onClick={toNewest}>
+            Jump to newest reply
+          </button>
+        )}
         {isCovering && thread.notes.map((entry) => row(entry))}
       </div>
+      {hasActivity && (
+        <label class="also-send">
+          <input
+            type="checkbox"
+            checked={thread.also_sends_to_room}
+            onChange={({ currentTarget }) =>
+              actions.act({ attention: { set_also_send_to_room: currentTarget.checked } })
+            }
+          />
+          Also send to the {"room" in conversation.id ? "room" : "conversation"}
+        </label>
+      )}
       {children}
       <TypingIndicator names={isCovering ? conversation.typing : []} />
     </SidePanel>

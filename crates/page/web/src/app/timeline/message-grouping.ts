@@ -44,5 +44,7 @@ export function isContinuationOf(before: TimelineEntry, entry: TimelineEntry): b
   if (entry.author?.tag === "bot") return false;
   // One imported bot can post under several names.
   const isOneName = !entry.author?.tag || before.author?.nick === entry.author.nick;
-  return isOneSpeaker && isOneName && isSoon && entry.quote === null;
+  return (
+    isOneSpeaker && isOneName && isSoon && entry.quote === null && !entry.urgency && !before.is_placeholder
+  );
 }

@@ -3,7 +3,9 @@
 import { Component, createRef } from "preact";
 import type { TimelineEntry, Author, Quote } from "../../types";
 import { AuthorName, labelOf, nickOf } from "../components/author-name";
+import { Avatar } from "../components/avatar";
 import { ConfirmButton } from "../components/confirm";
+import { Icon } from "../components/icon";
 import { Attachment } from "../files/attachment";
 import { longPress } from "../input/long-press";
 import { ActionBar } from "../messages/action-bar";
@@ -14,15 +16,19 @@ import {
   isMessage,
 } from "../messages/message-actions";
 import { Reactions } from "../messages/reactions";
+import { Acknowledgements, UrgentTag } from "../messages/urgency";
+import { ThreadSummary } from "../thread/thread-summary";
 import { nickColorClass } from "../util/nick-color";
 import { deepEqual } from "../util/deep-equal";
 import { MessageText, directionOf } from "./message-text";
-import { formatIso, formatTime, formatDateTime } from "../util/time-format";
+import { dayNumber, formatIso, formatTime, formatDateTime } from "../util/time-format";
 
 interface Props {
   entry: TimelineEntry;
   isContinuation: boolean;
   isInThread?: boolean;
+  /** The servers' time. */
+  now: number;
   highlight: RowHighlight | null;
   actions: MessageActions;
 }
@@ -38,10 +44,11 @@ export class MessageRow extends Component<Props, State> {
   #row = createRef<HTMLDivElement>();
 
   override shouldComponentUpdate(next: Props, state: State) {
-    const { isContinuation, highlight, entry } = this.props;
+    const { isContinuation, highlight, entry, now } = this.props;
     return (
       next.isContinuation !== isContinuation ||
       next.highlight !== highlight ||
+      (entry.thread !== null && dayNumber(next.now) !== dayNumber(now)) ||
       !deepEqual(state, this.state) ||
       !deepEqual(next.entry, entry)
     );
@@ -73,11 +80,22 @@ export class MessageRow extends Component<Props, State> {
   };
 
   override render(
-    { entry, isContinuation, isInThread, highlight, actions }: Props,
+    { entry, isContinuation, isInThread, now, highlight, actions }: Props,
     { hasPointer, hasKeyboardFocus }: State,
   ) {
+    const summary = (tabIndex: number) =>
+      !isInThread && <ThreadSummary {...{ entry, now, tabIndex }} open={actions.openThread} />;
+    if (entry.is_placeholder)
+      return (
+        <div class="entry event placeholder" data-entry={entry.id}>
+          <div class="text">
+            <MessageText text={entry.text} />
+          </div>
+          {summary(0)}
+        </div>
+      );
     if (!isMessage(entry)) return <Note entry={entry} actions={actions} />;
-    const { kind, author, quote, file } = entry;
+    const { kind, author, quote, file, urgency } = entry;
     const name = author && <Name who={author} actions={actions} />;
     const isInline = kind !== "message";
     const layout = isInline
@@ -105,6 +123,7 @@ export class MessageRow extends Component<Props, State> {
             <div class="message-header">
               {name}
               <Time ms={entry.time_ms} />
+              {urgency && <UrgentTag />}
             </div>
           </>
         ) : (
@@ -114,6 +133,11 @@ export class MessageRow extends Component<Props, State> {
         {quote && <QuotedMessage quote={quote} tabIndex={tabIndex} />}
         {hasText && (
           <div class="text" dir={directionOf(entry.text)}>
+            {isInline && urgency && (
+              <>
+                <UrgentTag />{" "}
+              </>
+            )}
             {isInline && name}
             {isInline && (kind === "emote" ? " " : ": ")}
             <MessageText text={entry.text} />
@@ -122,7 +146,19 @@ export class MessageRow extends Component<Props, State> {
           </div>
         )}
         {file && <Attachment entry={entry} file={file} tabIndex={tabIndex} />}
-        <Reactions entry={entry} actions={actions} showsReplies={!isInThread} tabIndex={tabIndex} />
+        {urgency && (
+          <Acknowledgements
+            urgency={urgency}
+            acknowledge={() => actions.act({ attention: { acknowledge: entry.id } })}
+          />
+        )}
+        <Reactions entry={entry} actions={actions} tabIndex={tabIndex} />
+        {summary(tabIndex)}
+        {entry.is_saved && (
+          <small class="saved-note">
+            <Icon name="bookmark" /> Saved for later
+          </small>
+        )}
         {isActive && <ActionBar entry={entry} actions={actions} open={this.#open} />}
       </div>
     );
@@ -170,16 +206,6 @@ function QuotedMessage({ quote: { author, text, link }, tabIndex }: { quote: Quo
       </b>{" "}
       <bdi>{text}</bdi>
     </a>
-  );
-}
-
-/** The first letter of a nickname, in its color. */
-export function Avatar({ nick }: { nick: string }) {
-  const [first = "?"] = nick;
-  return (
-    <span class={`avatar ${nickColorClass(nick)}`} aria-hidden="true">
-      {first}
-    </span>
   );
 }
 

@@ -7,6 +7,7 @@ import { type MessageActions, highlightOf } from "../messages/message-actions";
 import { moveMessageFocus } from "../messages/message-focus";
 import { MessageRow } from "./message-row";
 import type { ScrollAnchor, MessageWindow } from "./message-window";
+import type { ShownEntries } from "./shown-entries";
 import { groupMessages } from "./message-grouping";
 import { deepEqual } from "../util/deep-equal";
 import { type ChatSession, conversationKey } from "../chat-session";
@@ -26,11 +27,12 @@ interface Props {
   conversation: ActiveConversation;
   now: number;
   messageWindow: MessageWindow;
+  shown: ShownEntries;
   session: ChatSession;
   actions: MessageActions;
   /** The entry whose dialog is open. */
   selected: EntryId | null;
-  /** Whether a panel hides the timeline, so that nothing in it is read. */
+  /** Whether a panel or a drawer hides the timeline, so that nothing in it is read. */
   isCovered: boolean;
   redraw: () => void;
 }
@@ -81,6 +83,12 @@ export class Timeline extends Component<Props, State> {
   toFirstUnread = () => {
     this.props.messageWindow.seekFirstUnread();
     this.props.redraw();
+  };
+
+  #markAsRead = () => {
+    const { conversation, actions } = this.props;
+    actions.act({ attention: { mark_conversation_read: conversation.id } });
+    this.toNewest();
   };
 
   /** Scrolls by a page or a row, or to the top. */
@@ -151,7 +159,9 @@ export class Timeline extends Component<Props, State> {
       this.#isPlaced = true;
       this.#isAtEnd = false;
       this.#lastRead = 0;
-      const above = Math.max(CONTEXT_PX / 2, (scroller.clientHeight - target.offsetHeight) / 2);
+      const above = conversation.focus?.is_first_unread
+        ? CONTEXT_PX
+        : Math.max(CONTEXT_PX / 2, (scroller.clientHeight - target.offsetHeight) / 2);
       scroller.scrollTop += this.#topOf(target) - above;
     } else if (!this.#isPlaced && conversation.entries.length) {
       this.#isPlaced = true;
@@ -188,10 +198,11 @@ export class Timeline extends Component<Props, State> {
 
   /** Marks visible messages as read, and moves the message window before the user reaches its edge. */
   #reportVisible(way: "up" | "down" | "still") {
-    const { conversation, messageWindow, session, isCovered, redraw } = this.props;
+    const { conversation, messageWindow, shown, session, isCovered, redraw } = this.props;
     const scroller = this.#scroller.current;
     if (!scroller?.clientHeight) return;
     this.#scrollAnchor = this.#measure();
+    shown.report("timeline", isCovered ? null : scroller);
     const entries = [...scroller.querySelectorAll<HTMLElement>("[data-entry]")];
     const end = scroller.getBoundingClientRect().bottom + 2;
     const seen = partitionPoint(entries, (entry) => entry.getBoundingClientRect().bottom > end);
@@ -291,6 +302,7 @@ export class Timeline extends Component<Props, State> {
                 key={row.entry.id}
                 entry={row.entry}
                 isContinuation={row.isContinuation}
+                now={now}
                 highlight={highlightOf(conversation, row.entry.id, selected)}
                 actions={actions}
               />
@@ -303,9 +315,12 @@ export class Timeline extends Component<Props, State> {
           </button>
         )}
         {(below > 0 || conversation.has_unloaded_newer) && (
-          <button class="jump-to-newest" onClick={this.toNewest}>
-            {conversation.has_unloaded_newer ? "Jump to newest" : `${String(below)} more below`}
-          </button>
+          <div class="below-buttons">
+            <button class="jump-to-newest" onClick={this.toNewest}>
+              {conversation.has_unloaded_newer ? "Jump to newest" : `${String(below)} more below`}
+            </button>
+            {conversation.unread > 0 && <button onClick={this.#markAsRead}>Mark as read</button>}
+          </div>
         )}
       </div>
     );

@@ -40,6 +40,10 @@ export function formatShortDay(ms: number, now: number): string {
   return (date(ms).getFullYear() === date(now).getFullYear() ? shortDay : shortDayAndYear).format(date(ms));
 }
 
+/** `16:02` for today, or else `18 Dec`. */
+export const formatTimeOrDay = (ms: number, now: number) =>
+  dayNumber(ms) === dayNumber(now) ? formatTime(ms) : formatShortDay(ms, now);
+
 /** The full date and time, for tooltips. */
 export const formatDateTime = (ms: number) => whole.format(date(ms));
 

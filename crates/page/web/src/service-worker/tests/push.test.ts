@@ -105,6 +105,29 @@ test("every push shows something, but only a conversation's newest message alert
   ]);
 });
 
+test("each reminder of an urgent message alerts once, also in a focused tab and after later messages", async () => {
+  const urgent = (round: number) =>
+    pushText(
+      JSON.stringify({
+        title: "cook",
+        body: "fire",
+        tag: "#7",
+        link: "message/1",
+        time_ms: 1,
+        urgent: true,
+        round,
+      }),
+    );
+  await urgent(0);
+  await push("soup", 2);
+  expect(shown[0]?.close).not.toHaveBeenCalled();
+  [open, isFocused] = [[PAGE], true];
+  for (const round of [2, 2, 1, 2, 3]) await urgent(round);
+  expect(alerts().map(([, isAlerting]) => isAlerting)).toEqual([true, true, true, false, false, false, true]);
+  expect(shown.at(-1)).toMatchObject({ title: "Urgent: cook", body: "fire", requireInteraction: true });
+  expect(await click([PAGE])).toContainEqual([PAGE, { go: { room: "7" }, message: "message/1" }]);
+});
+
 test("pushes that arrive together are shown one at a time", async () => {
   await Promise.all([push("second", 2), push("first", 1)]);
   expect(alerts()).toEqual([

@@ -1,0 +1,151 @@
+// When the user is notified, on all their devices: do not disturb, quiet hours, and what counts as a mention.
+
+import { useState } from "preact/hooks";
+import type { AttentionAction, DoNotDisturb, NotificationSettings } from "../../types";
+import { Dialog } from "../components/dialog";
+import { dayNumber, formatShortDay, formatTime } from "../util/time-format";
+import { localTimeZone } from "../util/time-zone";
+import { Switch } from "./user-and-room-cards";
+
+const MINUTE = 60_000;
+/** In minutes after midnight. */
+const DEFAULT_QUIET_HOURS: [number, number] = [22 * 60, 8 * 60];
+/** The hour at which a pause "until tomorrow" ends. */
+const MORNING = 8;
+
+/** Minutes after midnight as `22:00`, and back. */
+const toClock = (minutes: number) => new Date(minutes * MINUTE).toISOString().slice(11, 16);
+const fromClock = (clock: string) => Number(clock.slice(0, 2)) * 60 + Number(clock.slice(3, 5));
+
+/** Why notifications are paused now, or null if they aren't. */
+export function describePause(settings: NotificationSettings, now: number): string | null {
+  const { do_not_disturb: pause, quiet_hours: hours } = settings;
+  if (!settings.is_quiet) return null;
+  if (pause === "on") return "Do not disturb";
+  if (pause === "off") return hours && `Quiet until ${toClock(hours[1])}`;
+  const day = dayNumber(pause.until) === dayNumber(now) ? "" : `${formatShortDay(pause.until, now)}, `;
+  return `Paused until ${day}${formatTime(pause.until)}`;
+}
+
+function pausesFrom(now: number): [string, DoNotDisturb][] {
+  const tomorrow = new Date(now);
+  tomorrow.setHours(24 + MORNING, 0, 0, 0);
+  return [
+    ["30 minutes", { until: now + 30 * MINUTE }],
+    ["1 hour", { until: now + 60 * MINUTE }],
+    ["4 hours", { until: now + 240 * MINUTE }],
+    ["Until tomorrow", { until: tomorrow.getTime() }],
+    ["Until I resume", "on"],
+  ];
+}
+
+interface Props {
+  settings: NotificationSettings;
+  now: number;
+  act: (action: AttentionAction) => void;
+  onClose: () => void;
+}
+
+export function NotificationsDialog({ settings, now, act, onClose }: Props) {
+  const { quiet_hours: hours, requires_at: requiresAt, silences_urgent: silencesUrgent } = settings;
+  return (
+    <Dialog name="Notifications" variant="centered notifications" onClose={onClose}>
+      <h2 tabIndex={-1} autofocus>
+        Notifications
+      </h2>
+      <p role="status">{describePause(settings, now) ?? "These settings apply on all your devices."}</p>
+      <section aria-labelledby="do-not-disturb">
+        <h3 id="do-not-disturb">Do not disturb</h3>
+        <div class="pauses">
+          {settings.do_not_disturb === "off" ? (
+            pausesFrom(now).map(([label, pause]) => (
+              <button key={label} class="secondary" onClick={() => act({ set_do_not_disturb: pause })}>
+                {label}
+              </button>
+            ))
+          ) : (
+            <button class="primary" onClick={() => act({ set_do_not_disturb: "off" })}>
+              Resume notifications
+            </button>
+          )}
+        </div>
+      </section>
+      <div class="menu">
+        <Switch
+          name="Quiet hours every day"
+          isOn={hours !== null}
+          toggle={() => act({ set_quiet_hours: hours ? null : DEFAULT_QUIET_HOURS })}
+        />
+        {hours && (
+          <QuietHours
+            key={hours.join()}
+            hours={hours}
+            zone={settings.time_zone}
+            save={(hours) => act({ set_quiet_hours: hours })}
+          />
+        )}
+        <hr />
+        <Switch
+          name="Always notify me of urgent messages"
+          isOn={!silencesUrgent}
+          toggle={() => act({ set_silences_urgent: !silencesUrgent })}
+        />
+        <p>Also in muted conversations, and while notifications are paused.</p>
+        <hr />
+        <Switch
+          name="Mention me only with @"
+          isOn={requiresAt}
+          toggle={() => act({ set_requires_at: !requiresAt })}
+        />
+        <p>Useful if your nickname is also a common word.</p>
+      </div>
+    </Dialog>
+  );
+}
+
+interface QuietHoursProps {
+  hours: [number, number];
+  /** The time zone in which they were set. */
+  zone: string;
+  save: (hours: [number, number]) => void;
+}
+
+function QuietHours({ hours, zone, save }: QuietHoursProps) {
+  const [start, setStart] = useState(toClock(hours[0]));
+  const [end, setEnd] = useState(toClock(hours[1]));
+  const isChanged = start !== toClock(hours[0]) || end !== toClock(hours[1]);
+  const here = localTimeZone();
+  const isElsewhere = zone !== "" && zone !== here;
+  return (
+    <form
+      class="quiet-hours"
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (start !== end) save([fromClock(start), fromClock(end)]);
+      }}
+    >
+      <label>
+        <small>From</small>
+        <input type="time" required value={start} onInput={(event) => setStart(event.currentTarget.value)} />
+      </label>
+      <label>
+        <small>Until</small>
+        <input type="time" required value={end} onInput={(event) => setEnd(event.currentTarget.value)} />
+      </label>
+      {zone !== "" && (
+        <p>
+          Time zone: <bdi>{zone}</bdi>
+        </p>
+      )}
+      {start === end ? (
+        <p class="warning" role="alert">
+          Choose two different times.
+        </p>
+      ) : (
+        (isChanged || isElsewhere) && (
+          <button class="primary">{isElsewhere ? `Save in ${here}` : "Save"}</button>
+        )
+      )}
+    </form>
+  );
+}

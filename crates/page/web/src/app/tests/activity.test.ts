@@ -1,0 +1,141 @@
+// Activity, saved messages and unread state.
+
+import type { Page } from "playwright-core";
+import { expect, test } from "vitest";
+import {
+  PHONE,
+  button,
+  clickAction,
+  composer,
+  focused,
+  heading,
+  message,
+  rendered,
+  sentActions,
+  site,
+} from "./helpers";
+
+const chatty = await site();
+const SCENE = "/?scene=activity";
+
+const item = (page: Page, text: string) => page.locator(".open-item", { hasText: text });
+const unread = (page: Page) => page.evaluate(() => window.fake.activity.state()?.unread);
+/** The texts of the entries that the app last reported as being on screen. */
+const reported = (page: Page) =>
+  page.evaluate(() =>
+    window.fake.activity.shown.map(
+      (id) => document.querySelector(`[data-entry="${String(id)}"] .text`)?.textContent,
+    ),
+  );
+
+test("Activity is filtered, paged and dismissed, and listing an item doesn't read it", async () => {
+  const page = await chatty.open(SCENE);
+  await button(page, "Activity 32 unread").click();
+  await item(page, "anchor drags").waitFor();
+  expect(await page.locator(".item").count()).toBe(20);
+  await button(page, "Show older").click();
+  await item(page, "question 100").waitFor();
+  expect(await unread(page)).toBe(32);
+  await button(page, "Threads").click();
+  await expect.poll(() => page.locator(".item").count()).toBe(1);
+  await button(page, "Unread").click();
+  await button(page, "Mark as read: New replies in deck, from mate").press("Enter");
+  await focused(item(page, "the parts"));
+  await page.keyboard.press("ArrowDown");
+  await focused(item(page, "question 390"));
+  expect(await unread(page)).toBe(31);
+  await button(page, "Mark all as read").click();
+  await page.getByText("You're all caught up.").waitFor();
+  await button(page, "Activity").waitFor();
+});
+
+test("an item opens its message or thread, and Activity returns when the thread closes", async () => {
+  const page = await chatty.open(SCENE);
+  await page.keyboard.press("Alt+i");
+  await item(page, "the parts").click();
+  await page.locator(".thread .target", { hasText: "the parts" }).waitFor();
+  // The newest reply is far below.
+  await expect.poll(() => unread(page)).toBe(31);
+  expect(await reported(page)).toEqual(expect.arrayContaining(["Reply 11", "Soup at seven."]));
+  await button(page, "Close thread").click();
+  await item(page, "question 300").click();
+  await page.locator(".log .target", { hasText: "question 300" }).waitFor();
+  expect(await heading(page)).toBe("engine-room");
+  await page.locator(".item:not(.unread)", { hasText: "question 300" }).waitFor();
+});
+
+test("Activity and Saved return with Back and a reload", async () => {
+  const page = await chatty.open(SCENE);
+  await button(page, /^Activity/).click();
+  await button(page, "Mentions").click();
+  await button(page, "Saved").click();
+  await item(page, "Soup at seven").waitFor();
+  await page.reload();
+  await item(page, "Soup at seven").waitFor();
+  await page.goBack();
+  await page.getByRole("button", { name: "Mentions", pressed: true }).waitFor();
+  await page.goBack();
+  await page.locator(".panel").waitFor({ state: "detached" });
+});
+
+test("on a phone Activity fills the screen and hides the conversation, and Back returns to it", async () => {
+  const page = await chatty.open(SCENE, PHONE);
+  await button(page, /^Conversations/).tap();
+  await expect.poll(() => reported(page)).toEqual([]);
+  await button(page, /^Activity/).tap();
+  const panel = page.getByRole("main", { name: "Activity" });
+  expect(await panel.boundingBox()).toEqual({ x: 0, y: 0, ...PHONE.viewport });
+  expect(await reported(page)).toEqual([]);
+  await item(page, "question 380").tap();
+  await page.locator(".log .target", { hasText: "question 380" }).waitFor();
+  await page.goBack();
+  await panel.waitFor();
+});
+
+test("a room opens at its first unread message, and only what is on screen is reported", async () => {
+  const page = await chatty.open(SCENE, { viewport: { width: 1280, height: 500 } });
+  await button(page, /^engine-room/).click();
+  await expect.poll(() => reported(page)).toContain("@bosun question 100");
+  expect((await page.locator(".unread-marker").boundingBox())?.y).toBeLessThan(150);
+  expect(await page.locator(".target").count()).toBe(0);
+  expect(await unread(page)).toBe(31);
+  await button(page, "Mark as read").click();
+  await expect.poll(() => unread(page)).toBe(2);
+  await expect.poll(async () => (await reported(page)).at(-1)).toMatch(/^399:/);
+});
+
+test("a message is saved, removed from the saved ones and marked as unread", async () => {
+  const page = await chatty.open();
+  const row = message(page, "dinner at seven");
+  await clickAction(row, "More actions");
+  await button(page, "Save for later").click();
+  await row.getByText("Saved for later").waitFor();
+  await button(page, "Saved").click();
+  await button(page, "Remove: Saved in deck, from cook").click();
+  await page.getByText("Nothing saved.").waitFor();
+  await clickAction(row, "More actions");
+  await button(page, "Mark as unread").click();
+  const id = Number(await row.getAttribute("data-entry"));
+  expect(await sentActions(page)).toContainEqual({ attention: { mark_unread: id } });
+});
+
+test("marking everything as read asks first, and clears the title's count", async () => {
+  const page = await chatty.open(SCENE);
+  await button(page, "Mark everything as read").click();
+  expect(await unread(page)).toBe(32);
+  await button(page, "Mark all as read").click();
+  await expect.poll(() => page.title()).toBe("deck · chatty");
+});
+
+test("nothing is offered that the server doesn't support", async () => {
+  const page = await chatty.open("/?scene=discussion");
+  await page.evaluate(() => {
+    window.fake.activity.isSupported = false;
+    window.fake.changed();
+  });
+  await composer(page).fill("a draft");
+  await button(page, "2 replies").click();
+  await clickAction(message(page, "Anchor is out"), "More actions");
+  await rendered(page);
+  expect(await page.locator("body").ariaSnapshot()).not.toMatch(/Activity|Save|Mark |Unfollow|Also send/);
+});

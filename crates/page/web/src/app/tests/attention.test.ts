@@ -1,0 +1,110 @@
+// Following threads, urgent messages, and when the user is notified.
+
+import { expect, test } from "vitest";
+import { MINUTE, NOW } from "../../dev/conversation-fixtures";
+import { PHONE, button, composer, focused, message, sentActions, site } from "./helpers";
+
+const chatty = await site();
+const SCENE = "/?scene=activity";
+
+test("a reply stays in its thread, unless it is also sent to the room", async () => {
+  const page = await chatty.open(SCENE);
+  await message(page, "winch service").getByText("Last at 14:53").waitFor();
+  await button(page, "40 replies · 2 new").click();
+  await page.locator(".thread .unread-marker + .message", { hasText: "Reply 38" }).waitFor();
+  const field = page.getByRole("textbox", { name: "Reply in thread" });
+  for (const text of ["Only here", "Everywhere"]) {
+    await page.getByLabel("Also send to the room").setChecked(text === "Everywhere");
+    await field.fill(text);
+    await field.press("Enter");
+  }
+  await message(page, "Everywhere").waitFor();
+  expect(await message(page, "Only here").count()).toBe(0);
+  await button(page, "Unfollow").click();
+  await button(page, "Follow").waitFor();
+});
+
+test("a thread whose first message is gone opens from a placeholder", async () => {
+  const page = await chatty.open(SCENE);
+  await button(page.locator(".placeholder"), "3 replies").press("Enter");
+  await page.getByRole("complementary", { name: "Thread" }).waitFor();
+});
+
+test("an urgent message shows who it waits for, and where it hasn't arrived", async () => {
+  const page = await chatty.open();
+  await button(page, "Mark as urgent").click();
+  await page.getByText("who must acknowledge it").waitFor();
+  await focused(composer(page));
+  await page.keyboard.type("@cook fire");
+  await page.keyboard.press("Enter");
+  await page.getByRole("button", { name: "Mark as urgent", pressed: false }).waitFor();
+  expect(await message(page, "fire").textContent()).toMatch(
+    /Urgent.*Waiting for cook.*Not yet delivered to ship/,
+  );
+});
+
+test("each reminder notifies, also in a focused tab, and its banner goes once it is acknowledged", async () => {
+  const page = await chatty.open(SCENE, { permissions: ["notifications"] });
+  const shown = await page.evaluate(() => {
+    const shown: object[] = [];
+    const { permission } = Notification;
+    const Stub = function (title: string, options: object) {
+      shown.push({ title, ...options });
+      return {};
+    };
+    window.Notification = Object.assign(Stub, { permission }) as unknown as typeof Notification;
+    for (const round of [0, 1]) window.fake.remind(round);
+    return shown;
+  });
+  const alert = { title: "Urgent: skipper in deck", renotify: true, requireInteraction: true };
+  expect(shown).toMatchObject([alert, alert]);
+  const banner = page.getByRole("alert").filter({ hasText: "The anchor drags." });
+  await banner.waitFor();
+  await page.getByText("Acknowledged by cook · waiting for you and radio").waitFor();
+  await button(page, "Acknowledge").press("Enter");
+  await page.getByText("Acknowledged by you and cook · waiting for radio").waitFor();
+  await focused(message(page, "anchor drags"));
+  await banner.waitFor({ state: "detached" });
+});
+
+test("a pause is visible until the user resumes, also on a phone", async () => {
+  const page = await chatty.open("/#/room/room-deck?dialog=notifications");
+  await button(page, "1 hour").click();
+  expect(await sentActions(page)).toContainEqual({
+    attention: { set_do_not_disturb: { until: NOW + 60 * MINUTE } },
+  });
+  await page.keyboard.press("Escape");
+  await button(page.getByRole("navigation"), "Paused until 18:34").waitFor();
+  await page.setViewportSize(PHONE.viewport);
+  await button(page.getByRole("main"), "Paused until 18:34").click();
+  await button(page, "Resume notifications").click();
+  await page.locator(".paused").waitFor({ state: "detached" });
+});
+
+test("quiet hours are set in the device's time zone, and can't be empty", async () => {
+  const page = await chatty.open("/", { timezoneId: "Asia/Tokyo" });
+  await button(page, "bosun profile and settings").click();
+  await button(page, "Do not disturb and more…").click();
+  for (const name of ["Quiet hours", "urgent messages", "only with @"])
+    await page.getByRole("switch", { name }).click();
+  await page.getByLabel("From", { exact: true }).fill("08:00");
+  await page.getByText("Choose two different times.").waitFor();
+  await page.getByLabel("From", { exact: true }).fill("21:30");
+  await button(page, "Save").click();
+  expect(await page.evaluate(() => window.fake.activity.state()?.notifications)).toMatchObject({
+    quiet_hours: [21 * 60 + 30, 8 * 60],
+    requires_at: true,
+    silences_urgent: true,
+  });
+  expect(await sentActions(page)).toContainEqual({
+    attention: { set_time_zone: ["Asia/Tokyo", [[0, 540]]] },
+  });
+});
+
+test("a moderator restricts @channel and @here", async () => {
+  const page = await chatty.open("/?scene=owner");
+  await button(page, "About deck").click();
+  await page.getByText("Room settings").click();
+  await page.getByRole("switch", { name: "@channel" }).click();
+  await page.getByRole("switch", { name: "@channel", checked: true }).waitFor();
+});
