@@ -150,7 +150,8 @@ impl Machine {
             ..client::Config::default()
         };
         let landing = DEFAULT_ROOM.to_owned();
-        let mut view = View::new(view::Config { client, seed, landing, kept: drafts });
+        let mut view =
+            View::new(view::Config { client, seed, landing, kept: drafts }).with_activity();
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);
         }

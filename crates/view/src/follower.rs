@@ -155,7 +155,12 @@ impl Follower {
                 conversations.get(&conv).is_some_and(|c| c.status == ConversationStatus::Open);
             let is_wanted =
                 newest.account != session.me() && !preferences.is_ignored(newest.account);
-            if notifies && !is_open && listing.unread > 0 && is_wanted {
+            if notifies
+                && !is_open
+                && listing.unread > 0
+                && is_wanted
+                && !preferences.notifications.is_quiet(session)
+            {
                 reading.notify(conv, newest, outputs, conversations);
             }
         }
@@ -200,6 +205,11 @@ impl Follower {
     /// Whether a server has sent all unread counts.
     pub(crate) fn knows_all_unread(&self) -> bool {
         self.following != Following::Requested && self.awaited.is_empty()
+    }
+
+    /// Whether a server has sent this conversation's unread count.
+    pub(crate) fn knows_unread(&self, room: RoomId) -> bool {
+        self.following != Following::Requested && !self.awaited.contains(&room)
     }
 
     /// Subscribes to a room's member list, once per server. If the room was open before, also

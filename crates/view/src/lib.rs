@@ -27,6 +27,7 @@ mod preferences;
 pub mod account;
 mod messages;
 mod files;
+mod attention;
 mod search;
 mod typing;
 mod push;

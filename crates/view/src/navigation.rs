@@ -1,12 +1,16 @@
 //! Where the user starts, where they have been, and where they go next.
 
+mod first_unread;
 pub(crate) mod jump;
 
 use chatty_core::id::RoomId;
 
+use crate::attention::items::Items;
 use crate::conversations::Conversations;
+use crate::conversations::state::Conversation;
 use crate::follower::Follower;
 use crate::model::{ConversationId, Focus};
+use crate::navigation::first_unread::FirstUnread;
 use crate::navigation::jump::Jump;
 use crate::preferences::Preferences;
 use crate::session::Session;
@@ -22,6 +26,7 @@ pub(crate) struct Navigation {
     jump: Option<Jump>,
     /// The entry of the active conversation that the last jump led to.
     focus: Option<Focus>,
+    first_unread: FirstUnread,
 }
 
 /// A step through the unread conversations.
@@ -73,18 +78,23 @@ impl Navigation {
     /// is known to be unread, it leads to where the user started.
     pub(crate) fn next_unread(
         &self,
+        items: &Items,
         follower: &Follower,
         preferences: &Preferences,
         conversations: &Conversations,
         session: &Session,
     ) -> Option<UnreadStep> {
+        let counts = |conv: &ConversationId, c: &Conversation| {
+            items.add_to_counts(*conv, (c.counts.unread, c.counts.mentions), session)
+        };
         let with_news = conversations.iter().filter(|(conv, c)| {
-            let has_mentions = matches!(conv, ConversationId::Room(_)) && c.counts.mentions > 0;
-            c.counts.unread > 0
+            let (unread, mentions) = counts(conv, c);
+            let has_mentions = matches!(conv, ConversationId::Room(_)) && mentions > 0;
+            unread > 0
                 && conversations.active_id() != Some(**conv)
                 && (has_mentions || !preferences.is_silenced(**conv, session))
         });
-        let next = with_news.min_by_key(|(_, c)| (c.counts.mentions == 0, c.counts.first));
+        let next = with_news.min_by_key(|(conv, c)| (counts(conv, c).1 == 0, c.counts.first));
         let next = next.map(|(conv, _)| *conv);
         let back = self.back_to.filter(|_| follower.knows_all_unread());
         let to = next.or(back)?;

@@ -1,6 +1,7 @@
 //! The account's notification settings: muted conversations, ignored users and highlight words.
 
 pub(crate) mod commands;
+pub(crate) mod notifications;
 
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::account::push::NotifyAllRooms;
@@ -11,8 +12,9 @@ use chatty_core::session::Fact;
 use crate::conversations::state::room_of;
 use crate::conversations::{Conversations, timeline};
 use crate::model::ConversationId;
+use crate::preferences::notifications::Notifications;
 use crate::session::Session;
-use crate::text::{MentionMatcher, mentions_me, spans};
+use crate::text::{MentionMatcher, Span, mentions_me, spans};
 
 /// The maximum number of names highlighted in texts, which is the size of the active room's member
 /// list.
@@ -25,9 +27,19 @@ pub(crate) struct Preferences {
     settings: Vec<Setting>,
     /// The rooms in which the user wants to be notified of every message.
     notify_all: Vec<RoomId>,
+    pub(crate) notifications: Notifications,
+    /// Whether timelines leave out the replies that stay in their thread.
+    pub(crate) hides_thread_replies: bool,
 }
 
 impl Preferences {
+    /// Forgets what belongs to the previous account.
+    pub(crate) fn reset(&mut self) {
+        let before = std::mem::take(self);
+        self.notifications.time_zone = before.notifications.time_zone;
+        self.hides_thread_replies = before.hides_thread_replies;
+    }
+
     /// Stores an update of the settings. Returns whether it was one.
     pub(crate) fn on_update(&mut self, update: &Fact) -> bool {
         if let Some(Settings { mut settings }) = Settings::read(update) {
@@ -64,7 +76,7 @@ impl Preferences {
     }
 
     /// The user's highlight words.
-    fn highlight_words(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn highlight_words(&self) -> impl Iterator<Item = &str> {
         let words = self.settings.iter().filter_map(|setting| match setting {
             Setting::Word(word) => Some(word.as_str()),
             _ => None,
@@ -78,7 +90,21 @@ impl Preferences {
             && mentions_me(&spans(text, &MentionMatcher::new("", self.highlight_words(), [])))
     }
 
+    /// Whether a text in which the server found the user's name mentions them, given their preferences.
+    pub(crate) fn accepts_mention(&self, text: &str, session: &Session) -> bool {
+        let has_at = |span: &Span| matches!(span, Span::Me(name) if name.starts_with('@'));
+        !self.notifications.requires_at(session)
+            || spans(text, &MentionMatcher::new(session.client().called(), [], []))
+                .iter()
+                .any(has_at)
+    }
+
+    /// Whether a conversation's timeline shows an entry.
     pub(crate) fn is_wanted(&self, entry: &timeline::RawEntry) -> bool {
+        self.is_unblocked(entry) && !(self.hides_thread_replies && entry.attention.is_thread_only)
+    }
+
+    pub(crate) fn is_unblocked(&self, entry: &timeline::RawEntry) -> bool {
         entry.who.as_ref().is_none_or(|(account, _)| !self.is_ignored(*account))
     }
 

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use chatty_core::chat::features::timeline::conversations::LastMessage;
+use chatty_core::chat::features::timeline::flags::MarkPosition;
 use chatty_core::client;
 use chatty_core::id::RoomId;
 use chatty_core::time::{Key, Time};
@@ -69,6 +70,10 @@ impl Reading {
         self.lowest = None;
     }
 
+    pub(crate) const fn set_position(&mut self, lowest: Option<EntryId>) {
+        self.lowest = lowest;
+    }
+
     /// Goes on looking for the first unread message after a page has arrived.
     pub(crate) fn continue_seeking(
         &mut self,
@@ -118,12 +123,18 @@ impl Reading {
         navigation: &Navigation,
         preferences: &Preferences,
         conversations: &Conversations,
+        session: &Session,
     ) -> Option<(ConversationId, Key)> {
         let active =
             conversations.active_id().filter(|active| self.is_seen(*active, conversations))?;
         let timeline = &conversations.get(&active)?.timeline;
         // A marker covers everything before it, also what the user has jumped over.
-        if timeline.is_detached() || navigation.is_jumping() {
+        let has_jumped = if session.has_activity() {
+            navigation.holds_reading()
+        } else {
+            timeline.is_detached()
+        };
+        if has_jumped || navigation.is_jumping() {
             return None;
         }
         Some((active, timeline.seen_upto(lowest, |entry| preferences.is_wanted(entry))?))
@@ -139,7 +150,7 @@ impl Reading {
         session: &Session,
     ) {
         let seen = self.lowest.and_then(|lowest| {
-            Some((lowest, self.seen_by(lowest, navigation, preferences, conversations)?))
+            Some((lowest, self.seen_by(lowest, navigation, preferences, conversations, session)?))
         });
         if let Some((lowest, (active, key))) = seen
             && conversations.get(&active).is_some_and(|c| c.read < Some(key) || c.has_late(key))
@@ -158,7 +169,8 @@ impl Reading {
         session: &Session,
     ) {
         self.lowest = Some(id);
-        let Some((active, key)) = self.seen_by(id, navigation, preferences, conversations) else {
+        let Some((active, key)) = self.seen_by(id, navigation, preferences, conversations, session)
+        else {
             return;
         };
         let Some(conversation) = conversations.get_mut(&active) else { return };
@@ -168,6 +180,9 @@ impl Reading {
         let is_news =
             conversation.read.is_none_or(|read| read < key) || conversation.marked.is_none();
         conversation.read = conversation.read.max(Some(key));
+        if is_news && session.has_activity() {
+            conversation.remember_read_logs();
+        }
         if conversation.read >= conversation.counts.newest && conversation.counts.unread > 0 {
             conversation.counts.clear();
             conversations.mark_changed(true);
@@ -234,6 +249,7 @@ impl Reading {
             author: nick,
             text: crate::markup::plain(&text),
             time_ms,
+            ..Notification::default()
         }));
     }
 }
@@ -244,21 +260,29 @@ pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Sessio
         return; // sent on the next connection
     }
     let (me, now) = (session.me(), session.now());
+    let has_activity = session.has_activity();
     let mut shown = Vec::new();
     for (conv, conversation) in conversations.iter_mut() {
         let is_reported =
             conversation.marked.is_some_and(|(key, _)| Some(key) >= conversation.read);
         // Servers count everything before a marker as read, so late messages must be seen
         // first.
-        if is_reported || conversation.late.is_some() || conversation.timeline.is_detached() {
+        let has_jumped = conversation.timeline.is_detached() && !has_activity;
+        if is_reported || conversation.late.is_some() || has_jumped {
             continue;
         }
         let room = room_of(*conv, me);
-        shown.extend(conversation.to_mark().into_iter().map(|key| (room, key)));
+        let keys =
+            if has_activity { conversation.read_logs.clone() } else { conversation.to_mark() };
+        shown.extend(keys.into_iter().map(|key| (room, key)));
         conversation.marked = conversation.read.map(|read| (read, now));
     }
     for shown in shown.chunks(chatty_core::session::MARKS_MAX) {
-        let request = client::Ask::Mark { shown: shown.to_vec() };
-        session.request(ConversationId::Room(RoomId::new(0)), RequestPurpose::Background, request);
+        let (conv, shown) = (ConversationId::Room(RoomId::new(0)), shown.to_vec());
+        if has_activity {
+            session.request_feature(conv, RequestPurpose::Background, &MarkPosition::new(shown));
+        } else {
+            session.request(conv, RequestPurpose::Background, client::Ask::Mark { shown });
+        }
     }
 }

@@ -6,6 +6,7 @@ use crate::account::Refresh;
 use crate::account::cluster_rooms::ClusterRoomAction;
 use crate::account::directory::NewRoom;
 use crate::account::user_commands::AccountCommand;
+use crate::attention::AttentionRequest;
 use crate::messages::MessageRequest;
 use crate::preferences::commands::IgnoreListLookup;
 
@@ -92,4 +93,6 @@ pub(crate) enum RequestPurpose {
     Push,
     /// To read or change messages.
     Messages(MessageRequest),
+    /// For Activity, threads or urgent messages.
+    Attention(AttentionRequest),
 }

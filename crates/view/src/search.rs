@@ -65,6 +65,10 @@ impl Searcher {
         self.utc_offset_minutes = minutes;
     }
 
+    pub(crate) const fn is_open(&self) -> bool {
+        self.open.is_some()
+    }
+
     pub(crate) fn close(&mut self) {
         self.open = None;
     }

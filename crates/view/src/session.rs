@@ -8,7 +8,7 @@ use chatty_core::chat::features::admin::server_list::ServerReachability;
 use chatty_core::client::{self, Client, Command, Conn, Failure, Ticket};
 use chatty_core::event::{Body, Identity};
 use chatty_core::id::AccountId;
-use chatty_core::session::{ANNOTATIONS_SINCE, Item, Level, Target};
+use chatty_core::session::{ACTIVITY_SINCE, ANNOTATIONS_SINCE, Item, Level, Target};
 use chatty_core::time::Time;
 use chatty_core::types::message::{Extras, MessageRef};
 
@@ -38,6 +38,8 @@ pub(crate) struct Session {
     account: Option<AccountId>,
     /// The user's nickname in the previous run.
     previous_nick: String,
+    /// Whether the front end can show Activity.
+    wants_activity: bool,
 }
 
 /// The connection to the current or last server.
@@ -60,6 +62,7 @@ impl Session {
             servers: Vec::new(),
             account: None,
             previous_nick,
+            wants_activity: false,
         }
     }
 
@@ -306,6 +309,24 @@ impl Session {
     /// Whether the current server knows edits, replies and typing.
     pub(crate) fn has_annotations(&self) -> bool {
         self.server().is_some_and(|session| session.minor >= ANNOTATIONS_SINCE)
+    }
+
+    pub(crate) const fn want_activity(&mut self) {
+        self.wants_activity = true;
+    }
+
+    pub(crate) const fn wants_activity(&self) -> bool {
+        self.wants_activity
+    }
+
+    /// Whether Activity is on: the front end can show it, and the last server, if there was one, supports it.
+    pub(crate) fn has_activity(&self) -> bool {
+        self.wants_activity && self.server.is_none_or(|session| session.minor >= ACTIVITY_SINCE)
+    }
+
+    /// Whether Activity is on, and a server is there to answer.
+    pub(crate) fn can_use_activity(&self) -> bool {
+        self.has_activity() && self.server().is_some()
     }
 
     fn server(&self) -> Option<ServerSession> {

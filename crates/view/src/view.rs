@@ -1,5 +1,6 @@
 //! The view: inputs in, outputs out, and [`View::snapshot`] for what is on the screen.
 
+mod attention;
 mod execute;
 mod submit;
 mod sending;
@@ -21,6 +22,7 @@ use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::LinkPurpose;
 
 use crate::account::Account;
+use crate::attention::Attention;
 use crate::composer::Composer;
 use crate::conversations::Conversations;
 use crate::files::Destination;
@@ -28,7 +30,8 @@ use crate::files::Files;
 use crate::follower::Follower;
 use crate::messages::{Messages, link};
 use crate::model::{
-    AccountState, Action, ConversationId, EntryId, EntryKind, Notification, Upload, Visibility,
+    AccountState, Action, AttentionAction, ConversationId, EntryId, EntryKind, Notification,
+    Upload, Visibility,
 };
 use crate::navigation::Navigation;
 use crate::preferences::Preferences;
@@ -96,6 +99,7 @@ pub struct View {
     account: Account,
     messages: Messages,
     files: Files,
+    attention: Attention,
     search: Searcher,
     typists: Typists,
     push: Push,
@@ -120,6 +124,7 @@ impl View {
             account: Account::default(),
             messages: Messages::default(),
             files: Files::default(),
+            attention: Attention::default(),
             search: Searcher::default(),
             typists: Typists::default(),
             push: Push::default(),
@@ -196,11 +201,16 @@ impl View {
                 // The composer already shows its text, and read markers change little on screen.
                 self.changed |= !matches!(
                     action,
-                    Action::SetDraft(_) | Action::Typing | Action::MarkRead(_) | Action::LoadOlder
+                    Action::SetDraft(_)
+                        | Action::Typing
+                        | Action::MarkRead(_)
+                        | Action::LoadOlder
+                        | Action::Attention(AttentionAction::Shown(_))
                 );
                 self.act(action);
             }
             Input::Visibility(visibility) => {
+                self.on_visibility_changing(visibility);
                 self.reading.set_visibility(visibility, &mut self.conversations);
                 self.changed = true;
             }
@@ -235,6 +245,8 @@ impl View {
             self.composer.deadline(),
             self.messages.refresher.deadline(),
             self.typists.deadline(),
+            self.attention.deadline(),
+            self.preferences.notifications.deadline(),
         ];
         own.into_iter()
             .chain([self.files.tickets.deadline(), self.session.client().next_deadline()])
@@ -318,6 +330,7 @@ impl View {
     fn drain(&mut self) {
         self.process_client_outputs();
         self.advance_jump();
+        self.advance_attention();
         self.push.sync(self.follower.latest_request(), self.account.renewals(), &mut self.session);
         self.messages.refresh(&mut self.conversations, &mut self.session);
         self.files.advance_uploads(&self.messages, &mut self.conversations, &mut self.session);

@@ -72,6 +72,7 @@ mod tests {
             found(" /un"),
             [
                 "/unreact",
+                "/unfollow",
                 "/unpin",
                 "/unban",
                 "/unquiet",

@@ -10,6 +10,7 @@ use chatty_core::types::secret::Secret;
 use chatty_core::types::strings::invisible::is_invisible;
 
 use crate::account::user_commands::{self, AccountCommand};
+use crate::commands::attention::{self, AttentionCommand};
 use crate::commands::messages::{self, MessageCommand};
 use crate::commands::moderation::{self, ModerationCommand};
 use crate::commands::nearest::nearest;
@@ -79,6 +80,8 @@ pub enum ParsedInput {
     Moderation(ModerationCommand),
     /// Edit, delete, answer or find a message.
     Message(MessageCommand),
+    /// A command about Activity, threads, urgent messages or notifications.
+    Attention(AttentionCommand),
     /// Admit a user to another room.
     Admit(String, String),
     /// A command about a user or the user's own account.
@@ -234,6 +237,7 @@ fn after_slash(after: &str) -> Option<ParsedInput> {
                             | MessageCommand::Reply { .. }
                             | MessageCommand::Upload(_)
                     )
+                    | ParsedInput::Attention(AttentionCommand::Urgent(_))
                     | ParsedInput::Register(..)
                     | ParsedInput::Login(..)
                     | ParsedInput::Account(AccountCommand::Password(_))
@@ -322,6 +326,13 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
         | "search" | "goto" | "notify" | "upload" | "save" | "cancel" => ParsedInput::Message(
             messages::parse_command(command, rest).ok_or_else(|| incomplete(command))?,
         ),
+        "activity" | "saved" | "urgent" | "ack" | "markread" | "markunread" | "later"
+        | "follow" | "unfollow" | "broadcast" | "dnd" | "quiet-hours" | "alerts" => {
+            ParsedInput::Attention(attention::parse_command(command, rest)?)
+        }
+        "room" if first == "mentions" => {
+            ParsedInput::Attention(attention::parse_command(command, rest)?)
+        }
         "clear" => ParsedInput::Clear,
         "leave" => ParsedInput::Leave(optional_target(command, first)?),
         "who" => ParsedInput::Who(optional_target(command, first)?),

@@ -1,5 +1,6 @@
 //! Slash commands: their grammar, help and completion, and the handlers for each group of commands.
 
+pub mod attention;
 pub mod completion;
 pub mod confirm;
 pub(crate) mod format;

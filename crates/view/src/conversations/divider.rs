@@ -21,6 +21,16 @@ pub(crate) enum Divider {
     Below(ReadUpto),
 }
 
+impl Divider {
+    /// Whether the entry with this key is before it.
+    pub(crate) fn is_read(&self, key: Key) -> bool {
+        match self {
+            Self::At(first) => key < *first,
+            Self::Below(upto) => upto.covers(key),
+        }
+    }
+}
+
 impl Conversation {
     /// Where the unread messages start now.
     pub(crate) fn unread_divider(&self) -> Option<Divider> {

@@ -6,12 +6,16 @@ use chatty_core::event::{Body, Direct, Msg, Rank, Retention};
 use chatty_core::id::AccountId;
 use chatty_core::session::Line;
 use chatty_core::types::file::Attachment;
-use chatty_core::types::message::{Annotations, MessageRef, Reply};
+use chatty_core::types::message::{Annotations, MessageRef};
 use chatty_core::types::message_style::Manner;
 
+use crate::attention::sending::SendOptions;
 use crate::conversations::timeline::RawEntry;
-use crate::markup::Markup;
+use crate::markup::{self, Markup};
 use crate::model::{DeliveryState, EntryId, EntryKind, author_label};
+
+/// The maximum length of a preview, in characters.
+const PREVIEW_CHARS_MAX: usize = 200;
 
 /// The timeline entry for an event, or `None` if users do not see such events.
 pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<RawEntry> {
@@ -48,6 +52,9 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         edit: edit.map(|edit| edit.mid),
         reactions,
         replies,
+        is_urgent: details.attention.is_urgent(),
+        attention: details.attention,
+        stands_for: None,
     })
 }
 
@@ -69,6 +76,17 @@ impl RawEntry {
     /// A form of its text, after its file's label if it has one.
     pub(crate) fn labelled(&self, text: &str) -> String {
         self.file.as_ref().map_or_else(|| text.to_owned(), |file| file.text_with(text))
+    }
+
+    /// Its start, on one line and without markup.
+    pub(crate) fn preview(&self) -> String {
+        let plain = self.labelled(&markup::plain_of(&self.text, self.markup.as_deref()));
+        let mut line = Vec::from_iter(plain.split_whitespace().take(PREVIEW_CHARS_MAX)).join(" ");
+        if let Some((end, _)) = line.char_indices().nth(PREVIEW_CHARS_MAX) {
+            line.truncate(end);
+            line.push('…');
+        }
+        line
     }
 
     /// Applies the message's current state, and returns whether that changed anything.
@@ -132,12 +150,22 @@ pub(crate) fn outgoing(
     me: (AccountId, String),
     text: &str,
     time_ms: u64,
-    reply: Option<Reply>,
+    options: SendOptions,
     file: Option<Arc<Attachment>>,
 ) -> RawEntry {
     let state = DeliveryState::Sending;
-    let mut entry =
-        RawEntry { id, who: Some(me), time_ms, state, reply, file, ..RawEntry::default() };
+    let SendOptions { reply, is_thread_only, is_urgent } = options;
+    let mut entry = RawEntry {
+        id,
+        who: Some(me),
+        time_ms,
+        state,
+        reply,
+        file,
+        is_urgent,
+        ..RawEntry::default()
+    };
+    entry.attention.is_thread_only = is_thread_only;
     entry.set_text(text);
     entry
 }

@@ -109,8 +109,10 @@ impl Conversations {
         let thread = conversation.thread.as_ref();
         let lines = thread.map_or(&conversation.timeline, |thread| &thread.replies);
         let root = thread.and_then(|thread| conversation.message(thread.root));
-        let mut shown =
-            lines.newest_first().chain(root).filter(|entry| preferences.is_wanted(entry));
+        let mut shown = lines.newest_first().chain(root).filter(|entry| match thread {
+            Some(_) => preferences.is_unblocked(entry),
+            None => preferences.is_wanted(entry),
+        });
         shown.find(|entry| entry.message().is_some_and(|message| fits(message, entry)))
     }
 

@@ -7,6 +7,7 @@ mod notes;
 pub(crate) mod opening;
 mod outbox;
 pub(crate) mod paging;
+mod placeholders;
 pub(crate) mod removal;
 pub(crate) mod sending;
 pub(crate) mod state;

@@ -1,13 +1,13 @@
 //! Loads a conversation's history: the newest page when it opens, and older ones as the user
 //! scrolls up.
 
-use chatty_core::chat::features::timeline::read_messages::Selection;
+use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use chatty_core::client::{Ask, Failure};
 use chatty_core::session::Target;
 use chatty_core::time::Key;
 
 use crate::conversations::Conversations;
-use crate::conversations::state::ConversationStatus;
+use crate::conversations::state::{ConversationStatus, room_of};
 use crate::conversations::timeline::{NewerEntries, OlderEntries};
 use crate::messages::{MessageRequest, read_messages};
 use crate::model::{ConversationId, EntryId, EntryKind};
@@ -63,6 +63,11 @@ impl Conversations {
         before: Option<Key>,
         session: &mut Session,
     ) {
+        if let Some(key) = before.filter(|_| session.has_activity()) {
+            let selection = Selection::RoomBefore { key, limit: PAGE };
+            let request = ReadMessages::new(room_of(conv, session.me()), selection);
+            return session.request_feature(conv, RequestPurpose::Page(before), &request);
+        }
         let of = match (conv, self.listed.get(&conv)) {
             (ConversationId::Person(account), _) => Target::Account(account),
             (ConversationId::Room(room), Some(conversation)) => {
@@ -130,11 +135,23 @@ impl Conversations {
             return navigation.jump_to_latest(conv, self, session);
         };
         conversation.timeline.set_below(NewerEntries::Paging(key));
-        read_messages(
-            conv,
-            MessageRequest::Newer(key),
-            Selection::After { key, limit: PAGE },
-            session,
-        );
+        let selection = match session.has_activity() {
+            true => Selection::RoomAfter { key, limit: PAGE },
+            false => Selection::After { key, limit: PAGE },
+        };
+        read_messages(conv, MessageRequest::Newer(key), selection, session);
+    }
+
+    /// Loads older entries if the newest page held little but replies that stay in their thread.
+    pub(crate) fn fill_page(&mut self, conv: ConversationId, session: &mut Session) {
+        let is_active = self.active == Some(conv) && session.has_activity();
+        let Some(conversation) = self.active().filter(|_| is_active) else {
+            return;
+        };
+        let entries = || conversation.timeline.newest_first();
+        let hidden = entries().filter(|entry| entry.attention.is_thread_only).count();
+        if hidden > 0 && entries().count() - hidden < PAGE as usize / 2 {
+            self.load_older(session);
+        }
     }
 }

@@ -89,7 +89,14 @@ impl Conversations {
             };
             entry.mid = mid;
             entry.who = entry.who.map(|(_, nick)| (me, nick));
+            let open = conversation.thread.as_ref().map(|thread| thread.root);
+            let is_hidden = entry.only_in_thread().is_some_and(|root| Some(root) != open);
             conversation.timeline.note(entry);
+            if is_hidden && session.has_activity() {
+                let not = if failure.is_certain() { "was not" } else { "may not have been" };
+                let text = format!("Your reply {not} sent: {failure}. Open its thread to retry.");
+                self.show_note(conv, EntryKind::Error, text, session);
+            }
         }
     }
 }

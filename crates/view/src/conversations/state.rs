@@ -21,6 +21,9 @@ use crate::messages::refresh::Staleness;
 use crate::messages::thread::OpenThread;
 use crate::model::{ConversationId, EntryId, MemberList};
 
+/// For how many logs a read position is remembered.
+const READ_LOGS_MAX: usize = 256;
+
 /// The view's state of one room or direct conversation.
 #[derive(Clone, Debug)]
 pub(crate) struct Conversation {
@@ -51,6 +54,8 @@ pub(crate) struct Conversation {
     pub(crate) confirming_deletion: Option<MessageRef>,
     pub(crate) composer_mode: Option<modes::Mode>,
     pub(crate) thread_drafts: ThreadDrafts,
+    /// Whether the next message from its composer is urgent.
+    pub(crate) is_draft_urgent: bool,
     pub(crate) status: ConversationStatus,
     /// How to open it. A join requested while offline happens as soon as a server responds.
     pub(crate) mode: Mode,
@@ -61,6 +66,8 @@ pub(crate) struct Conversation {
     pub(crate) read_upto: Option<ReadUpto>,
     /// The key up to which the user has seen it on screen.
     pub(crate) read: Option<Key>,
+    /// The last key of each log up to there, because the entries may be gone before they are reported.
+    pub(crate) read_logs: Vec<Key>,
     /// The read position last reported to the servers, and when.
     pub(crate) marked: Option<(Key, Time)>,
     /// The last unseen message that arrived late, before `read`.
@@ -144,12 +151,14 @@ impl Conversation {
             confirming_deletion: None,
             composer_mode: None,
             thread_drafts: ThreadDrafts::default(),
+            is_draft_urgent: false,
             status: ConversationStatus::Listed,
             mode: Mode::Watch,
             is_newly_created: false,
             counts: UnreadCounts::default(),
             read_upto: None,
             read: None,
+            read_logs: Vec::new(),
             marked: None,
             late: None,
             divider: None,
@@ -188,6 +197,17 @@ impl Conversation {
             last.entry(key.event().log).or_insert(key);
         }
         last.into_values().collect()
+    }
+
+    /// Adds the keys to mark to [`Self::read_logs`].
+    pub(crate) fn remember_read_logs(&mut self) {
+        for key in self.to_mark() {
+            match self.read_logs.iter_mut().find(|it| it.event().log == key.event().log) {
+                Some(known) => *known = key.max(*known),
+                None => self.read_logs.push(key),
+            }
+        }
+        self.read_logs.drain(..self.read_logs.len().saturating_sub(READ_LOGS_MAX));
     }
 }
 

@@ -11,6 +11,7 @@ use chatty_core::client::Ticket;
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid};
 use chatty_core::time::Key;
+use chatty_core::types::attention::Attention;
 use chatty_core::types::file::Attachment;
 use chatty_core::types::message::{MessageRef, Reaction, Reply};
 
@@ -56,6 +57,11 @@ pub(crate) struct RawEntry {
     pub(crate) reactions: Vec<Reaction>,
     /// The number of replies in the thread that it starts.
     pub(crate) replies: u32,
+    /// How it asks for attention. Only a server knows the recipients of an urgent message.
+    pub(crate) attention: Attention,
+    pub(crate) is_urgent: bool,
+    /// The first message of the thread for which it is a placeholder.
+    pub(crate) stands_for: Option<MessageRef>,
 }
 
 /// The loaded entries of one conversation.
@@ -149,6 +155,12 @@ impl Timeline {
         entry.key = Some(key);
         self.put(EntryPosition(key, 0), entry);
         is_new
+    }
+
+    /// Inserts an entry that is no event of its own after the one with this key, and evicts it with that.
+    pub(crate) fn insert_beside(&mut self, key: Key, entry: RawEntry) {
+        self.last_note += 1;
+        self.put(EntryPosition(key, self.last_note), RawEntry { key: Some(key), ..entry });
     }
 
     /// Moves a message to an earlier key, if it is here under a later one. Returns whether anything changed.

@@ -7,9 +7,9 @@ use chatty_core::client::{Failure, Ticket};
 use chatty_core::event::Identity;
 use chatty_core::session::Code;
 use chatty_core::types::file::Attachment;
-use chatty_core::types::message::Reply;
 use chatty_core::types::strings::hex;
 
+use crate::attention::sending::SendOptions;
 use crate::conversations::Conversations;
 use crate::conversations::timeline::RawEntry;
 use crate::files::Files;
@@ -29,7 +29,7 @@ const UPLOADS_MAX: usize = 100;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Destination {
     pub(crate) conv: ConversationId,
-    pub(crate) reply: Option<Reply>,
+    pub(crate) options: SendOptions,
 }
 
 /// The unfinished uploads and the latest checks, oldest first.

@@ -148,7 +148,8 @@ impl Messages {
         session: &Session,
     ) {
         let Some(message) = line.identity() else { return };
-        let annotations = line.event.details().annotations.unwrap_or_default();
+        let details = line.event.details();
+        let annotations = details.annotations.unwrap_or_default();
         conversations.mark_changed(search.update_hit(message, &annotations));
         let Some(conv) = session.conversation_of(line) else { return };
         let conversation = conversations.get(&conv);
@@ -158,6 +159,15 @@ impl Messages {
                 conversation.referenced.insert(message.into(), entry);
             }
             conversations.mark_changed(true);
+        }
+        // The user's own copy does not know whom the server found in it.
+        if details.attention != Default::default() {
+            for timeline in conversations.get_mut(&conv).into_iter().flat_map(|c| c.timelines_mut())
+            {
+                if let Some(entry) = timeline.message_mut(message.account, message.mid) {
+                    entry.attention.clone_from(&details.attention);
+                }
+            }
         }
         annotate(conv, message.into(), &annotations, conversations);
     }
@@ -195,6 +205,9 @@ impl Messages {
         search.drop_deleted_hits(&self.deleted);
         if let Some(conv) = conversations.in_room(message.room, session) {
             remove_copies(conv, message.into(), navigation, conversations, session);
+            if session.has_activity() {
+                self.refresher.check(conv);
+            }
         }
     }
 
@@ -276,6 +289,9 @@ fn remove_copies(
     conversations: &mut Conversations,
     session: &mut Session,
 ) {
+    if session.has_activity() {
+        conversations.keep_thread_of(conv, message);
+    }
     let unsent = session.client().ticket_of(message.mid).filter(|_| message.author == session.me());
     let Some(conversation) = conversations.get_mut(&conv) else { return };
     conversation.timelines_mut().for_each(|timeline| timeline.delete(message));

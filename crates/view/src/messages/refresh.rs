@@ -15,7 +15,7 @@ use chatty_core::types::message::MessageRef;
 use crate::composer::modes::Mode;
 use crate::conversations::Conversations;
 use crate::conversations::state::{Conversation, ConversationStatus, room_of};
-use crate::conversations::timeline::Timeline;
+use crate::conversations::timeline::{RawEntry, Timeline};
 use crate::files::Files;
 use crate::messages::thread::load_replies;
 use crate::messages::{MessageRequest, Messages, read_messages};
@@ -93,7 +93,8 @@ impl Conversation {
         let pins = self.pins_note.iter().filter(|(note, _)| self.timeline.get(*note).is_some());
         let pins = pins.flat_map(|(_, pinned)| pinned.iter().copied());
         let in_thread = root.and_then(|root| Some(self.thread_drafts.get(root)?.reply?.parent));
-        let all = parents.chain(answered).chain(in_thread).chain(root).chain(pins);
+        let hidden = self.timeline.newest_first().filter_map(RawEntry::only_in_thread);
+        let all = parents.chain(hidden).chain(answered).chain(in_thread).chain(root).chain(pins);
         BTreeSet::from_iter(all.filter(|message| {
             self.timelines().all(|timeline| timeline.message(*message).is_none())
         }))
@@ -190,6 +191,10 @@ impl Messages {
         session: &mut Session,
     ) -> Vec<MessageRef> {
         let room = room_of(conv, session.me());
+        if session.has_activity() {
+            conversations
+                .update_placeholders(conv, |root| self.deleted.contains(&root.in_room(room)));
+        }
         let Some(c) = conversations.get_mut(&conv) else { return Vec::new() };
         // A room is checked when it opens. Direct conversations always get updates.
         if matches!(conv, ConversationId::Room(_)) && c.status != ConversationStatus::Open {

@@ -4,6 +4,7 @@ use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::time::Key;
 use chatty_core::types::message::MessageRef;
 
+use crate::attention::threads::ThreadPosition;
 use crate::conversations::Conversations;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::{KeepEnd, OlderEntries, RawEntry, Timeline};
@@ -12,8 +13,8 @@ use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::session::Session;
 use crate::view::PAGE;
 
-/// The maximum number of loaded replies. The conversation's timeline has the older ones too.
-const REPLIES_MAX: usize = 1000;
+/// The maximum number of loaded replies. Beyond it, loading older ones evicts the newest.
+pub(crate) const REPLIES_MAX: usize = 1000;
 
 /// The thread that the user has open.
 #[derive(Clone, Debug)]
@@ -24,6 +25,16 @@ pub(crate) struct OpenThread {
     pub(crate) is_stale: bool,
     /// The notes after this entry answer what was last submitted in the thread's composer.
     pub(crate) notes_after: Option<EntryId>,
+    /// Whether the next reply from its composer also appears in the conversation's timeline.
+    pub(crate) also_sends_to_room: bool,
+    pub(crate) position: ThreadPosition,
+}
+
+impl OpenThread {
+    /// Whether it shows this entry.
+    pub(crate) fn has(&self, entry: &RawEntry) -> bool {
+        entry.message() == Some(self.root) || self.replies.get(entry.id).is_some()
+    }
 }
 
 impl Conversation {
@@ -45,15 +56,34 @@ impl Messages {
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
-        let Some((conv, reply)) = conversations.reply_to(id) else { return };
+        let placeholder = conversations.active().and_then(|c| c.entry(id)?.stands_for);
+        let root = placeholder.or_else(|| Some(conversations.reply_to(id)?.1.root));
+        if let Some((conv, root)) = conversations.active_id().zip(root) {
+            self.open_thread_of(conv, root, conversations, session);
+        }
+    }
+
+    pub(crate) fn open_thread_of(
+        &mut self,
+        conv: ConversationId,
+        root: MessageRef,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
         let Some(conversation) = conversations.get_mut(&conv) else { return };
-        if conversation.thread.as_ref().is_some_and(|thread| thread.root == reply.root) {
+        if conversation.thread.as_ref().is_some_and(|thread| thread.root == root) {
             return;
         }
         let mut replies = Timeline::default();
         replies.set_above(OlderEntries::Loading);
-        conversation.thread =
-            Some(OpenThread { root: reply.root, replies, is_stale: false, notes_after: None });
+        conversation.thread = Some(OpenThread {
+            root,
+            replies,
+            is_stale: false,
+            notes_after: None,
+            also_sends_to_room: false,
+            position: ThreadPosition::default(),
+        });
         self.refresher.check(conv);
         load_replies(conv, None, conversations, session);
     }
@@ -72,7 +102,7 @@ pub(crate) fn load_older_replies(conversations: &mut Conversations, session: &mu
     let Some(replies) = replies.filter(|replies| replies.above() == OlderEntries::Unloaded) else {
         return;
     };
-    if replies.newest_first().count() + PAGE as usize > REPLIES_MAX {
+    if replies.newest_first().count() + PAGE as usize > REPLIES_MAX && !session.has_activity() {
         replies.set_above(OlderEntries::Nothing);
         let text = "This thread is too long to show in full. Scroll up in the conversation \
                         to read its older replies.";
@@ -81,6 +111,23 @@ pub(crate) fn load_older_replies(conversations: &mut Conversations, session: &mu
     replies.set_above(OlderEntries::Loading);
     let before = replies.oldest();
     load_replies(conv, before, conversations, session);
+}
+
+/// Returns to the open thread's newest replies, loading them if necessary.
+pub(crate) fn jump_to_latest_reply(
+    conv: ConversationId,
+    conversations: &mut Conversations,
+    session: &mut Session,
+) {
+    let Some(thread) = conversations.get_mut(&conv).and_then(|c| c.thread.as_mut()) else {
+        return;
+    };
+    thread.position.settle();
+    if thread.replies.has_unloaded_newer() {
+        thread.replies.clear();
+        thread.replies.set_above(OlderEntries::Loading);
+        load_replies(conv, None, conversations, session);
+    }
 }
 
 pub(crate) fn load_replies(

@@ -7,10 +7,12 @@ use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::client::{Failure, Ticket};
 use chatty_core::event::Identity;
 use chatty_core::session::{Line, Page};
+use chatty_core::types::message::MessageRef;
 
 use crate::conversations::Conversations;
+use crate::conversations::entry_text;
 use crate::conversations::state::ConversationStatus;
-use crate::conversations::timeline::{NewerEntries, OlderEntries};
+use crate::conversations::timeline::{NewerEntries, OlderEntries, RawEntry};
 use crate::follower::Follower;
 use crate::messages::refresh::is_temporary;
 use crate::messages::{MessageRequest, Messages, link, read_messages};
@@ -26,6 +28,8 @@ const DELETED: &str = "That message was deleted.";
 pub(crate) struct Jump {
     message: Identity,
     stage: Stage,
+    /// Whether it leads to the message's thread instead.
+    is_to_thread: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -46,6 +50,8 @@ pub(crate) enum JumpStep {
     Open(ConversationId),
     /// Replace this conversation's entries with the pages around this message.
     LoadAround(ConversationId, Line),
+    /// Open this thread of the active conversation, at this reply if there is one.
+    OpenThread(MessageRef, Option<Box<RawEntry>>),
     /// The jump has ended at its message, so the scroll position is outdated.
     Arrived,
 }
@@ -57,10 +63,21 @@ impl Navigation {
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        self.jump = link::parse(link).map(|message| Jump { message, stage: Stage::Starting });
+        self.jump = link::parse(link).map(|message| Jump {
+            message,
+            stage: Stage::Starting,
+            is_to_thread: false,
+        });
         if self.jump.is_none() {
             let text = "That is not a link to a message. Check that you copied all of it.";
             conversations.show_in_active(EntryKind::Error, text.into(), session);
+        }
+    }
+
+    /// Redirects the jump that has just started to its message's thread.
+    pub(crate) const fn jump_to_its_thread(&mut self) {
+        if let Some(jump) = &mut self.jump {
+            jump.is_to_thread = true;
         }
     }
 
@@ -79,10 +96,28 @@ impl Navigation {
         session: &mut Session,
     ) -> Option<JumpStep> {
         let active = conversations.active_id()?;
-        let Jump { message, stage } = self.jump.take()?;
+        let Jump { message, stage, is_to_thread } = self.jump.take()?;
         if messages.deleted().contains(&message) {
             conversations.show_in_active(EntryKind::Error, DELETED.into(), session);
             return None;
+        }
+        let reply = match &stage {
+            _ if !session.has_activity() => None,
+            Stage::Opening(conv, line) if *conv == active => {
+                entry_text::entry(conversations.next_entry_id(), line, Some(session.me()))
+            }
+            Stage::Starting | Stage::Surrounding(_)
+                if conversations.holder_of(message, session) == Some(active) =>
+            {
+                let loaded = conversations.active()?.timeline.message(message.into()).cloned();
+                loaded.map(|entry| RawEntry { id: conversations.next_entry_id(), ..entry })
+            }
+            _ => None,
+        };
+        if let Some(entry) = reply.filter(|entry| is_to_thread || entry.attention.is_thread_only)
+            && let Some(reply) = entry.reply
+        {
+            return Some(JumpStep::OpenThread(reply.root, (!is_to_thread).then(|| entry.into())));
         }
         let (stage, step) = match stage {
             Stage::Starting => match conversations.holder_of(message, session) {
@@ -129,7 +164,7 @@ impl Navigation {
                 return self.focus(conv, message, preferences, conversations, session);
             }
         };
-        self.jump = Some(Jump { message, stage });
+        self.jump = Some(Jump { message, stage, is_to_thread });
         step
     }
 
@@ -144,7 +179,7 @@ impl Navigation {
     ) -> Option<ConversationId> {
         let active = conversations.active_id();
         let is_awaited = |jump: &mut Jump| matches!(jump.stage, Stage::Finding(of, from) if of == ticket && active == Some(from));
-        let Jump { message, .. } = self.jump.take_if(is_awaited)?;
+        let Jump { message, is_to_thread, .. } = self.jump.take_if(is_awaited)?;
         let line = page.ok().and_then(|page| page.lines.first());
         if let Some(line) = line.filter(|line| line.identity() == Some(message))
             && let Some(conv) = session.conversation_of(line)
@@ -156,7 +191,8 @@ impl Navigation {
             if matches!(conversation.status, ConversationStatus::Removed(_)) {
                 conversation.status = ConversationStatus::Listed;
             }
-            self.jump = Some(Jump { message, stage: Stage::Opening(conv, line.clone()) });
+            self.jump =
+                Some(Jump { message, stage: Stage::Opening(conv, line.clone()), is_to_thread });
             return Some(conv);
         }
         let text = match page {
@@ -187,7 +223,8 @@ impl Navigation {
         if timeline.above() == OlderEntries::Loading
             || matches!(timeline.below(), NewerEntries::Paging(_))
         {
-            self.jump = Some(Jump { message, stage: Stage::Surrounding(conv) });
+            self.jump =
+                Some(Jump { message, stage: Stage::Surrounding(conv), is_to_thread: false });
             return None;
         }
         let entry = timeline.message(message.into())?;
@@ -201,7 +238,9 @@ impl Navigation {
             return None;
         }
         let entry = entry.id;
-        self.focus = Some(Focus { entry, serial: conversations.next_entry_id().0 });
+        self.focus =
+            Some(Focus { entry, serial: conversations.next_entry_id().0, is_first_unread: false });
+        self.first_unread.on_jumped();
         Some(JumpStep::Arrived)
     }
 
@@ -214,6 +253,7 @@ impl Navigation {
     ) {
         if conversations.active_id() == Some(conv) {
             self.focus = None;
+            self.first_unread.on_latest();
             self.jump
                 .take_if(|jump| matches!(jump.stage, Stage::Opening(..) | Stage::Surrounding(_)));
         }

@@ -32,6 +32,7 @@ impl View {
                     self.reset_for_new_account();
                 }
                 let active = self.navigation.active_or_landing(&self.conversations);
+                self.attach_attention(attached.outage);
                 self.follower.on_attached(active, &mut self.conversations, &mut self.session);
                 self.account.on_attached(active, &mut self.session);
                 self.reading.resend_marks(
@@ -59,7 +60,10 @@ impl View {
             ),
             ClientEvent::Answered { ticket, answer } => self.on_answer(ticket, answer),
             ClientEvent::Failed { ticket, failure } => self.on_failed(ticket, &failure),
-            ClientEvent::RoomClosed(closed) => self.conversations.on_closed(&closed, &self.session),
+            ClientEvent::RoomClosed(closed) => {
+                self.attention.panel.iter_mut().for_each(|panel| panel.forget(closed.room));
+                self.conversations.on_closed(&closed, &self.session);
+            }
             ClientEvent::Named { nick, taken } => {
                 self.show_in_active(EntryKind::Info, format::nick_changed(&nick, taken.as_deref()));
             }
@@ -85,11 +89,15 @@ impl View {
         self.messages.reset();
         self.navigation.reset();
         self.search.close();
-        (self.preferences, self.typists, self.files) = Default::default();
+        self.preferences.reset();
+        (self.attention, self.typists, self.files) = Default::default();
         self.composer.save_later(&self.session);
     }
 
     pub(super) fn on_update(&mut self, update: &Fact) {
+        if self.session.has_activity() {
+            self.observe_update(update);
+        }
         if let Some(list) = ConversationsUpdate::read(update) {
             self.follower.on_conversations(
                 list,
@@ -181,7 +189,12 @@ impl View {
         let limit =
             if active == Some(conv) { ACTIVE_ENTRIES_MAX } else { conversation.entries_max };
         let (key, text, by_me) = (line.key(), entry.labelled(&entry.text), line.event.actor == me);
-        let mentions_me = entry.mentions_me;
+        let mentions_me =
+            entry.mentions_me && self.preferences.accepts_mention(&text, &self.session);
+        if let Some(reply) = entry.reply {
+            self.attention.summaries.invalidate(|root| root == reply.root.in_room(line.event.room));
+        }
+        let is_hidden = !self.preferences.is_wanted(&entry);
         let is_message = entry.mid.is_some();
         conversation.add_to_thread(key, &entry);
         let is_new = conversation.timeline.insert_live(key, entry);
@@ -215,7 +228,12 @@ impl View {
         {
             conversation.counts.add(key, notifies);
         }
-        if notifies || self.preferences.notifies_all(conv, &self.session) {
+        if !notifies && (is_hidden || !self.preferences.notifies_all(conv, &self.session)) {
+            return;
+        }
+        if self.session.has_activity() {
+            self.alert_of(conv, line);
+        } else {
             let (account, time_ms) = (line.event.actor, line.event.wall_ms);
             self.reading.notify(
                 conv,

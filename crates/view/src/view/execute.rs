@@ -1,5 +1,6 @@
 //! Executes the user's actions and commands.
 
+mod attention;
 mod irc_compat;
 mod messages;
 
@@ -26,7 +27,20 @@ use crate::view::View;
 
 impl View {
     pub(super) fn act(&mut self, action: Action) {
+        let is_in_thread = match action {
+            Action::InThread(_) | Action::ReplyInThread(_) | Action::SubmitInThread => {
+                self.conversations.thread_reply().is_some()
+            }
+            _ => self.attention.is_in_thread,
+        };
+        let outer = std::mem::replace(&mut self.attention.is_in_thread, is_in_thread);
+        self.perform(action);
+        self.attention.is_in_thread = outer;
+    }
+
+    fn perform(&mut self, action: Action) {
         match action {
+            Action::Attention(action) => self.act_on_attention(action),
             Action::SetDraft(text) => {
                 self.typists.on_draft_typed(
                     &text,
@@ -90,6 +104,9 @@ impl View {
                 );
             }
             Action::LoadOlder => self.conversations.load_older(&mut self.session),
+            Action::LoadFirstUnread if self.session.has_activity() => {
+                self.navigation.go_to_divider()
+            }
             Action::LoadFirstUnread => self.reading.load_first_unread(
                 &self.preferences,
                 &mut self.conversations,
@@ -189,6 +206,7 @@ impl View {
             Action::CancelUpload(id) => self.files.cancel_upload(id, &mut self.conversations),
             Action::Quit => {
                 send_marks(&mut self.conversations, &mut self.session);
+                self.attention.items.flags.flush(&mut self.session);
                 self.session.handle(Input::Command(Command::Detach));
             }
         }
@@ -303,6 +321,7 @@ impl View {
                 &mut self.session,
             ),
             ParsedInput::Message(command) => self.run_message_command(active, command, draft),
+            ParsedInput::Attention(command) => self.run_attention_command(active, command, draft),
             ParsedInput::Account(request) => self.account.run_command(
                 active,
                 request,

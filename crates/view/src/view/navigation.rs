@@ -43,6 +43,8 @@ impl View {
             conversation.divider = conversation.unread_divider();
             self.reading.forget_position();
             self.navigation.clear_focus();
+            self.navigation.open_at_first_unread();
+            self.attention.screen.set(Vec::new());
         }
         if let Some(before) =
             self.conversations.set_active(Some(conv)).filter(|before| *before != conv)
@@ -51,6 +53,7 @@ impl View {
         }
         self.conversations.show_early_notes(conv, &self.session);
         self.conversations.open(conv, &mut self.session);
+        self.conversations.fill_page(conv, &mut self.session);
         self.follower.watch(conv, &mut self.conversations, &mut self.session);
         self.composer.save_later(&self.session);
         self.changed = true;
@@ -77,7 +80,10 @@ impl View {
             return self.conversations.open(active, &mut self.session);
         }
         let first = |(conv, c): &(&ConversationId, &Conversation)| {
-            (std::cmp::Reverse(c.counts.mentions), std::cmp::Reverse(c.counts.unread), **conv)
+            let counts = (c.counts.unread, c.counts.mentions);
+            let (unread, mentions) =
+                self.attention.items.add_to_counts(**conv, counts, &self.session);
+            (std::cmp::Reverse(mentions), std::cmp::Reverse(unread), **conv)
         };
         match self.conversations.iter().min_by_key(first).map(|(conv, _)| *conv) {
             Some(conv) => self.activate(conv),
@@ -137,6 +143,7 @@ impl View {
 
     pub(super) fn go_to_unread(&mut self) {
         if let Some(step) = self.navigation.next_unread(
+            &self.attention.items,
             &self.follower,
             &self.preferences,
             &self.conversations,
@@ -257,6 +264,7 @@ impl View {
             match step {
                 JumpStep::Open(conv) => self.go_to(conv),
                 JumpStep::LoadAround(conv, line) => self.load_around(conv, &line),
+                JumpStep::OpenThread(root, reply) => self.open_thread_at(root, reply.map(|it| *it)),
                 JumpStep::Arrived => {
                     self.reading.forget_position();
                     self.changed = true;

@@ -9,7 +9,7 @@ use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, KeepEnd, NewerEntries, OlderEntries};
 use crate::conversations::topic::RoomTopic;
 use crate::messages::refresh::is_temporary;
-use crate::messages::thread::load_replies;
+use crate::messages::thread::{REPLIES_MAX, load_replies};
 use crate::model::{ConversationId, EntryKind};
 use crate::view::{PAGE, View};
 
@@ -46,6 +46,7 @@ impl View {
             let text = format!("Created the room {name}. Use /delete {name} to undo this.");
             self.show_note(conv, EntryKind::Info, text);
         }
+        self.conversations.fill_page(conv, &mut self.session);
         self.follower.watch(conv, &mut self.conversations, &mut self.session);
     }
 
@@ -82,6 +83,9 @@ impl View {
         conversation.timeline.lower_notes();
         // The user is reading far back, so evict the newest entries.
         conversation.timeline.trim(ACTIVE_ENTRIES_MAX, KeepEnd::Oldest);
+        if before.is_none() {
+            self.conversations.fill_page(conv, &mut self.session);
+        }
         self.reading.continue_seeking(
             conv,
             &self.preferences,
@@ -182,6 +186,7 @@ impl View {
             for (key, entry) in entries {
                 thread.replies.insert(key, entry);
             }
+            thread.replies.trim(REPLIES_MAX, KeepEnd::Oldest);
         } else if thread.replies.above() == OlderEntries::Loading {
             thread.replies.set_above(OlderEntries::Unloaded);
         }

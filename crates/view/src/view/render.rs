@@ -1,6 +1,7 @@
 //! Builds the snapshot for a front end from the view's state. Only the requested parts cost
 //! anything.
 
+mod attention;
 mod messages;
 
 use std::cmp::Reverse;
@@ -39,6 +40,7 @@ impl View {
             push: self.push.render(&self.session),
             uploads: self.files.render_uploads(),
             upload_checks: self.files.uploads.checks().to_vec(),
+            activity: self.render_activity(),
         }
     }
 
@@ -59,13 +61,14 @@ impl View {
             }
         });
         let entry = |(conv, c): (&ConversationId, &Conversation)| {
+            let counts = match (self.preferences.is_silenced(*conv, &self.session), conv) {
+                _ if self.is_being_read(*conv, c) => (0, 0),
+                (false, _) => (c.counts.unread, c.counts.mentions),
+                (true, ConversationId::Room(_)) => (0, c.counts.mentions),
+                (true, ConversationId::Person(_)) => (0, 0),
+            };
             let (unread, mentions) =
-                match (self.preferences.is_silenced(*conv, &self.session), conv) {
-                    _ if self.reading.is_seen(*conv, &self.conversations) => (0, 0),
-                    (false, _) => (c.counts.unread, c.counts.mentions),
-                    (true, ConversationId::Room(_)) => (0, c.counts.mentions),
-                    (true, ConversationId::Person(_)) => (0, 0),
-                };
+                self.attention.items.add_to_counts(*conv, counts, &self.session);
             let is_opened = self.conversations.active_id() == Some(*conv)
                 || matches!(conv, ConversationId::Room(room) if self.conversations.opened_groups().contains(room));
             ConversationSummary {
@@ -91,7 +94,11 @@ impl View {
         let c = self.conversations.get(&conv)?;
         let wanted = |entry: &timeline::RawEntry| self.preferences.is_wanted(entry);
         let Window { lines: entries, older, newer } =
-            c.timeline.window(viewport.count, viewport.last, wanted);
+            if self.navigation.is_loading_first_unread() && self.session.can_use_activity() {
+                Window { lines: Vec::new(), older: HistoryState::Loading, newer: 0 }
+            } else {
+                c.timeline.window(viewport.count, viewport.last, wanted)
+            };
         let is_reloading =
             older == HistoryState::Unloaded && c.timeline.below() == NewerEntries::Loading;
         let matcher = self.preferences.highlight_names(conv, &self.conversations, &self.session);
@@ -137,6 +144,9 @@ impl View {
                 .or_else(|| self.conversations.read_only_reason(conv)),
             is_draft_pending: self.composer.awaits().is_some(),
             notifies_all: self.preferences.notifies_all(conv, &self.session),
+            is_draft_urgent: c.is_draft_urgent,
+            restricts_room_mentions: self.attention.rules.is_restricted(conv),
+            unread: self.unread_in_active(conv, c),
         })
     }
 
@@ -178,6 +188,7 @@ impl View {
             shown.unformatted = Some(spans(&entry.labelled(&entry.text), matcher));
         }
         self.add_message_details(conv, entry, &mut shown);
+        self.add_attention(conv, entry, &mut shown);
         shown
     }
 
@@ -194,12 +205,16 @@ impl View {
         let rooms =
             self.conversations.iter().filter(|(conv, _)| matches!(conv, ConversationId::Room(_)));
         let rank = self.conversations.rank_in_active().unwrap_or(Rank::Member);
-        crate::commands::completion::complete(
+        let mut found = crate::commands::completion::complete(
             before,
             crate::commands::grammar::commands(rank),
             rooms.map(|(_, c)| c.name.as_str()),
             self.conversations.completion_names(&self.session).into_iter(),
-        )
+        );
+        if self.session.has_activity() && crate::commands::grammar::password_at(before).is_none() {
+            found.extend(self.attention.rules.complete(before, &self.conversations));
+        }
+        found
     }
 }
 

@@ -304,6 +304,9 @@ impl View {
             (RequestPurpose::Messages(purpose), answer) => {
                 self.on_message_response(ticket, conv, purpose, Ok(&answer));
             }
+            (RequestPurpose::Attention(purpose), answer) => {
+                self.on_attention_response(ticket, conv, purpose, Ok(&answer));
+            }
             // Either `Done`, or a mismatched response, which is a harmless server error.
             _ => {}
         }
@@ -389,6 +392,9 @@ impl View {
             RequestPurpose::Push => return self.push.on_response(ticket, Some(failure)),
             RequestPurpose::Messages(purpose) => {
                 return self.on_message_response(ticket, conv, purpose, Err(failure));
+            }
+            RequestPurpose::Attention(purpose) => {
+                return self.on_attention_response(ticket, conv, purpose, Err(failure));
             }
             RequestPurpose::TopicAuthor if *failure == Failure::TimedOut => {
                 return request_topic_event(conv, &mut self.session);

@@ -9,11 +9,13 @@ use chatty_core::types::file::Attachment;
 use chatty_core::types::message::{Extras, Reply};
 use chatty_core::types::message_style::Manner;
 
+use crate::attention::sending::{NEEDS_RECIPIENTS, SendOptions};
 use crate::commands::grammar::ParsedInput;
 use crate::conversations::entry_text;
 use crate::conversations::sending::{PARTS_MAX, split_message};
 use crate::conversations::timeline::RawEntry;
 use crate::files::Destination;
+use crate::messages::thread::jump_to_latest_reply;
 use crate::model::{ConversationId, DeliveryState, EntryId, EntryKind, FileMessage};
 use crate::view::View;
 
@@ -25,6 +27,24 @@ impl View {
 
     /// Like [`Self::send_message`], for a text that may be a reply.
     pub(super) fn send(&mut self, conv: ConversationId, text: &str, reply: Option<Reply>) -> bool {
+        self.send_with(conv, text, self.send_options(conv, reply))
+    }
+
+    /// The options of a message from the composer that the user is acting in.
+    pub(super) fn send_options(&self, conv: ConversationId, reply: Option<Reply>) -> SendOptions {
+        self.conversations.send_options(conv, reply, self.attention.is_in_thread, &self.session)
+    }
+
+    pub(super) fn send_with(
+        &mut self,
+        conv: ConversationId,
+        text: &str,
+        mut options: SendOptions,
+    ) -> bool {
+        if options.lacks_recipients(conv, text) {
+            self.show_note(conv, EntryKind::Error, NEEDS_RECIPIENTS.into());
+            return false;
+        }
         if self.composer.is_logging_in() {
             let reason = "Not sent, because you are still logging in. Try again in a moment.";
             self.show_note(conv, EntryKind::Error, reason.into());
@@ -35,8 +55,10 @@ impl View {
             self.show_note(conv, EntryKind::Error, reason.into());
             return false;
         };
+        self.conversations.use_send_options(conv, options);
         for text in pieces {
-            self.send_part(conv, &text, reply, None);
+            self.send_part(conv, &text, options, None);
+            options.is_urgent = false;
         }
         true
     }
@@ -46,7 +68,7 @@ impl View {
         &mut self,
         conv: ConversationId,
         text: &str,
-        reply: Option<Reply>,
+        options: SendOptions,
         file: Option<Arc<Attachment>>,
     ) {
         let Some(conversation) = self.conversations.get(&conv) else { return };
@@ -55,14 +77,16 @@ impl View {
             ConversationId::Person(account) => Target::Account(account),
         };
         // A reply in a thread appears there, so the timeline stays where it is.
-        if conversation.thread.as_ref().is_none_or(|open| reply.is_none_or(|r| r.root != open.root))
-        {
+        let root = options.reply.map(|reply| reply.root);
+        if conversation.thread.as_ref().is_some_and(|open| root == Some(open.root)) {
+            jump_to_latest_reply(conv, &mut self.conversations, &mut self.session);
+        } else if !options.is_thread_only {
             self.navigation.jump_to_latest(conv, &mut self.conversations, &mut self.session);
         }
         let (ticket, id) = (self.session.ticket(), self.conversations.next_entry_id());
         let me = (self.session.me(), self.session.my_name().to_owned());
-        let extras = Extras::new(reply, file.as_deref().cloned());
-        let entry = entry_text::outgoing(id, me, text, self.session.clock_ms(), reply, file);
+        let extras = options.extras(file.as_deref().cloned());
+        let entry = entry_text::outgoing(id, me, text, self.session.clock_ms(), options, file);
         let message = entry.labelled(text);
         self.show_outgoing(conv, ticket, entry);
         self.session.send_with(ticket, to, message, extras);
@@ -91,7 +115,7 @@ impl View {
         }
         if let Some(entry) = conversation.timeline.remove(id) {
             let text = entry_text::as_typed(entry.kind, &entry.text);
-            self.send_part(active, &text, entry.reply, entry.file);
+            self.send_part(active, &text, SendOptions::of_entry(&entry), entry.file);
         }
     }
 
@@ -120,7 +144,8 @@ impl View {
             self.conversations.next_entry_id(),
         );
         let text = extras.file.as_ref().map_or(text, |file| file.caption(text));
-        let entry = entry_text::outgoing(id, me, text, 0, extras.reply, extras.file.map(Arc::from));
+        let options = SendOptions::of_extras(&extras);
+        let entry = entry_text::outgoing(id, me, text, 0, options, extras.file.map(Arc::from));
         self.messages.refresher.check(conv);
         self.show_outgoing(conv, ticket, entry);
     }
@@ -140,7 +165,9 @@ impl View {
         self.changed = true;
         let reply =
             self.conversations.take_reply(conv).or_else(|| self.conversations.thread_root(conv));
-        Ok(Destination { conv, reply })
+        let is_in_thread = self.conversations.thread_root(conv).is_some();
+        let options = self.conversations.send_options(conv, reply, is_in_thread, &self.session);
+        Ok(Destination { conv, options })
     }
 
     pub(super) fn send_prepared(&mut self, message: &FileMessage) {
@@ -166,15 +193,19 @@ impl View {
         } else {
             self.conversations.take_reply(conv)
         };
-        self.start_upload(Destination { conv, reply }, file, &caption);
+        let options =
+            self.conversations.send_options(conv, reply, message.in_thread, &self.session);
+        self.start_upload(Destination { conv, options }, file, &caption);
     }
 
     pub(super) fn start_upload(&mut self, to: Destination, file: Attachment, caption: &str) {
-        let (Destination { conv, reply }, caption) = (to, caption.trim());
+        let (Destination { conv, options }, caption) = (to, caption.trim());
         let problem = if self.composer.is_logging_in() {
             Some("you are still logging in")
         } else if !self.conversations.contains_key(&conv) {
             Some("its conversation was closed")
+        } else if options.lacks_recipients(conv, caption) {
+            Some("an urgent message must mention someone with @")
         } else if self.files.uploads.is_full() {
             Some("too many uploads are unfinished")
         } else {
@@ -191,9 +222,11 @@ impl View {
         }
         // A caption that is too long follows as a message of its own.
         let fits = file.text_with(caption).len() <= TEXT_BYTES_MAX;
-        self.send_part(conv, if fits { caption } else { "" }, reply, Some(Arc::new(file)));
+        self.conversations.use_send_options(conv, options);
+        let with_file = SendOptions { is_urgent: options.is_urgent && fits, ..options };
+        self.send_part(conv, if fits { caption } else { "" }, with_file, Some(Arc::new(file)));
         if !fits {
-            self.send(conv, caption, reply);
+            self.send_with(conv, caption, options);
         }
     }
 

@@ -23,6 +23,7 @@ impl View {
                 &self.conversations,
                 &self.session,
             )
+            .or_else(|| self.room_mention_warning(active))
             && !is_confirmed(
                 active,
                 &self.composer,
@@ -32,11 +33,21 @@ impl View {
                 &self.session,
             )
         {
+            // The question appears at the end, where the message would lead too.
+            if !self.attention.is_in_thread && self.room_mention_warning(active).is_some() {
+                self.navigation.jump_to_latest(active, &mut self.conversations, &mut self.session);
+            }
             let question =
                 format!("{warning} Press Enter again to confirm, or clear the text to cancel.");
             return self.show_note(active, EntryKind::Error, question);
         }
         self.submit_draft();
+    }
+
+    fn room_mention_warning(&self, active: ConversationId) -> Option<String> {
+        let input = self.parse(self.composer.draft(&self.conversations));
+        let warning = self.attention.rules.warning(active, input, &self.conversations);
+        warning.filter(|_| self.session.has_activity())
     }
 
     /// Sends the draft, or executes it as a command. A draft that cannot be sent stays in the

@@ -1,6 +1,7 @@
 //! Tests of a view against a minimal fake server, which accepts requests and sends what each test
 //! dictates.
 
+mod attention;
 mod authors;
 mod connection;
 mod credentials_and_identities;

@@ -5,7 +5,7 @@ use chatty_core::types::strings::name::fold;
 
 use crate::commands::messages::{MessageCommand, NO_MATCH, choose, message_to_delete};
 use crate::messages::actions::{delete_entry, react, show_link};
-use crate::model::{ConversationId, EntryKind};
+use crate::model::{AttentionAction, ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
 use crate::view::View;
 
@@ -125,7 +125,9 @@ impl View {
                         &self.preferences,
                         &self.conversations,
                         &self.session,
-                    )?;
+                    );
+                    let placeholder = self.conversations.last_placeholder(&words, id.ok());
+                    let id = placeholder.map_or(id, Ok)?;
                     self.messages.open_thread(id, &mut self.conversations, &mut self.session);
                 }
             }
@@ -160,6 +162,9 @@ impl View {
                 self.navigation.jump_to_latest(conv, &mut self.conversations, &mut self.session)
             }
             MessageCommand::Goto(target) => match target.parse::<usize>() {
+                Ok(_) if self.attention.panel.is_some() => {
+                    self.act_on_attention(AttentionAction::OpenItem(self.activity_item(&target)?));
+                }
                 Ok(number) => {
                     let hits = self.search.render(&self.preferences).unwrap_or_default().hits;
                     let hit = number.checked_sub(1).and_then(|index| hits.get(index));

@@ -6,8 +6,7 @@ use chatty_core::types::message::{MessageRef, Reaction};
 use crate::commands::grammar::password_at;
 use crate::composer::modes::Mode;
 use crate::conversations::state::Conversation;
-use crate::conversations::timeline::RawEntry;
-use crate::markup;
+use crate::conversations::timeline::{EntryLocation, RawEntry};
 use crate::messages::link;
 use crate::model::{
     ComposerMode, ConversationId, DeliveryState, EntryKind, MessageStatus, Quote, ReactionSummary,
@@ -15,9 +14,6 @@ use crate::model::{
 };
 use crate::text::MentionMatcher;
 use crate::view::View;
-
-/// The maximum length of a quote, in characters.
-const QUOTE_CHARS_MAX: usize = 200;
 
 impl View {
     /// Adds an entry's quote, its reactions and what the user can do with it.
@@ -64,7 +60,7 @@ impl View {
     ) -> Result<&RawEntry, MessageStatus> {
         let conversation = self.conversations.get(&conv).ok_or(MessageStatus::Unavailable)?;
         match conversation.message(message) {
-            Some(entry) if self.preferences.is_wanted(entry) => Ok(entry),
+            Some(entry) if self.preferences.is_unblocked(entry) => Ok(entry),
             Some(_) => Err(MessageStatus::Unavailable),
             None if self.messages.deleted().contains(&self.session.identity(conv, message)) => {
                 Err(MessageStatus::Deleted)
@@ -79,7 +75,7 @@ impl View {
     fn quote(&self, conv: ConversationId, message: MessageRef) -> Quote {
         let link = link::format(self.session.identity(conv, message));
         let (state, author, text) = match self.referenced(conv, message) {
-            Ok(entry) => (MessageStatus::Loaded, self.session.author_of(entry), preview(entry)),
+            Ok(entry) => (MessageStatus::Loaded, self.session.author_of(entry), entry.preview()),
             Err(state @ MessageStatus::Loading) => (state, None, "Loading…".to_owned()),
             Err(state @ MessageStatus::Deleted) => (state, None, "Message deleted".to_owned()),
             Err(state) => (state, None, "Message unavailable".to_owned()),
@@ -101,12 +97,15 @@ impl View {
         names: &MentionMatcher,
     ) -> Option<Thread> {
         let (thread, timeline) = (conversation.thread.as_ref()?, &conversation.timeline);
-        let window =
-            thread.replies.window(usize::MAX, None, |entry| self.preferences.is_wanted(entry));
+        let wanted = |entry: &RawEntry| self.preferences.is_unblocked(entry);
+        let window = thread.replies.window(usize::MAX, None, wanted);
+        let first_unread =
+            thread.position.divider.map(|key| thread.replies.first_from(key, wanted));
         let is_in_thread = |entry: &&RawEntry| entry.reply.is_some_and(|r| r.root == thread.root);
         let render = |entry: &RawEntry| {
             let mut shown = self.render_entry(conv, entry, names);
             shown.quote.take_if(|_| entry.reply.is_some_and(|reply| reply.parent == thread.root));
+            shown.is_first_unread = first_unread == Some(EntryLocation::Here(entry.id));
             // Acknowledgements go to the conversation's timeline.
             if let Some(message) = entry.message() {
                 let state = timeline.message(message).map(|sent| sent.state.clone());
@@ -136,17 +135,10 @@ impl View {
             root_status: root.err().unwrap_or(MessageStatus::Loaded),
             replies: replies.map(render).collect(),
             history: window.older,
+            is_following: self.is_following(conv, thread),
+            also_sends_to_room: thread.also_sends_to_room,
+            focus: thread.position.focus.filter(|focus| thread.replies.get(focus.entry).is_some()),
+            has_unloaded_newer: thread.replies.has_unloaded_newer(),
         })
     }
-}
-
-/// The start of a message, on one line and without markup.
-fn preview(entry: &RawEntry) -> String {
-    let plain = entry.labelled(&markup::plain_of(&entry.text, entry.markup.as_deref()));
-    let mut line = Vec::from_iter(plain.split_whitespace().take(QUOTE_CHARS_MAX)).join(" ");
-    if let Some((end, _)) = line.char_indices().nth(QUOTE_CHARS_MAX) {
-        line.truncate(end);
-        line.push('…');
-    }
-    line
 }

@@ -1,0 +1,60 @@
+//! Notifies the user of a message once, whether the server's alert or the message itself arrives first.
+
+use chatty_core::chat::features::account::notifications::Alert;
+use chatty_core::event::Identity;
+
+use crate::conversations::{Conversations, entry_text};
+use crate::markup;
+use crate::messages::link;
+use crate::model::{EntryId, Notification};
+use crate::reading::Reading;
+use crate::session::Session;
+
+/// How many notifications are remembered.
+const RECENT_MAX: usize = 256;
+
+/// The latest notifications, each as its message and round.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Alerts {
+    recent: Vec<(Identity, u8)>,
+}
+
+impl Alerts {
+    /// The notification for an alert, unless there was one already or the user is looking at the message.
+    pub(crate) fn notification(
+        &mut self,
+        alert: Alert,
+        reading: &Reading,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) -> Option<Notification> {
+        let Alert { line, room_name, round, .. } = alert;
+        let (message, conv) = (line.identity()?, session.conversation_of(&line)?);
+        if self.recent.contains(&(message, round)) {
+            return None;
+        }
+        self.recent.push((message, round));
+        self.recent.drain(..self.recent.len().saturating_sub(RECENT_MAX));
+
+        let entry = entry_text::entry(EntryId::default(), &line, None)?;
+        let is_urgent = entry.awaits_acknowledgement_by(session.me());
+        let mut is_known = reading.is_seen(conv, conversations);
+        if let Some(conversation) = conversations.get_mut(&conv) {
+            let open = conversation.thread.as_ref().map(|thread| thread.root);
+            is_known &= !entry.attention.is_thread_only || entry.reply.map(|it| it.root) == open;
+            // The conversation list notifies too, for conversations that are not open.
+            is_known |= conversation.notified_at == Some(line.key());
+            conversation.notified_at = conversation.notified_at.max(Some(line.key()));
+        }
+        (is_urgent || !is_known).then(|| Notification {
+            conversation: conv,
+            name: room_name.unwrap_or_else(|| conversations.name_for(conv, &line, session)),
+            author: entry.author_label(),
+            text: markup::plain(&entry.labelled(&entry.text)),
+            time_ms: entry.time_ms,
+            link: Some(link::format(message)),
+            is_urgent,
+            round,
+        })
+    }
+}

@@ -1,0 +1,123 @@
+//! `@channel` and `@here`: who can use them, the question before they are sent, and their highlighting.
+
+use chatty_core::chat::features::room::room_mentions::RoomMentionRule;
+use chatty_core::event::Rank;
+use chatty_core::id::RoomId;
+use chatty_core::types::attention::RoomMention;
+
+use crate::commands::attention::AttentionCommand;
+use crate::commands::grammar::ParsedInput;
+use crate::commands::messages::MessageCommand;
+use crate::conversations::state::Conversation;
+use crate::conversations::{CONVERSATIONS_MAX, Conversations};
+use crate::model::{ConversationId, TextSpan};
+
+/// The most members that are notified without a question.
+const UNCONFIRMED_MEMBERS_MAX: u32 = 20;
+
+/// The rooms in which only moderators can mention everyone, up to [`CONVERSATIONS_MAX`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RoomMentionRules {
+    restricted: Vec<RoomId>,
+}
+
+impl RoomMentionRules {
+    pub(crate) fn on_rule(&mut self, rule: RoomMentionRule) {
+        self.restricted.retain(|room| *room != rule.room);
+        if rule.is_restricted && self.restricted.len() < CONVERSATIONS_MAX {
+            self.restricted.push(rule.room);
+        }
+    }
+
+    pub(crate) fn is_restricted(&self, conv: ConversationId) -> bool {
+        matches!(conv, ConversationId::Room(room) if self.restricted.contains(&room))
+    }
+
+    /// The room, if the user can mention everyone in it.
+    fn allowing<'a>(
+        &self,
+        conv: ConversationId,
+        conversations: &'a Conversations,
+    ) -> Option<&'a Conversation> {
+        let room = conversations.get(&conv).filter(|_| matches!(conv, ConversationId::Room(_)));
+        room.filter(|room| !self.is_restricted(conv) || room.rank >= Some(Rank::Op))
+    }
+
+    /// The completions of the word before the cursor.
+    pub(crate) fn complete(&self, before: &str, conversations: &Conversations) -> Vec<String> {
+        let word = before.rsplit(char::is_whitespace).next().unwrap_or_default().to_lowercase();
+        let room = conversations.active_id().and_then(|conv| self.allowing(conv, conversations));
+        let fits = |name: &&str| {
+            !word.is_empty()
+                && name.starts_with(&word)
+                && room.is_some_and(|room| !has_member(room, &name[1..]))
+        };
+        ["@channel", "@here"].into_iter().filter(fits).map(str::to_owned).collect()
+    }
+
+    /// A warning, if the input notifies many people.
+    pub(crate) fn warning(
+        &self,
+        active: ConversationId,
+        input: ParsedInput,
+        conversations: &Conversations,
+    ) -> Option<String> {
+        let (conv, text) = match input {
+            ParsedInput::Text(text)
+            | ParsedInput::Marked(_, text)
+            | ParsedInput::Message(MessageCommand::Reply { text, .. })
+            | ParsedInput::Attention(AttentionCommand::Urgent(text)) => (active, text),
+            ParsedInput::In(room, text) => (conversations.room_named(&room), text),
+            _ => return None,
+        };
+        let room = self.allowing(conv, conversations)?;
+        let mention = RoomMention::find(&text, |name| has_member(room, name))?;
+        let (name, members) = (&room.name, &room.members);
+        Some(match mention {
+            // Only the active room's members are kept up to date.
+            _ if conv != active => format!("This notifies everyone in {name}."),
+            _ if members.total <= UNCONFIRMED_MEMBERS_MAX => return None,
+            RoomMention::Here => format!(
+                "This notifies everyone in {name} who is online: {} of {} members.",
+                members.online, members.total
+            ),
+            _ => format!("This notifies all {} members of {name}.", members.total),
+        })
+    }
+}
+
+fn has_member(room: &Conversation, nick: &str) -> bool {
+    room.members.people.iter().any(|member| member.nick.eq_ignore_ascii_case(nick))
+}
+
+/// The names after `@` that mention a room, unless a member has them.
+pub(crate) fn room_names(room: &Conversation) -> impl Iterator<Item = &'static str> {
+    RoomMention::NAMES.into_iter().map(|(name, _)| name).filter(|name| !has_member(room, name))
+}
+
+/// Turns the highlights that fail a test into plain text. Returns whether any are left.
+pub(crate) fn retain_highlights(spans: &mut Vec<TextSpan>, stays: &dyn Fn(&str) -> bool) -> bool {
+    let mut has_highlight = false;
+    for mut span in std::mem::take(spans) {
+        match &mut span {
+            TextSpan::Highlight(word) if stays(word) => has_highlight = true,
+            TextSpan::Highlight(word) => span = TextSpan::Text(std::mem::take(word)),
+            TextSpan::Bold(inner)
+            | TextSpan::Italic(inner)
+            | TextSpan::Strikethrough(inner)
+            | TextSpan::BlockQuote(inner)
+            | TextSpan::LabelledLink { label: inner, .. } => {
+                has_highlight |= retain_highlights(inner, stays);
+            }
+            TextSpan::List { items, .. } => {
+                items.iter_mut().for_each(|item| has_highlight |= retain_highlights(item, stays));
+            }
+            _ => {}
+        }
+        match (spans.last_mut(), span) {
+            (Some(TextSpan::Text(text)), TextSpan::Text(more)) => text.push_str(&more),
+            (_, span) => spans.push(span),
+        }
+    }
+    has_highlight
+}

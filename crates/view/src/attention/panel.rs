@@ -1,0 +1,292 @@
+//! The Activity panel: its items with their text, its pages, and its refreshes.
+
+use chatty_core::chat::features::timeline::activity::{
+    self, ActivityPage, ActivityUpdate, ITEMS_MAX, ListActivity,
+};
+use chatty_core::chat::features::timeline::flags::FlagChange;
+use chatty_core::client::{Failure, Ticket};
+use chatty_core::event::Identity;
+use chatty_core::id::RoomId;
+use chatty_core::time::{Key, Time};
+
+use crate::attention::AttentionRequest;
+use crate::attention::items::Items;
+use crate::attention::throttle::Throttle;
+use crate::conversations::{Conversations, entry_text};
+use crate::messages::copies::Deleted;
+use crate::messages::link;
+use crate::messages::refresh::is_temporary;
+use crate::model::{
+    ActivityFilter, ActivityItem, ActivityKind, ActivityPanel, ConversationId, EntryId,
+    RequestStatus,
+};
+use crate::preferences::Preferences;
+use crate::requests::RequestPurpose;
+use crate::session::Session;
+use crate::text::spans;
+
+/// The number of items in a page.
+const PAGE: usize = 30;
+/// The maximum number of loaded items. Filters narrow them down further.
+const ROWS_MAX: usize = 1000;
+
+/// The open panel.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Panel {
+    filter: ActivityFilter,
+    status: RequestStatus,
+    /// Newest first.
+    rows: Vec<Row>,
+    next: Option<Key>,
+    is_incomplete: bool,
+    /// The pending request, and where it continues.
+    request: Option<(Ticket, Option<Key>)>,
+    /// Whether the newest rows must be read again.
+    is_stale: bool,
+    /// Whether the older rows are dropped then, because the user may no longer read them.
+    drops_older: bool,
+    wants_more: bool,
+    throttle: Throttle,
+}
+
+/// A loaded item.
+#[derive(Clone, Debug)]
+pub(crate) struct Row {
+    kind: activity::ActivityKind,
+    /// The message, or the thread's first message.
+    subject: Identity,
+    /// The message that it shows, and its position.
+    message: Identity,
+    key: Key,
+    pub(crate) shown: ActivityItem,
+}
+
+impl Row {
+    /// The change that dismisses it.
+    pub(crate) fn dismissal(&self) -> (RoomId, FlagChange) {
+        let subject = self.subject.into();
+        let change = match self.kind {
+            activity::ActivityKind::Thread => FlagChange::ThreadRead(subject, self.key),
+            activity::ActivityKind::Saved => FlagChange::Save(subject, false),
+            _ => FlagChange::Seen(subject),
+        };
+        (self.subject.room, change)
+    }
+}
+
+impl Panel {
+    pub(crate) fn new(filter: ActivityFilter, now: Time) -> Self {
+        let mut panel =
+            Self { filter, status: RequestStatus::Pending, is_stale: true, ..Self::default() };
+        panel.throttle.expedite(now);
+        panel
+    }
+
+    pub(super) const fn deadline(&self) -> Option<Time> {
+        self.throttle.deadline()
+    }
+
+    pub(crate) fn row(&self, id: &str) -> Option<&Row> {
+        self.rows.iter().find(|row| row.shown.id == id)
+    }
+
+    pub(crate) fn load_more(&mut self, now: Time) {
+        if self.next.is_some() && self.status != RequestStatus::Pending {
+            (self.wants_more, self.status) = (true, RequestStatus::Pending);
+            self.throttle.expedite(now);
+        }
+    }
+
+    /// Reads the newest rows again.
+    pub(crate) const fn refresh(&mut self) {
+        self.is_stale = true;
+    }
+
+    /// Replaces all rows, because messages or the user's access to them may have changed.
+    pub(crate) const fn reload(&mut self) {
+        (self.is_stale, self.drops_older) = (true, true);
+    }
+
+    /// Removes the rows of a conversation that the user may no longer read.
+    pub(crate) fn forget(&mut self, room: RoomId) {
+        self.rows.retain(|row| row.subject.room != room);
+        self.reload();
+    }
+
+    pub(crate) fn on_message_changed(&mut self, message: Identity) {
+        self.is_stale |= self.rows.iter().any(|row| row.message == message);
+    }
+
+    /// Applies an update to the rows, because a refresh does not reach the older ones.
+    pub(crate) fn on_update(&mut self, update: &ActivityUpdate) {
+        for state in update.rooms.iter().filter(|state| state.unread.len() < ITEMS_MAX) {
+            for row in self.rows.iter_mut().filter(|row| row.subject.room == state.room) {
+                let item = (row.kind, row.subject.into());
+                row.shown.is_unread &= state.unread.iter().any(|it| (it.kind, it.message) == item);
+            }
+        }
+        self.is_stale = true;
+        self.drops_older |= update.is_first;
+    }
+
+    /// Sends the next request, if one is due.
+    pub(crate) fn advance(&mut self, session: &mut Session) {
+        let is_wanted = (self.is_stale || self.wants_more) && self.request.is_none();
+        if !self.throttle.poll(is_wanted && session.can_use_activity(), session.now()) {
+            return;
+        }
+        let before = self.next.filter(|_| self.wants_more);
+        let limit = if before.is_some() { PAGE } else { self.rows.len().clamp(PAGE, ITEMS_MAX) };
+        self.is_stale &= before.is_some();
+        self.wants_more = false;
+        let ticket = session.next_ticket();
+        self.request = Some((ticket, before));
+        let filter = match self.filter {
+            ActivityFilter::All => activity::ActivityFilter::All,
+            ActivityFilter::Unread => activity::ActivityFilter::Unread,
+            ActivityFilter::Mentions => activity::ActivityFilter::Mentions,
+            ActivityFilter::Threads => activity::ActivityFilter::Threads,
+            ActivityFilter::Saved => activity::ActivityFilter::Saved,
+        };
+        let request = ListActivity::new(ticket.0, filter, before, limit as u32);
+        let purpose = RequestPurpose::Attention(AttentionRequest::Panel);
+        session.request_feature(ConversationId::default(), purpose, &request);
+    }
+
+    pub(crate) fn on_page(
+        &mut self,
+        page: ActivityPage,
+        preferences: &Preferences,
+        conversations: &Conversations,
+        session: &Session,
+    ) {
+        let Some((_, before)) = self.request.filter(|(ticket, _)| ticket.0 == page.id) else {
+            return;
+        };
+        let rows = page.items.into_iter();
+        let rows = rows.filter_map(|item| row_of(item, preferences, conversations, session));
+        let (mut newer, older) = match before {
+            Some(_) => (std::mem::take(&mut self.rows), rows.collect()),
+            None => {
+                let mut older = std::mem::take(&mut self.rows);
+                // The older rows stay only if they follow the page without a gap.
+                let is_joined = |next: &Key| older.first().is_some_and(|row| *next <= row.key);
+                let end = page.next.filter(is_joined).filter(|_| !self.drops_older);
+                older.retain(|row| end.is_some_and(|end| row.key < end));
+                self.drops_older &= self.is_stale;
+                self.is_incomplete = false;
+                (rows.collect(), older)
+            }
+        };
+        if before.is_some() || older.is_empty() {
+            self.next = page.next;
+        }
+        // A thread moves up with each reply, and a page may arrive twice after a failover.
+        for row in older {
+            if newer.iter().all(|other| other.shown.id != row.shown.id) {
+                newer.push(row);
+            }
+        }
+        newer.truncate(ROWS_MAX);
+        self.next.take_if(|_| newer.len() == ROWS_MAX);
+        self.rows = newer;
+        self.is_incomplete |= !page.is_complete;
+        // The server may stop before it has found anything.
+        self.wants_more |= self.rows.is_empty() && self.next.is_some();
+    }
+
+    pub(crate) fn on_response(&mut self, ticket: Ticket, failure: Option<&Failure>) {
+        let Some((_, before)) = self.request.take_if(|(of, _)| *of == ticket) else { return };
+        match failure {
+            Some(failure) if is_temporary(failure) => {
+                self.is_stale |= before.is_none();
+                self.wants_more |= before.is_some();
+            }
+            Some(failure) => self.status = RequestStatus::Failed(failure.to_string()),
+            None if self.wants_more => {}
+            None => self.status = RequestStatus::Done,
+        }
+    }
+
+    pub(crate) fn render(
+        &self,
+        items: &Items,
+        deleted: &Deleted,
+        preferences: &Preferences,
+    ) -> ActivityPanel {
+        let render = |row: &Row| {
+            let (room, subject) = (row.subject.room, row.subject.into());
+            let is_unread =
+                row.shown.is_unread && !items.was_read_here(room, row.kind, subject, row.key);
+            let unsave = FlagChange::Save(subject, false);
+            let is_listed = match self.filter {
+                ActivityFilter::Unread => is_unread,
+                ActivityFilter::Saved => items.flags.get(room, unsave) != Some(unsave),
+                _ => true,
+            };
+            let is_gone =
+                deleted.contains(&row.message) || preferences.is_ignored(row.message.account);
+            (is_listed && !is_gone).then(|| {
+                let new_replies = if is_unread { row.shown.new_replies } else { 0 };
+                let item = ActivityItem { is_unread, new_replies, ..row.shown.clone() };
+                ActivityItem { title: title(&item), ..item }
+            })
+        };
+        ActivityPanel {
+            filter: self.filter,
+            status: self.status.clone(),
+            items: self.rows.iter().filter_map(render).collect(),
+            has_more: self.next.is_some(),
+            is_incomplete: self.is_incomplete,
+        }
+    }
+}
+
+fn row_of(
+    item: activity::ActivityItem,
+    preferences: &Preferences,
+    conversations: &Conversations,
+    session: &Session,
+) -> Option<Row> {
+    let (message, conv) = (item.line.identity()?, session.conversation_of(&item.line)?);
+    let entry = entry_text::entry(EntryId::default(), &item.line, None)?;
+    let (kind, prefix) = match item.kind {
+        activity::ActivityKind::Urgent => (ActivityKind::Urgent, "mention"),
+        activity::ActivityKind::RoomMention => (ActivityKind::RoomMention, "mention"),
+        activity::ActivityKind::Thread => (ActivityKind::Thread, "thread"),
+        activity::ActivityKind::Saved => (ActivityKind::Saved, "saved"),
+        _ => (ActivityKind::Mention, "mention"),
+    };
+    let names = preferences.highlight_names(conv, conversations, session);
+    let shown = ActivityItem {
+        id: format!("{prefix}/{}", link::format(item.message)),
+        kind,
+        title: String::new(),
+        link: link::format(message),
+        conversation: conv,
+        name: item.room_name.unwrap_or_else(|| conversations.name_for(conv, &item.line, session)),
+        author: session.author_of(&entry)?,
+        time_ms: entry.time_ms,
+        excerpt: spans(&entry.preview(), &names).into_iter().map(Into::into).collect(),
+        is_unread: item.is_unread,
+        new_replies: item.new_replies,
+    };
+    Some(Row { kind: item.kind, subject: item.message, message, key: item.line.key(), shown })
+}
+
+fn title(item: &ActivityItem) -> String {
+    let what = match (item.kind, item.new_replies) {
+        (ActivityKind::Urgent, _) => "Urgent".to_owned(),
+        (ActivityKind::Mention, _) => "Mention".to_owned(),
+        (ActivityKind::RoomMention, _) => "@channel".to_owned(),
+        (ActivityKind::Saved, _) => "Saved".to_owned(),
+        (ActivityKind::Thread, 0) => "Thread".to_owned(),
+        (ActivityKind::Thread, 1) => "1 new reply".to_owned(),
+        (ActivityKind::Thread, 100..) => "99+ new replies".to_owned(),
+        (ActivityKind::Thread, count) => format!("{count} new replies"),
+    };
+    match item.conversation {
+        ConversationId::Room(_) => format!("{what} in {}", item.name),
+        ConversationId::Person(_) => format!("{what} in your messages with {}", item.name),
+    }
+}

@@ -1,0 +1,120 @@
+//! The entries that are on screen, and what the user has thereby seen.
+
+use chatty_core::chat::features::timeline::activity::ActivityKind;
+use chatty_core::chat::features::timeline::flags::FlagChange;
+use chatty_core::id::{AccountId, RoomId};
+
+use crate::attention::items::Items;
+use crate::conversations::state::Conversation;
+use crate::conversations::timeline::RawEntry;
+use crate::model::EntryId;
+use crate::navigation::Navigation;
+use crate::preferences::Preferences;
+
+/// More entries than fit on any screen.
+const SHOWN_MAX: usize = 500;
+
+/// What the front end last reported of the active conversation.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Screen {
+    shown: Vec<EntryId>,
+}
+
+impl Screen {
+    pub(crate) fn set(&mut self, mut shown: Vec<EntryId>) {
+        shown.truncate(SHOWN_MAX);
+        self.shown = shown;
+    }
+
+    pub(crate) fn contains(&self, id: EntryId) -> bool {
+        self.shown.contains(&id)
+    }
+
+    pub(crate) fn entries<'a>(
+        &self,
+        conversation: &'a Conversation,
+    ) -> impl Iterator<Item = &'a RawEntry> {
+        self.shown.iter().filter_map(|id| conversation.entry(*id))
+    }
+
+    /// The first and the last entry that the timeline shows. An entry that the open thread has too may be on screen
+    /// only there, so it counts only if it follows one that is not.
+    pub(crate) fn range(
+        &self,
+        conversation: &Conversation,
+        preferences: &Preferences,
+    ) -> Option<(EntryId, EntryId)> {
+        let (timeline, thread) = (&conversation.timeline, conversation.thread.as_ref());
+        let is_in_thread = |entry: &RawEntry| thread.is_some_and(|thread| thread.has(entry));
+        let shown = self.shown.iter().filter_map(|id| timeline.get(*id));
+        let shown = shown.filter(|entry| entry.key.is_some() && !is_in_thread(entry));
+        let (first, mut last) = shown.fold(None, |range, entry| {
+            let (first, last) = range.unwrap_or((entry.id, entry.id));
+            let first = if timeline.is_above(entry.id, first) { entry.id } else { first };
+            Some((first, if timeline.is_above(last, entry.id) { entry.id } else { last }))
+        })?;
+        let wanted = |entry: &RawEntry| preferences.is_wanted(entry);
+        while let Some(next) =
+            timeline.entry_after(Some(last), 1, wanted).filter(|next| self.contains(*next))
+        {
+            last = next;
+        }
+        Some((first, last))
+    }
+
+    /// Marks the items on screen as read, and the open thread as far as it is shown. Returns whether there were any.
+    pub(crate) fn mark_seen(
+        &self,
+        room: RoomId,
+        me: AccountId,
+        conversation: &Conversation,
+        navigation: &Navigation,
+        preferences: &Preferences,
+        items: &mut Items,
+    ) -> bool {
+        let is_cut = items.is_cut(room);
+        if !is_cut && items.unread(room).next().is_none() {
+            return false;
+        }
+        let mut changes = Vec::new();
+        let settled = conversation.thread.as_ref().filter(|thread| thread.position.is_settled());
+        let is_in_place = |entry: &&RawEntry| {
+            settled.is_some_and(|thread| thread.has(entry))
+                || (!navigation.is_passing()
+                    && conversation
+                        .timeline
+                        .get(entry.id)
+                        .is_some_and(|it| preferences.is_wanted(it)))
+        };
+        for entry in self.entries(conversation).filter(is_in_place) {
+            let Some(message) = entry.message().filter(|it| it.author != me) else { continue };
+            let is_in_room = |root| {
+                !entry.attention.is_thread_only && entry.reply.is_some_and(|it| it.root == root)
+            };
+            let is_item = items.unread(room).any(|item| match item.kind {
+                ActivityKind::Thread => is_in_room(item.message),
+                _ => item.message == message,
+            });
+            let may_be_item = entry.mentions_me || entry.attention.room_mention.is_some();
+            let seen = FlagChange::Seen(message);
+            if (is_item || (is_cut && may_be_item)) && items.flags.get(room, seen).is_none() {
+                changes.push(seen);
+            }
+        }
+        if let Some(thread) = settled
+            && items.new_replies(room, thread.root) > 0
+        {
+            let wanted = |entry: &RawEntry| preferences.is_unblocked(entry);
+            let seen = self.shown.iter().filter_map(|id| thread.replies.seen_upto(*id, wanted));
+            let is_news =
+                |key: &_| !items.was_read_here(room, ActivityKind::Thread, thread.root, *key);
+            changes.extend(
+                seen.max().filter(is_news).map(|key| FlagChange::ThreadRead(thread.root, key)),
+            );
+        }
+        for change in &changes {
+            items.flags.set(room, *change);
+        }
+        !changes.is_empty()
+    }
+}

@@ -1,0 +1,114 @@
+//! The commands about Activity, unread messages, threads, urgent messages and notifications.
+
+use crate::commands::grammar::{incomplete, split};
+use crate::model::{DoNotDisturb, NotificationSettings};
+
+/// Such a command. `words` chooses the last message that contains them, or the last one if they are empty.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum AttentionCommand {
+    /// Open or control the Activity panel, with these arguments.
+    Activity(String),
+    /// Send this text as an urgent message.
+    Urgent(String),
+    /// Acknowledge an urgent message.
+    Acknowledge {
+        /// Which message.
+        words: String,
+    },
+    /// Mark the active conversation as read, or with `all` every one.
+    MarkRead(String),
+    /// Mark the active conversation as unread from a message on.
+    MarkUnread {
+        /// Which message.
+        words: String,
+    },
+    /// Save a message for later, or remove it from the saved ones.
+    Later {
+        /// Which message.
+        words: String,
+    },
+    /// Follow or unfollow the open thread.
+    Follow(bool),
+    /// Toggle whether the next reply in the open thread is also sent to the room.
+    Broadcast,
+    /// Change do not disturb, with this argument.
+    DoNotDisturb(String),
+    /// Change the quiet hours, with this argument.
+    QuietHours(String),
+    /// Show or change the notification settings, with these arguments.
+    Alerts(String),
+    /// Show or change who can use `@channel` and `@here`, with this argument.
+    RoomMentions(String),
+}
+
+/// Parses a command of this group, or returns an error message.
+pub(crate) fn parse_command(command: &str, rest: &str) -> Result<AttentionCommand, String> {
+    let all = rest.to_owned();
+    Ok(match command {
+        "activity" => AttentionCommand::Activity(all),
+        "saved" => AttentionCommand::Activity("saved".to_owned()),
+        "urgent" if !rest.is_empty() => AttentionCommand::Urgent(all),
+        "ack" => AttentionCommand::Acknowledge { words: all },
+        "markread" => AttentionCommand::MarkRead(all),
+        "markunread" => AttentionCommand::MarkUnread { words: all },
+        "later" => AttentionCommand::Later { words: all },
+        "follow" | "unfollow" => AttentionCommand::Follow(command == "follow"),
+        "broadcast" => AttentionCommand::Broadcast,
+        "dnd" => AttentionCommand::DoNotDisturb(all),
+        "quiet-hours" => AttentionCommand::QuietHours(all),
+        "alerts" => AttentionCommand::Alerts(all),
+        "room" => AttentionCommand::RoomMentions(split(rest).1.to_owned()),
+        _ => return Err(incomplete(command)),
+    })
+}
+
+/// Parses `22:00-7:30` or `22-7` into minutes after midnight.
+pub(crate) fn parse_hours(text: &str) -> Option<(u16, u16)> {
+    let minutes = |time: &str| {
+        let (hour, minute) = time.trim().split_once(':').unwrap_or((time.trim(), "0"));
+        let (hour, minute) = (hour.parse::<u16>().ok()?, minute.parse::<u16>().ok()?);
+        (hour < 24 && minute < 60).then(|| hour * 60 + minute)
+    };
+    let (start, end) = text.split_once(['-', '–'])?;
+    Some((minutes(start)?, minutes(end)?))
+}
+
+/// Describes the settings, each with the command that changes it.
+pub(crate) fn describe(settings: &NotificationSettings, now_ms: u64) -> String {
+    let pause = match settings.do_not_disturb {
+        DoNotDisturb::Off => "off".to_owned(),
+        DoNotDisturb::On => "on".to_owned(),
+        DoNotDisturb::Until(until_ms) => match until_ms.saturating_sub(now_ms).div_ceil(60_000) {
+            minutes @ ..120 => format!("on for {minutes} min"),
+            minutes => format!("on for {} hours", minutes / 60),
+        },
+    };
+    let time = |minutes: u16| format!("{:02}:{:02}", minutes / 60, minutes % 60);
+    let hours = settings.quiet_hours.map_or("off".to_owned(), |(start, end)| {
+        format!("{}-{} {}", time(start), time(end), settings.time_zone).trim_end().to_owned()
+    });
+    let switch = |is_on| if is_on { "on" } else { "off" };
+    format!(
+        "Do not disturb: {pause} (/dnd)\n\
+         Quiet hours: {hours} (/quiet-hours)\n\
+         Your name without @ notifies you: {} (/alerts name)\n\
+         Urgent messages always notify you: {} (/alerts urgent)",
+        switch(!settings.requires_at),
+        switch(!settings.silences_urgent),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hours_are_two_times_of_day() {
+        assert_eq!(parse_hours("22:00-07:30"), Some((1320, 450)));
+        assert_eq!(parse_hours("22 - 7"), Some((1320, 420)));
+        for text in ["", "22", "24-7", "22:60-7", "night-day", "9999-1"] {
+            assert_eq!(parse_hours(text), None, "{text}");
+        }
+    }
+}

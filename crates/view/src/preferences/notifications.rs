@@ -1,0 +1,129 @@
+//! Do not disturb, quiet hours, and what counts as a mention.
+
+use std::time::Duration;
+
+use chatty_core::chat::features::account::notifications::{
+    DAY_MINUTES, NotificationPreferences, OFFSETS_MAX, SetNotificationPreferences, TimeZone,
+};
+use chatty_core::client::Ticket;
+use chatty_core::time::Time;
+
+use crate::attention::AttentionRequest;
+use crate::model::{ConversationId, DoNotDisturb, NotificationSettings};
+use crate::requests::RequestPurpose;
+use crate::session::Session;
+
+const MINUTE_MS: u64 = 60_000;
+
+/// The account's preferences, and this device's time zone.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Notifications {
+    stored: NotificationPreferences,
+    /// The latest change, until a server answers it.
+    pending: Option<(Ticket, NotificationPreferences)>,
+    pub(crate) time_zone: Option<TimeZone>,
+    /// Whether the stored offsets were compared with this device's. That happens once, so that two devices that
+    /// disagree don't take turns.
+    is_zone_checked: bool,
+    /// When the quiet time next starts or ends.
+    changes_at: Option<Time>,
+}
+
+impl Notifications {
+    pub(crate) fn current(&self) -> &NotificationPreferences {
+        self.pending.as_ref().map_or(&self.stored, |(_, pending)| pending)
+    }
+
+    pub(crate) const fn deadline(&self) -> Option<Time> {
+        self.changes_at
+    }
+
+    pub(crate) fn is_quiet(&self, session: &Session) -> bool {
+        session.has_activity() && self.current().is_quiet(session.clock_ms())
+    }
+
+    pub(crate) fn requires_at(&self, session: &Session) -> bool {
+        session.has_activity() && self.current().requires_at
+    }
+
+    pub(crate) fn on_update(&mut self, stored: NotificationPreferences) {
+        self.stored = stored;
+    }
+
+    pub(crate) fn set_time_zone(&mut self, name: String, mut offsets: Vec<(u64, i16)>) {
+        offsets.truncate(OFFSETS_MAX);
+        (self.time_zone, self.is_zone_checked) = (Some(TimeZone::new(name, offsets)), false);
+    }
+
+    /// Sends the preferences with a change.
+    pub(crate) fn change(
+        &mut self,
+        change: impl FnOnce(&mut NotificationPreferences),
+        session: &mut Session,
+    ) {
+        let mut preferences = self.current().clone();
+        change(&mut preferences);
+        let purpose = RequestPurpose::Attention(AttentionRequest::Preferences);
+        let request = SetNotificationPreferences::new(preferences.clone());
+        session.request_feature(ConversationId::default(), purpose, &request);
+        self.pending = Some((session.last_ticket(), preferences));
+    }
+
+    pub(crate) fn on_response(&mut self, ticket: Ticket, is_accepted: bool) {
+        if let Some((_, pending)) = self.pending.take_if(|(of, _)| *of == ticket)
+            && is_accepted
+        {
+            self.stored = pending;
+        }
+    }
+
+    /// Replaces the stored offsets if this device knows other ones for the same zone.
+    pub(crate) fn refresh_offsets(&mut self, session: &mut Session) {
+        if std::mem::replace(&mut self.is_zone_checked, true) {
+            return;
+        }
+        let (stored, now_ms) = (&self.current().time_zone, session.clock_ms());
+        let is_outdated = |zone: &TimeZone| {
+            let changes = zone.offsets.iter().chain(&stored.offsets);
+            let mut times = changes.map(|(from_ms, _)| now_ms.max(*from_ms));
+            !zone.name.is_empty()
+                && zone.name == stored.name
+                && times.any(|at| zone.offset_at(at) != stored.offset_at(at))
+        };
+        if let Some(zone) = self.time_zone.clone().filter(is_outdated) {
+            self.change(|preferences| preferences.time_zone = zone, session);
+        }
+    }
+
+    /// Sets the timer for the next start or end of the quiet time. Returns whether the last one has passed.
+    pub(crate) fn advance(&mut self, session: &Session) -> bool {
+        let (preferences, now_ms) = (self.current(), session.clock_ms());
+        let minute = preferences.time_zone.minute_of_day(now_ms);
+        let until = |boundary: u16| {
+            let minutes = (boundary % DAY_MINUTES + DAY_MINUTES - minute - 1) % DAY_MINUTES + 1;
+            u64::from(minutes) * MINUTE_MS - now_ms % MINUTE_MS
+        };
+        let hours = preferences.quiet_hours.map(|(start, end)| until(start).min(until(end)));
+        let pause = preferences.paused_until_ms.checked_sub(now_ms).filter(|ms| *ms > 0);
+        let day_ms = u64::from(DAY_MINUTES) * MINUTE_MS;
+        let next = hours.into_iter().chain(pause).min().map(|ms| ms.min(day_ms));
+        let next = next.map(|ms| session.now() + Duration::from_millis(ms));
+        std::mem::replace(&mut self.changes_at, next).is_some_and(|at| at <= session.now())
+    }
+
+    pub(crate) fn render(&self, session: &Session) -> NotificationSettings {
+        let preferences = self.current();
+        NotificationSettings {
+            do_not_disturb: match preferences.paused_until_ms {
+                u64::MAX => DoNotDisturb::On,
+                until if session.clock_ms() < until => DoNotDisturb::Until(until),
+                _ => DoNotDisturb::Off,
+            },
+            quiet_hours: preferences.quiet_hours,
+            time_zone: preferences.time_zone.name.clone(),
+            is_quiet: self.is_quiet(session),
+            requires_at: preferences.requires_at,
+            silences_urgent: preferences.silences_urgent,
+        }
+    }
+}

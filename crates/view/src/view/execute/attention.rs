@@ -1,0 +1,383 @@
+//! Executes the actions and commands about Activity, unread messages, threads, urgent messages and notifications.
+
+use chatty_core::chat::features::account::notifications::{DAY_MINUTES, NotificationPreferences};
+use chatty_core::chat::features::room::room_mentions::{RoomMentionRule, SetRoomMentions};
+use chatty_core::chat::features::timeline::activity::MarkedUnread;
+use chatty_core::chat::features::timeline::flags::{FlagChange, MarkAllRead};
+use chatty_core::types::attention::ACKNOWLEDGEMENT;
+use chatty_core::types::message::MessageRef;
+
+use crate::attention::items::capped;
+use crate::attention::panel::Panel;
+use crate::attention::sending::SendOptions;
+use crate::commands::attention::{AttentionCommand, describe, parse_hours};
+use crate::commands::grammar::{incomplete, split};
+use crate::commands::messages::choose;
+use crate::commands::moderation::parse_duration_ms;
+use crate::composer::modes::Mode;
+use crate::conversations::divider::Divider;
+use crate::conversations::state::room_of;
+use crate::conversations::timeline::RawEntry;
+use crate::messages::actions::react;
+use crate::messages::thread::jump_to_latest_reply;
+use crate::model::{
+    ActivityFilter, ActivityKind, AttentionAction, ConversationId, DoNotDisturb, EntryId, EntryKind,
+};
+use crate::requests::RequestPurpose;
+use crate::view::View;
+
+const NO_THREAD: &str = "No thread is open. /thread opens one.";
+const OFFLINE: &str = "You're offline. Try again when you are connected.";
+
+impl View {
+    pub(super) fn act_on_attention(&mut self, action: AttentionAction) {
+        if let Err(problem) = self.try_attention_action(action) {
+            self.show_in_active(EntryKind::Error, problem);
+        }
+    }
+
+    fn require_activity(&self) -> Result<(), String> {
+        let problem = match self.session.wants_activity() {
+            _ if self.session.has_activity() => return Ok(()),
+            true => "This server is too old for that. Ask its operator to upgrade it.",
+            false => "That only works in the web app and in the full-screen terminal client.",
+        };
+        Err(problem.to_owned())
+    }
+
+    fn try_attention_action(&mut self, action: AttentionAction) -> Result<(), String> {
+        if !matches!(action, AttentionAction::Shown(_) | AttentionAction::SetTimeZone(..)) {
+            self.require_activity()?;
+        }
+        let (now, conv) = (self.session.now(), self.conversations.active_id().unwrap_or_default());
+        let panel = self.attention.panel.as_ref();
+        match action {
+            AttentionAction::Shown(shown) => self.attention.screen.set(shown),
+            AttentionAction::OpenActivity(filter) => {
+                self.search.close();
+                self.attention.panel = Some(Panel::new(filter, now));
+            }
+            AttentionAction::LoadMoreActivity => {
+                self.attention.panel.iter_mut().for_each(|panel| panel.load_more(now));
+            }
+            AttentionAction::CloseActivity => self.attention.panel = None,
+            AttentionAction::OpenItem(id) => {
+                if let Some(item) = panel.and_then(|panel| panel.row(&id)).map(|row| &row.shown) {
+                    self.navigation.open_message(
+                        &item.link,
+                        &mut self.conversations,
+                        &self.session,
+                    );
+                    if item.kind == ActivityKind::Thread {
+                        self.navigation.jump_to_its_thread();
+                    }
+                }
+            }
+            AttentionAction::DismissItem(id) => {
+                if let Some((room, change)) = panel.and_then(|it| Some(it.row(&id)?.dismissal())) {
+                    self.attention.items.flags.set(room, change);
+                    self.attention.items.flags.flush(&mut self.session);
+                }
+            }
+            AttentionAction::MarkActivityRead => self.mark_all_read(MarkAllRead::Activity)?,
+            AttentionAction::MarkConversationRead(conv) => {
+                self.mark_all_read(MarkAllRead::Conversation(room_of(conv, self.session.me())))?;
+            }
+            AttentionAction::MarkEverythingRead => self.mark_all_read(MarkAllRead::Everything)?,
+            AttentionAction::MarkUnread(id) => self.mark_unread(id)?,
+            AttentionAction::SetSaved(id, is_saved) => {
+                if let Some((_, message, _)) = self.conversations.target(id) {
+                    self.set_flag(conv, FlagChange::Save(message, is_saved));
+                }
+            }
+            AttentionAction::SetFollowing(follows) => {
+                let (_, reply) = self.conversations.thread_reply().ok_or(NO_THREAD)?;
+                self.set_flag(conv, FlagChange::Follow(reply.root, follows));
+            }
+            AttentionAction::SetAlsoSendToRoom(is_on) => {
+                let thread = self.conversations.active_mut().and_then(|c| c.thread.as_mut());
+                thread.ok_or(NO_THREAD)?.also_sends_to_room = is_on;
+            }
+            AttentionAction::JumpToLatestReply => {
+                jump_to_latest_reply(conv, &mut self.conversations, &mut self.session);
+            }
+            AttentionAction::SetUrgent(is_urgent) => {
+                if let Some(conversation) = self.conversations.active_mut() {
+                    conversation.is_draft_urgent = is_urgent;
+                }
+            }
+            AttentionAction::Acknowledge(id) => {
+                react(id, ACKNOWLEDGEMENT, Some(true), &mut self.conversations, &mut self.session);
+            }
+            AttentionAction::RestrictRoomMentions(is_restricted) => {
+                let ConversationId::Room(room) = conv else {
+                    self.conversations.show_needs_room(conv, &self.session);
+                    return Ok(());
+                };
+                let request = SetRoomMentions::new(RoomMentionRule::new(room, is_restricted));
+                let purpose = RequestPurpose::Done(describe_rule(is_restricted).to_owned());
+                self.session.request_feature(conv, purpose, &request);
+            }
+            AttentionAction::SetDoNotDisturb(pause) => self.change_notifications(|it| {
+                it.paused_until_ms = match pause {
+                    DoNotDisturb::Off => 0,
+                    DoNotDisturb::On => u64::MAX,
+                    DoNotDisturb::Until(until_ms) => until_ms,
+                };
+            })?,
+            AttentionAction::SetQuietHours(hours) => {
+                if hours.is_some_and(|(start, end)| start == end || start.max(end) >= DAY_MINUTES) {
+                    return Err(
+                        "Quiet hours must start and end at two different times of day.".into()
+                    );
+                }
+                let zone = self.preferences.notifications.time_zone.clone();
+                self.change_notifications(|it| {
+                    it.quiet_hours = hours;
+                    it.time_zone = zone.unwrap_or_else(|| it.time_zone.clone());
+                })?;
+            }
+            AttentionAction::SetRequiresAt(is_on) => {
+                self.change_notifications(|it| it.requires_at = is_on)?;
+            }
+            AttentionAction::SetSilencesUrgent(is_on) => {
+                self.change_notifications(|it| it.silences_urgent = is_on)?;
+            }
+            AttentionAction::SetTimeZone(name, offsets) => {
+                self.preferences.notifications.set_time_zone(name, offsets);
+            }
+        }
+        Ok(())
+    }
+
+    fn set_flag(&mut self, conv: ConversationId, change: FlagChange) {
+        self.attention.items.flags.set(room_of(conv, self.session.me()), change);
+        self.attention.items.flags.flush(&mut self.session);
+    }
+
+    fn change_notifications(
+        &mut self,
+        change: impl FnOnce(&mut NotificationPreferences),
+    ) -> Result<(), &'static str> {
+        // The request replaces all preferences, so the stored ones must be known.
+        if !self.session.can_use_activity() || self.follower.is_waiting() {
+            return Err(OFFLINE);
+        }
+        self.preferences.notifications.change(change, &mut self.session);
+        Ok(())
+    }
+
+    /// This is never queued, because it would cover messages that arrive before it is sent.
+    fn mark_all_read(&mut self, scope: MarkAllRead) -> Result<(), &'static str> {
+        if !self.session.can_use_activity() {
+            return Err(OFFLINE);
+        }
+        let (me, active) = (self.session.me(), self.conversations.active_id());
+        for (conv, conversation) in self.conversations.iter_mut() {
+            let room = room_of(*conv, me);
+            if scope != MarkAllRead::Everything && scope != MarkAllRead::Conversation(room) {
+                continue;
+            }
+            if self.attention.items.marked_unread(room).is_some() {
+                self.attention.items.flags.set(room, FlagChange::ClearUnread);
+            }
+            conversation.divider = None;
+            if active == Some(*conv) {
+                self.navigation.release_reading();
+            }
+        }
+        self.attention.items.flags.flush(&mut self.session);
+        self.session.request_feature(active.unwrap_or_default(), RequestPurpose::Nothing, &scope);
+        Ok(())
+    }
+
+    fn mark_unread(&mut self, id: EntryId) -> Result<(), &'static str> {
+        let Some((conv, message, entry)) = self.conversations.target(id) else { return Ok(()) };
+        let key = entry.key.filter(|_| !entry.attention.is_thread_only);
+        let key = key.ok_or("A reply that is only in its thread can't be marked as unread. Save it for later instead.")?;
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return Ok(()) };
+        let later = conversation.timeline.newest_first().filter(|it| it.key >= Some(key));
+        let count = later.filter(|it| it.mid.is_some() && self.preferences.is_wanted(it)).count();
+        conversation.divider = Some(Divider::At(key));
+        self.navigation.hold_as_unread();
+        let marked = MarkedUnread::new(message, key, capped(count));
+        self.attention.items.flags.mark_unread(room_of(conv, self.session.me()), marked);
+        self.attention.items.flags.flush(&mut self.session);
+        Ok(())
+    }
+
+    /// The ID of the open panel's item with this number, counting from 1.
+    pub(super) fn activity_item(&self, number: &str) -> Result<String, &'static str> {
+        let items = self.render_activity().and_then(|it| it.panel).unwrap_or_default().items;
+        let item = number.parse::<usize>().ok().and_then(|it| items.get(it.checked_sub(1)?));
+        Ok(item.ok_or("No item has that number. /activity lists them.")?.id.clone())
+    }
+
+    /// Runs a command. If it fails, `draft` returns to the composer.
+    pub(super) fn run_attention_command(
+        &mut self,
+        conv: ConversationId,
+        command: AttentionCommand,
+        draft: &str,
+    ) {
+        let is_accepted = match (self.require_activity(), command) {
+            (Ok(()), AttentionCommand::Urgent(text)) => Ok(self.send_urgent(conv, &text)),
+            (Ok(()), command) => self.try_attention_command(conv, command).map(|answer| {
+                if !answer.is_empty() {
+                    self.show_note(conv, EntryKind::Info, answer);
+                }
+                true
+            }),
+            (Err(problem), _) => Err(problem),
+        };
+        if is_accepted != Ok(true) {
+            self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
+        }
+        if let Err(problem) = is_accepted {
+            self.show_note(conv, EntryKind::Error, problem);
+        }
+    }
+
+    /// Returns whether the text was accepted. If not, it shows an error.
+    fn send_urgent(&mut self, conv: ConversationId, text: &str) -> bool {
+        let reply = match self.composer.mode(&self.conversations) {
+            Some(Mode::Reply(reply)) => Some(*reply),
+            _ => None,
+        };
+        let options = SendOptions { is_urgent: true, ..self.send_options(conv, reply) };
+        let is_sent = self.send_with(conv, text, options);
+        if is_sent {
+            self.conversations.take_reply(conv);
+        }
+        is_sent
+    }
+
+    /// Returns the answer, which may be empty.
+    fn try_attention_command(
+        &mut self,
+        conv: ConversationId,
+        command: AttentionCommand,
+    ) -> Result<String, String> {
+        use AttentionAction as Action;
+        let (me, now_ms) = (self.session.me(), self.session.clock_ms());
+        let chosen = |words: &str, fits: &dyn Fn(MessageRef, &RawEntry) -> bool| {
+            choose(words, fits, &self.preferences, &self.conversations, &self.session)
+        };
+        let settings = self.preferences.notifications.render(&self.session);
+        let (action, answer) = match command {
+            AttentionCommand::Activity(arguments) => (self.activity_action(&arguments)?, ""),
+            AttentionCommand::Acknowledge { words } => {
+                let id = chosen(&words, &|_, entry| entry.awaits_acknowledgement_by(me));
+                let id = id.map_err(|_| "No loaded message waits for your acknowledgement.")?;
+                (Action::Acknowledge(id), "")
+            }
+            AttentionCommand::MarkRead(scope) => match scope.as_str() {
+                "" => (Action::MarkConversationRead(conv), ""),
+                "all" => (Action::MarkEverythingRead, ""),
+                _ => return Err(incomplete("markread")),
+            },
+            AttentionCommand::MarkUnread { words } => {
+                (Action::MarkUnread(chosen(&words, &|message, _| message.author != me)?), "")
+            }
+            AttentionCommand::Later { words } => {
+                let id = chosen(&words, &|_, _| true)?;
+                let is_saved = self.conversations.target(id).is_some_and(|(_, message, _)| {
+                    self.attention.items.is_saved(room_of(conv, me), message)
+                });
+                let answer = match is_saved {
+                    true => "Removed from your saved messages.",
+                    false => "Saved for later. /saved lists your saved messages.",
+                };
+                (Action::SetSaved(id, !is_saved), answer)
+            }
+            AttentionCommand::Follow(true) => {
+                (Action::SetFollowing(true), "You follow this thread.")
+            }
+            AttentionCommand::Follow(false) => {
+                (Action::SetFollowing(false), "You no longer follow this thread.")
+            }
+            AttentionCommand::Broadcast => {
+                let thread = self.conversations.active().and_then(|c| c.thread.as_ref());
+                (Action::SetAlsoSendToRoom(thread.is_some_and(|it| !it.also_sends_to_room)), "")
+            }
+            AttentionCommand::RoomMentions(who) => match who.as_str() {
+                "" => return Ok(describe_rule(self.attention.rules.is_restricted(conv)).into()),
+                "all" | "everyone" => (Action::RestrictRoomMentions(false), ""),
+                "moderators" | "ops" => (Action::RestrictRoomMentions(true), ""),
+                _ => return Err("Usage: /room mentions [all|moderators]".into()),
+            },
+            AttentionCommand::QuietHours(arguments) | AttentionCommand::Alerts(arguments)
+                if arguments.is_empty() =>
+            {
+                return Ok(describe(&settings, now_ms));
+            }
+            command => {
+                self.try_attention_action(setting_action(
+                    command,
+                    settings.do_not_disturb,
+                    now_ms,
+                )?)?;
+                return Ok(describe(&self.preferences.notifications.render(&self.session), now_ms));
+            }
+        };
+        self.try_attention_action(action)?;
+        Ok(answer.to_owned())
+    }
+
+    fn activity_action(&self, arguments: &str) -> Result<AttentionAction, &'static str> {
+        Ok(match split(arguments) {
+            ("" | "all", "") => AttentionAction::OpenActivity(ActivityFilter::All),
+            ("unread", "") => AttentionAction::OpenActivity(ActivityFilter::Unread),
+            ("mentions", "") => AttentionAction::OpenActivity(ActivityFilter::Mentions),
+            ("threads", "") => AttentionAction::OpenActivity(ActivityFilter::Threads),
+            ("saved", "") => AttentionAction::OpenActivity(ActivityFilter::Saved),
+            ("more", "") => AttentionAction::LoadMoreActivity,
+            ("close", "") => AttentionAction::CloseActivity,
+            ("read", "") => AttentionAction::MarkActivityRead,
+            ("dismiss", number) => AttentionAction::DismissItem(self.activity_item(number)?),
+            _ => {
+                return Err("Usage: /activity [unread|mentions|threads|more|close|read|dismiss N]");
+            }
+        })
+    }
+}
+
+/// The action of a command that changes a notification setting.
+fn setting_action(
+    command: AttentionCommand,
+    pause: DoNotDisturb,
+    now_ms: u64,
+) -> Result<AttentionAction, String> {
+    Ok(match command {
+        AttentionCommand::DoNotDisturb(time) => AttentionAction::SetDoNotDisturb(match &*time {
+            "" if pause == DoNotDisturb::Off => DoNotDisturb::On,
+            "" | "off" => DoNotDisturb::Off,
+            "on" => DoNotDisturb::On,
+            time => {
+                let duration_ms = parse_duration_ms(time).ok_or_else(|| incomplete("dnd"))?;
+                DoNotDisturb::Until(now_ms.saturating_add(duration_ms))
+            }
+        }),
+        AttentionCommand::QuietHours(hours) => AttentionAction::SetQuietHours(match &*hours {
+            "off" => None,
+            hours => Some(parse_hours(hours).ok_or_else(|| incomplete("quiet-hours"))?),
+        }),
+        AttentionCommand::Alerts(ref setting)
+            if let (name, value @ ("on" | "off")) = split(setting) =>
+        {
+            match name {
+                "name" => AttentionAction::SetRequiresAt(value == "off"),
+                "urgent" => AttentionAction::SetSilencesUrgent(value == "off"),
+                _ => return Err(incomplete("alerts")),
+            }
+        }
+        _ => return Err(incomplete("alerts")),
+    })
+}
+
+const fn describe_rule(is_restricted: bool) -> &'static str {
+    match is_restricted {
+        true => "Only moderators can use @channel and @here in this room.",
+        false => "Everyone can use @channel and @here in this room.",
+    }
+}
