@@ -133,6 +133,25 @@ impl ViewSession {
     /// # Errors
     /// Any [`ConnectError`] except [`ConnectError::NoServer`].
     pub async fn start(cluster: &Cluster, options: Options) -> Result<Self, ConnectError> {
+        Self::start_with(cluster, options, |view| view).await
+    }
+
+    /// Like [`Self::start`], for a front end that shows Activity and threads. See [`View::with_activity`].
+    ///
+    /// # Errors
+    /// As for [`Self::start`].
+    pub async fn start_with_activity(
+        cluster: &Cluster,
+        options: Options,
+    ) -> Result<Self, ConnectError> {
+        Self::start_with(cluster, options, View::with_activity).await
+    }
+
+    async fn start_with(
+        cluster: &Cluster,
+        options: Options,
+        configure: fn(View) -> View,
+    ) -> Result<Self, ConnectError> {
         let Prepared { trust, account, config, outbox, learned } =
             prepare(cluster, &options).await?;
         let file = account.drafts_path();
@@ -141,7 +160,7 @@ impl ViewSession {
         let drafts = file.map(|file| Drafts { file, writing: None, next: None });
         let landing = DEFAULT_ROOM.to_owned();
         let view = View::new(view::Config { client: config, seed: seed()?, landing, kept: saved });
-        let mut view = view.on_device(device_name(account.file().as_ref()));
+        let mut view = configure(view).on_device(device_name(account.file().as_ref()));
         let has_outbox = outbox.is_some();
         if !has_outbox {
             view.answer(NO_OUTBOX.to_owned());

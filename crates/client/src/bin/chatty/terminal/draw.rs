@@ -16,7 +16,7 @@ use self::canvas::Canvas;
 use super::state::{FrameLayout, Sidebars, UiState, UnreadPosition};
 use super::theme::Theme;
 use super::{
-    widgets::conversation_list, widgets::footer, widgets::header, widgets::help,
+    widgets::activity, widgets::conversation_list, widgets::footer, widgets::header, widgets::help,
     widgets::member_list, widgets::search_results, widgets::status, widgets::timeline,
 };
 
@@ -45,7 +45,7 @@ pub fn draw(
     }
     let help = u16::from(area.height >= HELP_MIN_HEIGHT);
     let columns = Columns::of(area, screen, own.sidebars);
-    draw_sidebars(&mut canvas, area, &columns, help, screen, own.list_from);
+    draw_sidebars(&mut canvas, area, &columns, help, screen, own);
     draw_middle(&mut canvas, columns.middle, help, columns.list_visibility(), screen, own);
     if help > 0 {
         let width = area.width.saturating_sub(columns.members_width() + 2);
@@ -107,14 +107,19 @@ fn draw_sidebars(
     columns: &Columns,
     help: u16,
     screen: &Snapshot,
-    list_from: Option<usize>,
+    own: &UiState<'_>,
 ) {
     if columns.list > 0 {
         let rows = area.height - help;
         let width = columns.list;
         header::draw_cluster(canvas, Rect::new(area.x + 1, area.y, width - 2, 1), screen);
-        let list = Rect::new(area.x, area.y + 1, width, rows - 1);
-        conversation_list::draw(canvas, list, &screen.conversations, list_from);
+        let mut list = Rect::new(area.x, area.y + 1, width, rows - 1);
+        if let Some(activity) = &screen.activity {
+            let row = Rect { height: 1, ..list };
+            conversation_list::draw_activity(canvas, row, activity.unread, own.activity.is_some());
+            (list.y, list.height) = (list.y + 1, list.height - 1);
+        }
+        conversation_list::draw(canvas, list, &screen.conversations, own.list_from);
         canvas.vertical_line(area.x + width, area.y, rows);
     }
     if columns.members > 0
@@ -136,9 +141,12 @@ fn draw_middle(
     screen: &Snapshot,
     own: &UiState<'_>,
 ) {
+    let pane = Rect { height: area.height - help, ..area };
+    if let Some(selected) = own.activity {
+        return activity::draw(canvas, pane, screen, selected, own.zone);
+    }
     if let Some(panel) = own.search {
-        let area = Rect { height: area.height - help, ..area };
-        return search_results::draw(canvas, area, panel, screen, own.zone);
+        return search_results::draw(canvas, pane, panel, screen, own.zone);
     }
     let row = |y: u16| Rect { y, height: 1, ..area };
     let active = screen.active.as_ref();
@@ -169,7 +177,9 @@ fn draw_middle(
     let status = status::status_line(active, own, canvas.theme, area.width);
     let status = status.or_else(|| (air > 0).then(Vec::new));
     let mut end = bottom;
-    for line in status::banner(active, own.focus, canvas.theme, area.width).iter().chain(&status) {
+    let banner = status::banner(active, own.focus, canvas.theme, area.width);
+    let options = status::thread_options(screen, canvas.theme, area.width);
+    for line in banner.iter().chain(&options).chain(&status) {
         end -= 1;
         canvas.put(area.x, end, area.width, line);
     }
@@ -185,6 +195,7 @@ fn draw_middle(
 /// Draws the quick switcher or the emoji picker over the area between the header and the composer.
 fn draw_switcher(canvas: &mut Canvas<'_>, area: Rect, bottom: u16, own: &UiState<'_>) {
     if let Some(switcher) = own.switcher {
+        canvas.drawn.shown.clear();
         let y = area.y + 1;
         conversation_list::draw_switcher(
             canvas,

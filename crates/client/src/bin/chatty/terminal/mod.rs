@@ -23,6 +23,7 @@ mod clear;
 pub(crate) mod input;
 pub(crate) mod widgets;
 mod draw;
+mod reading;
 mod state;
 mod theme;
 mod thread;
@@ -33,7 +34,7 @@ use std::time::{Duration, Instant};
 
 use chatty_client::session::{Update, ViewSession};
 use chatty_client::{Cluster, Direct};
-use chatty_view::{Action, ConversationId, EntryId, HistoryState, Snapshot};
+use chatty_view::{Action, AttentionAction, ConversationId, EntryId, HistoryState, Snapshot};
 use crossterm::event::Event;
 use ratatui::backend::CrosstermBackend;
 use ratatui::layout::{Position, Rect};
@@ -43,10 +44,11 @@ use tokio::time::sleep_until;
 
 use crate::Trouble;
 use crate::args::{Answers, Args};
-use crate::output::clock::utc_offset_minutes;
+use crate::output::clock::{now_ms, utc_offset_minutes};
 use crate::output::printer::unacknowledged;
 use crate::transfers::Transfers;
 use clear::Cleared;
+use input::activity::{ActivityPane, open_panel};
 use input::completion::Completion;
 use input::editor::Editor;
 use input::emoji::EmojiPicker;
@@ -58,6 +60,7 @@ use platform::focus::FocusTracker;
 pub use platform::focus::IDLE_AFTER;
 use platform::notifications::Notifier;
 use platform::tty::{SignalEvent, Signals, Tty};
+use reading::ReadReporter;
 use state::{
     ComposerLayout, Focus, FrameLayout, LocalZone, ScrollPosition, Sidebars, UiState,
     UnreadPosition,
@@ -90,9 +93,12 @@ const COMPOSER_ROWS: usize = 8;
 pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
     options.direct = Direct::Take;
-    let mut view = ViewSession::start(cluster, options).await?;
+    let mut view = ViewSession::start_with_activity(cluster, options).await?;
     view.rest_while_hidden();
     view.act(Action::SetUtcOffset(utc_offset_minutes()));
+    let zone = LocalZone::system();
+    let name = zone.0.iana_name().unwrap_or_default().to_owned();
+    view.act(Action::Attention(AttentionAction::SetTimeZone(name, zone.offsets(now_ms()))));
     let mut signals = Signals::new()?;
     let tty = Tty::enter()?;
     let keys = platform::tty::events();
@@ -110,7 +116,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         terminal,
         area,
         theme,
-        zone: LocalZone::system(),
+        zone,
         notifier: Notifier::of_terminal(),
         response_filter: ResponseFilter::default(),
         focus_tracker: FocusTracker::new(Instant::now()),
@@ -119,6 +125,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         switcher: None,
         picker: None,
         search: SearchPanel::default(),
+        activity: ActivityPane::default(),
         thread: None,
         last_jump: None,
         selects_jump_target: false,
@@ -129,7 +136,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         scroll_position: None,
         cleared: None,
         list_from: None,
-        marked_read: None,
+        reading: ReadReporter::default(),
         seeks_unread: false,
         shown_unread: None,
         drawn: FrameLayout::default(),
@@ -167,6 +174,7 @@ struct TerminalApp {
     switcher: Option<Switcher>,
     picker: Option<EmojiPicker>,
     search: SearchPanel,
+    activity: ActivityPane,
     thread: Option<ThreadView>,
     /// The serial number of the last jump to a message that was scrolled to.
     last_jump: Option<u64>,
@@ -182,8 +190,7 @@ struct TerminalApp {
     cleared: Option<Cleared>,
     /// The wheel's scroll offset in the conversation list, valid while this conversation is active.
     list_from: Option<(ConversationId, usize)>,
-    /// The bottom entry that was last reported to the view as read.
-    marked_read: Option<EntryId>,
+    reading: ReadReporter,
     /// Whether to scroll to the first unread entry once it is loaded.
     seeks_unread: bool,
     /// The first unread entry, once it has been on the screen.
@@ -279,7 +286,13 @@ impl TerminalApp {
             ConversationId::Room(_) => format!("{} in {}", notification.author, notification.name),
             ConversationId::Person(_) => notification.author.clone(),
         };
+        let title = match notification.round {
+            _ if !notification.is_urgent => title,
+            0 => format!("Urgent: {title}"),
+            _ => format!("Urgent, not acknowledged: {title}"),
+        };
         let notification = platform::notifications::Alert {
+            is_urgent: notification.is_urgent,
             conv: notification.conversation,
             active,
             title: &title,
@@ -356,11 +369,13 @@ impl TerminalApp {
         let first_new = screen.active.as_ref().and_then(|active| active.first_unread);
         let active = screen.active.as_ref().map(|active| active.id);
         let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == active);
+        let activity = open_panel(&screen).map(|panel| self.activity.sync(panel));
         let own = UiState {
             composer: self.composer_layout(&screen),
             emoji: &emoji,
             switcher: switcher.as_ref(),
             search: self.search.is_open.then_some(&self.search),
+            activity,
             focus: self.focus,
             quit_prompt: self.quit_prompt,
             rows_below: self.scroll_position.map_or(0, |position| position.rows_below),
@@ -396,12 +411,8 @@ impl TerminalApp {
     /// Reports the visible entries to the view, and prefetches older ones before the user reaches
     /// them.
     fn report_visible(&mut self, screen: &Snapshot) {
-        // Reading a thread says nothing about the messages around it.
-        if self.thread.is_none() && self.drawn.lowest != self.marked_read {
-            self.marked_read = self.drawn.lowest;
-            if let Some(lowest) = self.drawn.lowest {
-                self.view.act(Action::MarkRead(lowest));
-            }
+        for action in self.reading.report(&self.drawn, screen) {
+            self.view.act(action);
         }
         let Some(active) = &screen.active else { return };
         let first = active.entries.first().map(|entry| entry.id);

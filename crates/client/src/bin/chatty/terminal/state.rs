@@ -1,12 +1,13 @@
 //! The types shared by the event loop and the drawing code: the terminal's own state, and the
 //! layout of a frame. Everything else comes from the view.
 
+use chatty_core::chat::features::account::notifications::OFFSETS_MAX;
 use chatty_core::id::AccountId;
 use chatty_view::emoji::NamedEmoji;
 use chatty_view::{Action, ConversationId, EntryId};
 use jiff::Timestamp;
 use jiff::civil::Date;
-use jiff::tz::TimeZone;
+use jiff::tz::{Offset, TimeZone};
 use ratatui::layout::{Position, Rect};
 
 use super::input::keys::QuitPrompt;
@@ -14,6 +15,9 @@ use super::input::search::SearchPanel;
 use super::input::selection::SelectionAction;
 use super::input::switcher::{self, SwitcherRow};
 use super::widgets::help::Help;
+
+/// How far ahead the servers are told the time zone's offsets: two years.
+const OFFSETS_AHEAD_MS: u64 = 2 * 366 * 86_400_000;
 
 /// The terminal's own state, as needed for drawing.
 pub struct UiState<'a> {
@@ -25,6 +29,8 @@ pub struct UiState<'a> {
     pub switcher: Option<&'a SwitcherView>,
     /// The search panel, while it is open.
     pub search: Option<&'a SearchPanel>,
+    /// The index of the selected item, while the Activity pane is open.
+    pub activity: Option<usize>,
     /// What receives the keys.
     pub focus: Focus,
     /// Whether the user was asked to press Ctrl-C again.
@@ -172,7 +178,9 @@ pub enum UnreadPosition {
 pub enum ClickTarget {
     /// A conversation.
     Conversation(ConversationId),
-    /// This row of the quick switcher, the emoji picker or the search results.
+    /// The Activity pane's entry in the list or the header.
+    Activity,
+    /// This row of the quick switcher, the emoji picker, the search results or Activity.
     SwitcherMatch(usize),
     /// A timeline entry.
     Line(EntryId),
@@ -197,6 +205,8 @@ pub struct FrameLayout {
     pub cursor: Option<Position>,
     /// The lowest entry whose end is visible. Everything up to it has been on the screen.
     pub lowest: Option<EntryId>,
+    /// The entries that can be read: most of each is visible, or it fills half of the timeline.
+    pub shown: Vec<EntryId>,
     /// The highest entry that is at least partly visible.
     pub highest: Option<EntryId>,
     /// How many of its rows are above the top edge.
@@ -238,6 +248,27 @@ impl LocalZone {
     pub fn minute(&self, unix_ms: u64) -> String {
         self.0.to_datetime(timestamp(unix_ms)).strftime("%H:%M").to_string()
     }
+
+    /// `16:02` for a time today, and otherwise `17 Dec`, with the year if it is not the current one.
+    pub fn time_or_day(&self, unix_ms: u64, now_ms: u64) -> String {
+        match (self.day(unix_ms), self.day(now_ms)) {
+            (day, today) if day == today => self.minute(unix_ms),
+            (day, today) if day.year() == today.year() => day.strftime("%-d %b").to_string(),
+            (day, _) => day.strftime("%-d %b %Y").to_string(),
+        }
+    }
+
+    /// From which Unix millisecond the zone is how many minutes ahead of UTC, starting with the current offset.
+    pub fn offsets(&self, now_ms: u64) -> Vec<(u64, i16)> {
+        let minutes = |offset: Offset| i16::try_from(offset.seconds() / 60).unwrap_or_default();
+        let changes = self.0.following(timestamp(now_ms)).map_while(|change| {
+            let from_ms = u64::try_from(change.timestamp().as_millisecond()).ok()?;
+            let is_near = from_ms.saturating_sub(now_ms) < OFFSETS_AHEAD_MS;
+            is_near.then(|| (from_ms, minutes(change.offset())))
+        });
+        let current = (0, minutes(self.0.to_offset(timestamp(now_ms))));
+        std::iter::once(current).chain(changes).take(OFFSETS_MAX).collect()
+    }
 }
 
 /// Saturates, because a server's clock can have any value.
@@ -277,6 +308,17 @@ mod tests {
         assert_eq!(day_name(day, Some(day)), "Friday, 18 December");
         assert_eq!(day_name(day, Some(zone.day(0))), "Friday, 18 December 2026");
         assert!(zone.minute(u64::MAX).contains(':'), "a server's clock can say anything");
+    }
+
+    #[test]
+    fn offsets_follow_daylight_saving_time_for_two_years() {
+        let zone = LocalZone(TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap());
+        // 17 December 2026, and 01:00 UTC on 28 March 2027.
+        let (now, spring) = (1_797_550_200_000, 1_806_195_600_000);
+        let offsets = zone.offsets(now);
+        assert_eq!(offsets[..2], [(0, 60), (spring, 120)]);
+        assert_eq!(offsets.iter().map(|it| it.1).collect::<Vec<_>>(), [60, 120, 60, 120, 60]);
+        assert_eq!(LocalZone(TimeZone::UTC).offsets(now), [(0, 0)]);
     }
 
     #[test]

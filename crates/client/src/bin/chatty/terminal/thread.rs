@@ -18,6 +18,8 @@ pub struct ThreadView {
     return_to: Option<ScrollPosition>,
     /// Errors and command output that are newer than this entry are shown in the thread.
     opened_after: Option<EntryId>,
+    /// The serial number of the last jump to a reply that was scrolled to.
+    pub last_jump: Option<u64>,
 }
 
 impl ThreadView {
@@ -27,7 +29,7 @@ impl ThreadView {
         // The root appears once all replies after it are loaded.
         let root = thread.root.take().filter(|_| thread.history == HistoryState::Complete);
         let root = root.map(|mut root| {
-            root.reply_count = 0;
+            (root.reply_count, root.thread) = (0, None);
             root
         });
         let mut entries: Vec<_> = root.into_iter().chain(thread.replies.drain(..)).collect();
@@ -44,9 +46,12 @@ impl ThreadView {
         let start = end.saturating_sub(viewport.count);
         active.history = if start > 0 { HistoryState::Loaded } else { thread.history };
         active.newer = entries.len() - end;
+        let first_unread = entries.iter().position(|entry| entry.is_first_unread);
+        active.first_unread = first_unread.map(|index| entries[index].id);
+        active.has_unread_above = first_unread.is_some_and(|index| index < start);
         active.entries = entries.drain(start..end).collect();
-        (active.has_unloaded_newer, active.has_unread_above) = (false, false);
-        (active.first_unread, active.focus) = (None, None);
+        (active.has_unloaded_newer, active.focus) = (thread.has_unloaded_newer, thread.focus);
+        active.unread = 0;
     }
 }
 
@@ -64,7 +69,8 @@ impl TerminalApp {
         }
         let recent = self.view.snapshot(&RECENT).active.map(|active| active.entries);
         let opened_after = recent.unwrap_or_default().iter().map(|entry| entry.id).max();
-        self.thread = Some(ThreadView { return_to: self.scroll_position.take(), opened_after });
+        let return_to = self.scroll_position.take();
+        self.thread = Some(ThreadView { return_to, opened_after, last_jump: None });
     }
 
     /// A snapshot with up to `count` entries of the timeline or the open thread, ending at `last`.

@@ -1,6 +1,7 @@
 //! Hand-built screens, compared with the text snapshots in `snapshots/*.txt`. Set
 //! `CHATTY_SNAPSHOTS=write` to update the snapshots instead.
 
+mod attention;
 mod messages;
 
 use chatty_core::chat::features::members::member_list::{Person, State as Where};
@@ -81,6 +82,7 @@ fn painted<'a>(
         emoji: &[],
         switcher: None,
         search: None,
+        activity: None,
         focus: Focus::Composer,
         quit_prompt: QuitPrompt::No,
         rows_below: 0,
@@ -99,6 +101,19 @@ fn painted<'a>(
 /// The click target at a position.
 fn hit(drawn: &FrameLayout, at: Position) -> Option<&ClickTarget> {
     drawn.hits.iter().rev().find(|(area, _)| area.contains(at)).map(|(_, hit)| hit)
+}
+
+fn active(screen: &mut Snapshot) -> &mut ActiveConversation {
+    screen.active.as_mut().unwrap()
+}
+
+/// The position of the first cell of an ASCII text.
+fn find(buffer: &Buffer, wanted: &str) -> Position {
+    let starts = |at: &Position| {
+        let mut cells = (at.x..).map(|x| buffer.cell((x, at.y)).map(|cell| cell.symbol()));
+        wanted.chars().all(|c| cells.next().flatten() == Some(c.to_string().as_str()))
+    };
+    buffer.area.positions().find(starts).unwrap_or_else(|| panic!("{}", picture(buffer)))
 }
 
 fn account(nick: &str) -> AccountId {

@@ -6,14 +6,17 @@ use chatty_core::event::Rank;
 use chatty_view::commands::grammar::{ParsedInput, parse};
 use chatty_view::commands::messages::MessageCommand;
 use chatty_view::{
-    AccountAction, Action, ComposerMode, ConversationId, EntryId, Snapshot, Visibility,
+    AccountAction, Action, AttentionAction, ComposerMode, ConversationId, EntryId, Snapshot,
+    Visibility,
 };
 use crossterm::event::{Event, KeyCode, KeyEvent};
 
+use super::activity::{ActivityKey, open_panel};
 use super::completion::{CycleDirection, complete};
 use super::emoji::EmojiPicker;
 use super::keys::{KeyContext, Open, Scroll, UiAction};
 use super::search::SearchPanel;
+use super::selection::Selected;
 use super::switcher::SwitcherKey;
 use crate::Trouble;
 use crate::terminal::clear::Cleared;
@@ -66,6 +69,7 @@ impl TerminalApp {
         }
         self.sync_thread();
         let (screen, focus) = (self.snapshot(1), self.focus);
+        self.reading.follow(&screen);
         let does = self.translate(event, &screen);
         if does.is_empty() && focus == self.focus {
             return Ok(RedrawUrgency::Tick);
@@ -89,14 +93,21 @@ impl TerminalApp {
             Sidebars::Shown => Open::Nothing,
         };
         let context = KeyContext { list: &screen.conversations, open };
+        let is_in_activity = open_panel(screen).is_some();
         match event {
+            Event::Key(key) if is_in_activity && key.is_release() => Vec::new(),
+            Event::Key(key) if is_in_activity && let Some(key) = ActivityKey::of(key) => {
+                vec![UiAction::Activity(key)]
+            }
+            Event::Paste(_) if is_in_activity => Vec::new(),
             Event::Key(key) => {
                 if let Some(id) = self.focus.entry()
                     && key.is_press()
                     && !self.has_panel()
                 {
                     let entry = self.entry(id);
-                    match entry.and_then(|entry| selection::on_key(key, &entry, self.focus)) {
+                    let selected = entry.as_ref().map(|entry| Selected { entry, screen });
+                    match selected.and_then(|it| selection::on_key(key, it, self.focus)) {
                         Some(action) => return vec![UiAction::Selection(action)],
                         None => (self.focus, self.command_target) = (Focus::Composer, Some(id)),
                     }
@@ -122,11 +133,12 @@ impl TerminalApp {
             notifications::WindowFocus::Focused => Visibility::Visible,
             notifications::WindowFocus::Unfocused => Visibility::Hidden,
         });
-        // Report the visible entries to the view again.
-        self.marked_read = None;
+        self.reading.report_again();
     }
 
     fn execute(&mut self, ui_action: UiAction, screen: &Snapshot) -> Result<(), Trouble> {
+        let thread = screen.active.as_ref().and_then(|active| active.thread.as_ref());
+        let ui_action = self.leave_or_redirect_to_activity(ui_action, screen);
         match ui_action {
             UiAction::Act(Action::Quit) => self.request_quit(),
             UiAction::Act(Action::Submit) => self.submit(screen),
@@ -137,6 +149,19 @@ impl TerminalApp {
             UiAction::ToggleSidebars => self.toggle_sidebars(screen)?,
             UiAction::Switcher(key) => self.on_panel_key(key, screen),
             UiAction::Search => self.search.is_open = true,
+            UiAction::Activity(key) => self.on_activity_key(key, screen),
+            UiAction::MarkAsRead => {
+                if let Some(active) = &screen.active {
+                    self.attend(AttentionAction::MarkConversationRead(active.id));
+                }
+                self.scroll(Scroll::Newest);
+            }
+            UiAction::ToggleFollowing if let Some(thread) = thread => {
+                self.attend(AttentionAction::SetFollowing(!thread.is_following));
+            }
+            UiAction::ToggleAlsoSend if let Some(thread) = thread => {
+                self.attend(AttentionAction::SetAlsoSendToRoom(!thread.also_sends_to_room));
+            }
             UiAction::Scroll(Scroll::Up(_)) if self.search.is_open => {
                 self.on_panel_key(SwitcherKey::Up, screen);
             }
@@ -172,9 +197,46 @@ impl TerminalApp {
             UiAction::SelectEntry(id) => self.toggle_selection(id),
             UiAction::StartSelection => self.start_selection(),
             UiAction::Selection(action) => self.act_on_selection(action)?,
-            UiAction::Nothing => {}
+            UiAction::ToggleFollowing | UiAction::ToggleAlsoSend | UiAction::Nothing => {}
         }
         Ok(())
+    }
+
+    fn attend(&mut self, action: AttentionAction) {
+        self.view.act(Action::Attention(action));
+    }
+
+    /// While the Activity pane is open, the wheel and clicks on rows are meant for it, and going elsewhere closes it.
+    fn leave_or_redirect_to_activity(&mut self, action: UiAction, screen: &Snapshot) -> UiAction {
+        if open_panel(screen).is_none() {
+            return action;
+        }
+        UiAction::Activity(match action {
+            UiAction::Scroll(Scroll::Up(_)) => ActivityKey::Up(1),
+            UiAction::Scroll(Scroll::Down(_)) => ActivityKey::Down(1),
+            UiAction::Switcher(SwitcherKey::Click(at)) => ActivityKey::Click(at),
+            UiAction::Act(Action::Open(_) | Action::NextUnread | Action::SetDraft(_))
+            | UiAction::Switcher(SwitcherKey::Open)
+            | UiAction::Search => {
+                self.attend(AttentionAction::CloseActivity);
+                return action;
+            }
+            _ => return action,
+        })
+    }
+
+    fn on_activity_key(&mut self, key: ActivityKey, screen: &Snapshot) {
+        // The pane takes the place of the other panels.
+        (self.switcher, self.picker, self.search.is_open) = (None, None, false);
+        self.focus = Focus::Composer;
+        for action in self.activity.on_key(key, open_panel(screen)) {
+            if matches!(action, AttentionAction::OpenItem(_)) {
+                self.selects_jump_target = false;
+                self.view.act(Action::CloseThread);
+                self.sync_thread();
+            }
+            self.attend(action);
+        }
     }
 
     /// Submits the draft. Commands that concern only the terminal are handled here.
@@ -214,9 +276,18 @@ impl TerminalApp {
     ) -> Option<bool> {
         let file = selected.and_then(|id| self.entry(id)?.file);
         let is_accepted = self.transfers.run(&mut self.view, command, file)?;
-        // The result appears after the newest entry.
-        self.scroll_position = None;
+        self.show_command_output();
         Some(is_accepted)
+    }
+
+    /// Scrolls to the newest entry, where a command's result appears. Unread messages on the way stay unread.
+    fn show_command_output(&mut self) {
+        if self.scroll_position.take().is_some()
+            && self.snapshot(0).active.is_some_and(|active| active.unread > 0)
+        {
+            self.reading.pause();
+            self.shown_unread = None;
+        }
     }
 
     fn submit_to_view(&mut self, command: &ParsedInput) {
@@ -224,13 +295,22 @@ impl TerminalApp {
             self.view.act(Action::CloseThread);
             self.sync_thread();
         }
+        let before = self.snapshot(0).active.map(|active| active.id);
         // Without an open thread, this is an ordinary submit.
         self.view.act(Action::SubmitInThread);
-        self.scroll_position = None;
+        let screen = self.snapshot(1);
         match command {
-            ParsedInput::Clear => self.cleared = Cleared::of(&self.snapshot(1)),
+            ParsedInput::Clear => {
+                (self.scroll_position, self.cleared) = (None, Cleared::of(&screen))
+            }
             ParsedInput::Nothing => self.scroll(Scroll::Newest),
-            _ => {}
+            ParsedInput::Text(_) | ParsedInput::Marked(..) => {
+                self.scroll_position = None;
+                self.reading.resume();
+            }
+            _ if open_panel(&screen).is_some() => {}
+            _ if screen.active.map(|active| active.id) != before => self.scroll_position = None,
+            _ => self.show_command_output(),
         }
     }
 
@@ -266,7 +346,7 @@ impl TerminalApp {
         if self.transfers.confirm_quit(&mut self.view) {
             self.quit_deadline.get_or_insert(Instant::now() + QUIT_TIMEOUT);
         } else {
-            self.scroll_position = None;
+            self.show_command_output();
         }
     }
 

@@ -4,6 +4,7 @@
 use chatty_view::{Action, ConversationId, ConversationSummary, EntryId};
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 
+use super::activity::ActivityKey;
 use super::completion::CycleDirection;
 use super::editor::{Edited, Editor};
 use super::emoji;
@@ -41,6 +42,14 @@ pub enum UiAction {
     Selection(SelectionAction),
     /// Open the search panel.
     Search,
+    /// A key for the Activity pane.
+    Activity(ActivityKey),
+    /// Mark the active conversation as read.
+    MarkAsRead,
+    /// Follow or unfollow the open thread.
+    ToggleFollowing,
+    /// Switch whether the next reply in the open thread also goes to the conversation.
+    ToggleAlsoSend,
     /// Only the composer or the hint line has changed.
     Nothing,
 }
@@ -117,12 +126,16 @@ const fn key(keys: &'static [&'static str], description: &'static str) -> KeyBin
 pub const KEYS: &[KeyBinding] = &[
     key(&["Ctrl-K"], "go to any conversation, or join a room"),
     key(&["Alt-A"], "go to the next unread conversation, then back to where you were"),
+    key(&["Alt-0"], "open Activity: your mentions, threads and saved messages"),
     key(&["Alt-1…9"], "go to that conversation in the list"),
     key(&["Alt-Up", "Alt-Down"], "go to the conversation above or below"),
     key(&["PgUp", "PgDn"], "scroll up or down a page"),
     key(&["Shift-Up", "Shift-Down"], "scroll up or down a row"),
     key(&["Home", "End"], "go to the oldest or newest message, if the input is empty"),
     key(&["Alt-U"], "go to the first unread message"),
+    key(&["Alt-R"], "mark the conversation as read; in Activity, all items"),
+    key(&["Alt-T"], "in a thread, follow or unfollow it"),
+    key(&["Alt-O"], "in a thread, also send the next reply to the conversation"),
     key(&["Ctrl-S"], "search messages, or return to the results"),
     key(&["Esc"], "cancel an edit or reply; close a panel or thread; go to the newest message"),
     key(&["Enter"], "send the message"),
@@ -204,6 +217,10 @@ pub fn on_key(
         KeyCode::Char('s') if alt => UiAction::StartSelection,
         KeyCode::Char('a') if alt => UiAction::Act(Action::NextUnread),
         KeyCode::Char('u') if alt => UiAction::Scroll(Scroll::FirstUnread),
+        KeyCode::Char('r') if alt => UiAction::MarkAsRead,
+        KeyCode::Char('t') if alt => UiAction::ToggleFollowing,
+        KeyCode::Char('o') if alt => UiAction::ToggleAlsoSend,
+        KeyCode::Char('0') if alt => UiAction::Activity(ActivityKey::Toggle),
         KeyCode::Char(digit @ '1'..='9') if alt => {
             let nth = context.list.iter().zip('1'..='9').find(|(_, nth)| *nth == digit);
             go(nth.map(|(entry, _)| entry.id))

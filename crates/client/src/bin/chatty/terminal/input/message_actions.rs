@@ -4,7 +4,7 @@ use chatty_view::commands::messages::MessageCommand;
 use chatty_view::{Action, EntryId, TimelineEntry};
 
 use super::emoji::EmojiPicker;
-use super::selection::{SelectionAction, has_failed, is_selectable};
+use super::selection::{SelectionAction, has_failed, is_selectable, needs_acknowledgement};
 use crate::Trouble;
 use crate::terminal::platform::clipboard;
 use crate::terminal::state::Focus;
@@ -23,17 +23,19 @@ impl TerminalApp {
         self.snapshot_at(count, last).active.map(|active| active.entries).unwrap_or_default()
     }
 
-    /// Selects a visible message: a failed one, else the one that the user jumped to, else the last.
+    /// Selects a visible message: a failed one, else one to acknowledge, else the one that the user jumped to, else
+    /// the last.
     pub(crate) fn start_selection(&mut self) {
         let Some(active) = self.snapshot(self.area.height.into()).active else { return };
         // Entries that arrived since the last frame count as visible.
         let top = active.entries.iter().position(|entry| Some(entry.id) == self.drawn.highest);
         let visible = || active.entries.iter().skip(top.unwrap_or_default()).rev();
-        let target = active.focus.map(|focus| focus.entry);
+        let target = active.focus.filter(|focus| !focus.is_first_unread).map(|focus| focus.entry);
         let found = visible()
             .find(|entry| has_failed(entry))
+            .or_else(|| visible().find(|entry| needs_acknowledgement(entry)))
             .or_else(|| visible().find(|entry| Some(entry.id) == target))
-            .or_else(|| visible().find(|entry| entry.link.is_some()))
+            .or_else(|| visible().find(|entry| entry.link.is_some() || entry.is_placeholder))
             .or_else(|| visible().find(|entry| is_selectable(entry)));
         self.focus = found.map_or(Focus::Composer, |entry| Focus::Line(entry.id));
     }

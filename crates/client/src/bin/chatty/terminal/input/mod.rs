@@ -1,5 +1,6 @@
 //! Input handling: keys, the mouse, the composer and navigation.
 
+pub(crate) mod activity;
 pub(crate) mod completion;
 pub(crate) mod dispatch;
 pub(crate) mod editor;

@@ -4,6 +4,7 @@ use chatty_view::{Action, ConversationId};
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::Rect;
 
+use super::activity::ActivityKey;
 use super::editor::Editor;
 use super::keys::{Scroll, UiAction};
 use super::selection::SelectionAction;
@@ -34,6 +35,7 @@ pub fn on_mouse(event: MouseEvent, drawn: &FrameLayout, editor: &mut Editor) -> 
     let hit = hits.min_by_key(|(area, _)| u32::from(area.width) * u32::from(area.height));
     match hit.map(|(_, hit)| hit) {
         Some(ClickTarget::Conversation(conv)) => go(*conv),
+        Some(ClickTarget::Activity) => vec![UiAction::Activity(ActivityKey::Toggle)],
         Some(ClickTarget::SwitcherMatch(at)) => vec![UiAction::Switcher(SwitcherKey::Click(*at))],
         Some(ClickTarget::Person(account)) => go(ConversationId::Person(*account)),
         Some(ClickTarget::Link(link)) => vec![UiAction::Open(link.clone())],

@@ -1,8 +1,9 @@
 //! Scrolling the timeline: computes the position after a step up or down.
 
-use chatty_view::{Action, EntryId, Snapshot};
+use chatty_view::{Action, AttentionAction, EntryId, Snapshot};
 use ratatui::buffer::Buffer;
 
+use super::activity::open_panel;
 use super::keys::Scroll;
 use crate::terminal::state::{Focus, FrameLayout, ScrollPosition, UiState};
 use crate::terminal::{TerminalApp, draw};
@@ -19,12 +20,19 @@ impl TerminalApp {
         if is_up && self.cleared.take_if(|cleared| cleared.is_active(&screen)).is_some() {
             return; // The cleared messages are visible again.
         }
+        self.reading.resume();
         let page = usize::from(self.drawn.timeline_rows).saturating_sub(OVERLAP).max(1);
         match scroll {
             Scroll::Newest => {
                 self.scroll_position = None;
-                if screen.active.is_some_and(|it| it.has_unloaded_newer || it.focus.is_some()) {
-                    self.view.act(Action::JumpToLatest);
+                if screen
+                    .active
+                    .is_some_and(|it| it.has_unloaded_newer || it.focus.is_some() || it.unread > 0)
+                {
+                    self.view.act(match self.thread {
+                        Some(_) => Action::Attention(AttentionAction::JumpToLatestReply),
+                        None => Action::JumpToLatest,
+                    });
                 }
             }
             Scroll::Up(rows) => self.up(rows),
@@ -40,8 +48,11 @@ impl TerminalApp {
             }
             Scroll::FirstUnread => {
                 self.seeks_unread = true;
-                self.view.act(Action::CloseThread);
-                self.view.act(Action::LoadFirstUnread);
+                if self.thread.is_none() || screen.active.is_none_or(|it| it.first_unread.is_none())
+                {
+                    self.view.act(Action::CloseThread);
+                    self.view.act(Action::LoadFirstUnread);
+                }
             }
         }
     }
@@ -62,6 +73,7 @@ impl TerminalApp {
             self.scroll_position =
                 above.find(|position| self.entry(position.line).is_some()).copied();
         }
+        self.continue_reading();
         self.follow_jump();
         match self.focus.entry() {
             Some(id) if self.entry(id).is_some() => self.reveal(id),
@@ -77,11 +89,35 @@ impl TerminalApp {
         screen
     }
 
-    /// Scrolls to the message that a link, a quote or a search result led to, once it is loaded.
+    /// Returns to the first message that arrived while the user looked at a thread or a panel.
+    fn continue_reading(&mut self) {
+        let Some(last_seen) = self.reading.interrupted_at() else { return };
+        let screen = self.snapshot(0);
+        let is_covered = self.thread.is_some()
+            || self.search.is_open
+            || self.help.is_some()
+            || open_panel(&screen).is_some();
+        if !is_covered
+            && self.scroll_position.is_none()
+            && screen.active.is_some_and(|active| active.unread > 0)
+            && self.entry(last_seen).is_some()
+            && let Some(next) = self.below(Some(last_seen), 1)
+        {
+            self.scroll_to_unread(next);
+        }
+    }
+
+    /// Scrolls to the message that a link, a quote or a search result led to, or at which a conversation or thread
+    /// opens, once it is loaded.
     fn follow_jump(&mut self) {
         let Some(target) = self.snapshot(0).active.and_then(|active| active.focus) else { return };
-        if self.last_jump.replace(target.serial) == Some(target.serial) {
+        let last_jump = self.thread.as_mut().map_or(&mut self.last_jump, |it| &mut it.last_jump);
+        if last_jump.replace(target.serial) == Some(target.serial) {
             return;
+        }
+        if target.is_first_unread {
+            self.cleared = None;
+            return self.scroll_to_unread(target.entry);
         }
         let position = Some(ScrollPosition { line: target.entry, rows_below: 0 });
         (self.scroll_position, self.cleared) = (position, None);
@@ -121,9 +157,27 @@ impl TerminalApp {
 
     /// Scrolls so that an entry's first row, or its separator, is near the top.
     fn scroll_to_unread(&mut self, entry: EntryId) {
-        let first_row = ScrollPosition { line: entry, rows_below: u16::MAX };
-        self.scroll_position = self.draw_offscreen(Some(first_row)).rows.last().copied();
-        self.down(usize::from(self.drawn.timeline_rows).saturating_sub(OVERLAP));
+        let Some(first) = self.first_row(entry) else { return };
+        if self.draw_offscreen(None).rows.contains(&first) {
+            self.scroll_position = None;
+            return;
+        }
+        self.scroll_position = Some(first);
+        // A step ends early at a tall entry, so it may take several.
+        for _ in 0..REVEAL_STEPS_MAX {
+            let drawn = self.draw_offscreen(self.scroll_position);
+            let Some(below) = drawn.rows.iter().rev().position(|row| *row == first) else { return };
+            match usize::from(drawn.timeline_rows).saturating_sub(below + OVERLAP) {
+                0 => return,
+                rows => self.down(rows),
+            }
+        }
+    }
+
+    /// The position at which only an entry's first row, or its separator, is visible.
+    fn first_row(&self, entry: EntryId) -> Option<ScrollPosition> {
+        let above = ScrollPosition { line: entry, rows_below: u16::MAX };
+        self.draw_offscreen(Some(above)).rows.last().copied()
     }
 
     fn up(&mut self, rows: usize) {
@@ -151,8 +205,18 @@ impl TerminalApp {
                 return;
             }
             if entries <= 1 {
-                self.scroll_position =
-                    below.map(|entry| ScrollPosition { line: entry, rows_below: 0 });
+                // This entry or the next is taller than the screen, so move within it.
+                let (from, rows) = match now.rows_below {
+                    0 => (below.and_then(|next| self.first_row(next)), rows.saturating_sub(1)),
+                    _ => (Some(now), rows),
+                };
+                let rows = u16::try_from(rows).unwrap_or(u16::MAX);
+                self.scroll_position = from
+                    .map(|from| ScrollPosition {
+                        rows_below: from.rows_below.saturating_sub(rows),
+                        ..from
+                    })
+                    .filter(|to| to.rows_below > 0 || self.below(Some(to.line), 1).is_some());
                 return;
             }
             entries /= 2;
@@ -167,6 +231,7 @@ impl TerminalApp {
             emoji: &[],
             switcher: None,
             search: None,
+            activity: None,
             focus: self.focus,
             quit_prompt: self.quit_prompt,
             rows_below: upto.map_or(0, |position| position.rows_below),

@@ -1,6 +1,8 @@
 //! The keys for a selected message.
 
-use chatty_view::{Action, DeliveryState, EntryKind, TimelineEntry};
+use chatty_view::{
+    Action, AttentionAction, DeliveryState, EntryKind, Snapshot, Thread, TimelineEntry,
+};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::keys::latin_letter;
@@ -29,6 +31,36 @@ pub enum SelectionAction {
     Save,
 }
 
+/// The selected message and the screen around it.
+#[derive(Clone, Copy)]
+pub struct Selected<'a> {
+    pub entry: &'a TimelineEntry,
+    pub screen: &'a Snapshot,
+}
+
+impl<'a> Selected<'a> {
+    fn thread(self) -> Option<&'a Thread> {
+        self.screen.active.as_ref()?.thread.as_ref()
+    }
+
+    /// The action, if it applies and the servers support it. It needs a message that they have stored.
+    fn attention(self, applies: bool, action: AttentionAction) -> Option<SelectionAction> {
+        let is_stored = self.entry.link.is_some() && !self.entry.is_placeholder;
+        let is_offered = applies && is_stored && self.screen.activity.is_some();
+        is_offered.then(|| leave(Action::Attention(action)))
+    }
+
+    fn set_saved(self, is_saved: bool) -> Option<SelectionAction> {
+        let action = AttentionAction::SetSaved(self.entry.id, is_saved);
+        self.attention(self.entry.is_saved != is_saved, action)
+    }
+
+    fn set_following(self, is_following: bool) -> Option<SelectionAction> {
+        let action = AttentionAction::SetFollowing(is_following);
+        self.attention(self.thread()?.is_following != is_following, action)
+    }
+}
+
 /// A key for the selected message.
 pub struct MessageKey {
     pub key: char,
@@ -37,28 +69,38 @@ pub struct MessageKey {
     /// Its description in the help.
     pub description: &'static str,
     /// What it does, if it applies to this message.
-    pub action: fn(&TimelineEntry) -> Option<SelectionAction>,
+    pub action: fn(Selected<'_>) -> Option<SelectionAction>,
 }
 
-/// All keys for the selected message, in the order of the hint line.
-pub const MESSAGE_KEYS: [MessageKey; 8] = [
+/// All keys for the selected message, in the order of the hint line. A key that toggles is listed twice.
+pub const MESSAGE_KEYS: [MessageKey; 14] = [
+    MessageKey {
+        key: 'a',
+        label: "acknowledge",
+        description: "acknowledge the selected urgent message",
+        action: |it| {
+            it.attention(needs_acknowledgement(it.entry), AttentionAction::Acknowledge(it.entry.id))
+        },
+    },
     MessageKey {
         key: 'r',
         label: "reply",
         description: "reply to the selected message",
-        action: |entry| entry.can_reply.then(|| leave(Action::StartReply(entry.id))),
+        action: |Selected { entry, .. }| {
+            entry.can_reply.then(|| leave(Action::StartReply(entry.id)))
+        },
     },
     MessageKey {
         key: 's',
         label: "save",
         description: "save its file in the current folder",
-        action: |entry| entry.file.as_ref().map(|_| SelectionAction::Save),
+        action: |Selected { entry, .. }| entry.file.as_ref().map(|_| SelectionAction::Save),
     },
     MessageKey {
         key: '+',
         label: "react",
         description: "add or remove a reaction to it, and see who reacted",
-        action: |entry| {
+        action: |Selected { entry, .. }| {
             (entry.can_react || !entry.reactions.is_empty()).then_some(SelectionAction::React)
         },
     },
@@ -66,31 +108,66 @@ pub const MESSAGE_KEYS: [MessageKey; 8] = [
         key: 'e',
         label: "edit",
         description: "edit it",
-        action: |entry| entry.can_edit.then(|| leave(Action::StartEdit(entry.id))),
+        action: |Selected { entry, .. }| entry.can_edit.then(|| leave(Action::StartEdit(entry.id))),
     },
     MessageKey {
         key: 'd',
         label: "delete",
         description: "delete it, after a confirmation",
-        action: |entry| entry.can_delete.then_some(SelectionAction::ConfirmDelete),
+        action: |Selected { entry, .. }| entry.can_delete.then_some(SelectionAction::ConfirmDelete),
     },
     MessageKey {
         key: 't',
         label: "thread",
         description: "open its thread",
-        action: |entry| entry.link.as_ref().map(|_| leave(Action::OpenThread(entry.id))),
+        action: |Selected { entry, .. }| {
+            (entry.link.is_some() || entry.is_placeholder)
+                .then(|| leave(Action::OpenThread(entry.id)))
+        },
+    },
+    MessageKey {
+        key: 'f',
+        label: "follow",
+        description: "in a thread, follow it",
+        action: |it| it.set_following(true),
+    },
+    MessageKey {
+        key: 'f',
+        label: "unfollow",
+        description: "in a thread that you follow, unfollow it",
+        action: |it| it.set_following(false),
+    },
+    MessageKey {
+        key: 'u',
+        label: "unread",
+        description: "mark the conversation as unread from it on",
+        action: |it| it.attention(it.thread().is_none(), AttentionAction::MarkUnread(it.entry.id)),
+    },
+    MessageKey {
+        key: 'b',
+        label: "later",
+        description: "save it for later",
+        action: |it| it.set_saved(true),
+    },
+    MessageKey {
+        key: 'b',
+        label: "unsave",
+        description: "if it is saved, remove it from your saved messages",
+        action: |it| it.set_saved(false),
     },
     MessageKey {
         key: 'p',
         label: "parent",
         description: "go to the message that it replies to",
-        action: |entry| Some(SelectionAction::Follow(entry.quote.as_ref()?.link.clone())),
+        action: |Selected { entry, .. }| {
+            Some(SelectionAction::Follow(entry.quote.as_ref()?.link.clone()))
+        },
     },
     MessageKey {
         key: 'l',
         label: "link",
         description: "copy its link",
-        action: |entry| entry.link.as_ref().map(|_| SelectionAction::CopyLink),
+        action: |Selected { entry, .. }| entry.link.as_ref().map(|_| SelectionAction::CopyLink),
     },
 ];
 
@@ -98,8 +175,9 @@ const fn leave(action: Action) -> SelectionAction {
     SelectionAction::Leave(Some(action))
 }
 
-/// Handles a key while `entry` is selected. Returns `None` if the key is for the composer.
-pub fn on_key(key: KeyEvent, entry: &TimelineEntry, focus: Focus) -> Option<SelectionAction> {
+/// Handles a key while a message is selected. Returns `None` if the key is for the composer.
+pub fn on_key(key: KeyEvent, selected: Selected<'_>, focus: Focus) -> Option<SelectionAction> {
+    let entry = selected.entry;
     if key.modifiers.intersects(!KeyModifiers::SHIFT) {
         return None;
     }
@@ -122,13 +200,19 @@ pub fn on_key(key: KeyEvent, entry: &TimelineEntry, focus: Focus) -> Option<Sele
         KeyCode::Char(letter) if !is_local => latin_letter(letter),
         _ => return None,
     };
-    let bound = MESSAGE_KEYS.iter().find(|bound| bound.key == letter)?;
-    Some((bound.action)(entry).unwrap_or(SelectionAction::Stay))
+    let mut bound = MESSAGE_KEYS.iter().filter(|bound| bound.key == letter).peekable();
+    bound.peek()?;
+    Some(bound.find_map(|bound| (bound.action)(selected)).unwrap_or(SelectionAction::Stay))
 }
 
 /// Events have no actions, so the selection skips them.
 pub fn is_selectable(entry: &TimelineEntry) -> bool {
-    entry.kind != EntryKind::Event
+    entry.kind != EntryKind::Event || entry.is_placeholder
+}
+
+/// Whether it is an urgent message that waits for the user.
+pub fn needs_acknowledgement(entry: &TimelineEntry) -> bool {
+    entry.urgency.as_ref().is_some_and(|urgency| urgency.needs_my_acknowledgement)
 }
 
 /// Whether it is a message that the user can resend or discard.
@@ -138,7 +222,7 @@ pub const fn has_failed(entry: &TimelineEntry) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use chatty_view::{EntryId, Quote};
+    use chatty_view::{ActiveConversation, ActivityState, EntryId, Quote, Urgency};
 
     use super::*;
 
@@ -155,7 +239,38 @@ mod tests {
     }
 
     fn press(code: KeyCode, entry: &TimelineEntry) -> Option<SelectionAction> {
-        on_key(code.into(), entry, Focus::Line(ID))
+        press_with(code.into(), entry, Focus::Line(ID))
+    }
+
+    fn press_with(key: KeyEvent, entry: &TimelineEntry, focus: Focus) -> Option<SelectionAction> {
+        on_key(key, Selected { entry, screen: &Snapshot::default() }, focus)
+    }
+
+    #[test]
+    fn attention_keys_depend_on_the_servers_the_message_and_the_thread() {
+        let actions = |entry: &TimelineEntry, screen: &Snapshot| -> Vec<AttentionAction> {
+            let act = |letter| match on_key(
+                KeyCode::Char(letter).into(),
+                Selected { entry, screen },
+                Focus::Line(ID),
+            ) {
+                Some(SelectionAction::Leave(Some(Action::Attention(action)))) => Some(action),
+                _ => None,
+            };
+            "abfu".chars().filter_map(act).collect()
+        };
+        let room = fixture!(Snapshot { activity: Some(ActivityState::default()) });
+        let thread = Some(fixture!(Thread { is_following: true }));
+        let active = Some(fixture!(ActiveConversation { thread }));
+        let in_thread = fixture!(Snapshot { active, ..room.clone() });
+        let urgency = Some(fixture!(Urgency { needs_my_acknowledgement: true }));
+        let urgent = fixture!(TimelineEntry { urgency, is_saved: true, ..others() });
+
+        use AttentionAction::{Acknowledge, MarkUnread, SetFollowing, SetSaved};
+        assert_eq!(actions(&others(), &room), [SetSaved(ID, true), MarkUnread(ID)]);
+        let expected = [Acknowledge(ID), SetSaved(ID, false), SetFollowing(false)];
+        assert_eq!(actions(&urgent, &in_thread), expected);
+        assert_eq!(actions(&urgent, &Snapshot::default()), [], "the servers are too old");
     }
 
     #[test]
@@ -181,12 +296,13 @@ mod tests {
         assert_eq!(press(KeyCode::Char('h'), &own_reply()), None);
         assert_eq!(press(KeyCode::Backspace, &own_reply()), None);
         let redraw = KeyEvent::new(KeyCode::Char('l'), KeyModifiers::CONTROL);
-        assert_eq!(on_key(redraw, &own_reply(), Focus::Line(ID)), None);
+        assert_eq!(press_with(redraw, &own_reply(), Focus::Line(ID)), None);
     }
 
     #[test]
     fn only_enter_confirms_a_deletion() {
-        let answer = |code: KeyCode| on_key(code.into(), &own_reply(), Focus::ConfirmDelete(ID));
+        let answer =
+            |code: KeyCode| press_with(code.into(), &own_reply(), Focus::ConfirmDelete(ID));
         assert_eq!(answer(KeyCode::Enter), Some(leave(Action::DeleteMessage(ID))));
         for code in [KeyCode::Esc, KeyCode::Char('d'), KeyCode::Delete] {
             assert_eq!(answer(code), Some(SelectionAction::Stay));

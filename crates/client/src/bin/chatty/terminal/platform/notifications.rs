@@ -59,6 +59,8 @@ pub struct Alert<'a> {
     pub title: &'a str,
     /// Its text.
     pub text: &'a str,
+    /// Whether it is an urgent message, or a reminder of one.
+    pub is_urgent: bool,
 }
 
 /// Builds the escape sequences for notifications. Write its results to the terminal unchanged.
@@ -101,10 +103,12 @@ impl Notifier {
         self.focus = focus;
     }
 
-    /// Notifies the user, unless they are looking at the conversation or were notified just now.
+    /// Notifies the user, unless they are looking at the conversation or were notified just now. An urgent
+    /// message always notifies.
     pub fn notify(&mut self, now: Instant, alert: &Alert<'_>) -> Option<String> {
         let is_seen = self.focus == WindowFocus::Focused && alert.active == Some(alert.conv);
-        if is_seen || self.last.is_some_and(|last| now.duration_since(last) < MIN_INTERVAL) {
+        let is_too_soon = self.last.is_some_and(|last| now.duration_since(last) < MIN_INTERVAL);
+        if !alert.is_urgent && (is_seen || is_too_soon) {
             return None;
         }
         self.last = Some(now);
@@ -165,7 +169,8 @@ mod tests {
     }
 
     fn call(conv: ConversationId) -> Alert<'static> {
-        Alert { conv, active: Some(DECK), title: "cook;galley", text: "soup\x1b[2J\u{9b}!" }
+        let (title, text) = ("cook;galley", "soup\x1b[2J\u{9b}!");
+        Alert { conv, active: Some(DECK), title, text, is_urgent: false }
     }
 
     fn sequence_for(variables: &[(&str, &str)]) -> Option<String> {
@@ -206,6 +211,15 @@ mod tests {
         let mut is_called =
             |ms| notifier.notify(now + Duration::from_millis(ms), &call(GALLEY)).is_some();
         assert_eq!([0, 1999, 2000, 3999].map(&mut is_called), [true, false, true, false]);
+    }
+
+    #[test]
+    fn every_reminder_rings_even_in_the_visible_conversation() {
+        let (mut notifier, now) = (notifier(&[]), Instant::now());
+        let urgent = Alert { is_urgent: true, ..call(DECK) };
+        for _ in 0..2 {
+            assert_eq!(notifier.notify(now, &urgent).as_deref(), Some("\x07"));
+        }
     }
 
     #[test]

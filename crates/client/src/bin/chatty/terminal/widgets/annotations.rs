@@ -1,11 +1,13 @@
-//! What is shown around a message: the quote above it, and its reactions and reply count below.
+//! What is shown around a message: the quote above it, and its acknowledgements, reactions and thread below.
 
-use chatty_view::{Action, Quote, ReactionSummary, TimelineEntry};
+use chatty_view::{Action, AttentionAction, Author, Quote, ReactionSummary, TimelineEntry};
 
+use super::activity::button;
+use super::conversation_list;
 use crate::output::printer::count;
-use crate::terminal::state::ClickTarget;
+use crate::terminal::state::{ClickTarget, LocalZone};
 use crate::terminal::theme::Theme;
-use crate::terminal::wrap::{Row, StyledSpan, row_width, text_width, truncate};
+use crate::terminal::wrap::{Row, StyledSpan, row_width, text_width, truncate, wrap};
 
 const GAP: &str = "  ";
 
@@ -39,13 +41,64 @@ pub fn reactor_names(reaction: &ReactionSummary) -> String {
     }
 }
 
-/// The rows below a message. A click toggles a reaction or opens the thread.
+/// Who has acknowledged an urgent message and who hasn't, and the sites that it has not reached.
+pub fn urgency_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row<'static>> {
+    let Some(urgency) = &entry.urgency else { return Vec::new() };
+    let lines = [
+        ("Acknowledged by", names(&urgency.acknowledged), theme.dim),
+        ("Waiting for", names(&urgency.waiting), theme.unread),
+        ("Not yet delivered to", urgency.missing_sites.join(", "), theme.alert),
+    ];
+    let lines = lines.into_iter().filter(|(_, names, _)| !names.is_empty());
+    let lines =
+        lines.map(|(label, names, style)| StyledSpan::new(format!("{label} {names}"), style));
+    let acknowledge = urgency
+        .needs_my_acknowledgement
+        .then(|| button("[Acknowledge]", AttentionAction::Acknowledge(entry.id), theme.alert));
+    lines.chain(acknowledge).flat_map(|line| wrap(&[line], width)).collect()
+}
+
+/// The summary of the thread that a message starts. It is always one row, so that the timeline stays still when the
+/// names arrive.
+pub fn thread_row(
+    entry: &TimelineEntry,
+    theme: &Theme,
+    zone: &LocalZone,
+    clock_ms: u64,
+    width: u16,
+) -> Option<Row<'static>> {
+    let thread = entry.thread.as_ref()?;
+    let new = format!(" · {} new", conversation_list::count(thread.new_replies));
+    let time = format!(" · {}", zone.time_or_day(thread.last_reply_ms, clock_ms));
+    let parts = [
+        (true, count(entry.reply_count.into(), "reply", "replies"), theme.accent),
+        (thread.new_replies > 0, new, theme.alert),
+        (thread.last_reply_ms > 0, time, theme.dim),
+        (!thread.repliers.is_empty(), format!(" · {}", names(&thread.repliers)), theme.dim),
+    ];
+    let mut row = Vec::new();
+    for (_, text, style) in parts.into_iter().filter(|(is_known, ..)| *is_known) {
+        let text = truncate(&text, width.saturating_sub(row_width(&row)));
+        let open = ClickTarget::Act(Action::OpenThread(entry.id));
+        row.push(StyledSpan::new(text, style).clickable(open));
+    }
+    Some(row)
+}
+
+/// `you, ann`.
+fn names(people: &[Author]) -> String {
+    let name = |who: &Author| if who.is_me { "you".to_owned() } else { who.label() };
+    people.iter().map(name).collect::<Vec<_>>().join(", ")
+}
+
+/// A message's reactions, and its reply count if it has no [`thread_row`]. A click toggles a reaction or opens
+/// the thread.
 pub fn reaction_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row<'static>> {
     let reactions = entry.reactions.iter().map(|reaction| {
         let style = if reaction.is_mine { theme.accent } else { theme.dim };
         (reaction_label(reaction), style, Action::ToggleReaction(entry.id, reaction.emoji.clone()))
     });
-    let replies = (entry.reply_count > 0).then(|| {
+    let replies = (entry.reply_count > 0 && entry.thread.is_none()).then(|| {
         let label = count(entry.reply_count.into(), "reply", "replies");
         (label, theme.accent, Action::OpenThread(entry.id))
     });

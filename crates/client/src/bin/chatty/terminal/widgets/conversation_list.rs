@@ -1,5 +1,5 @@
-//! The conversation list (rooms, then direct conversations, with unread counts) and the quick
-//! switcher.
+//! The conversation list (Activity, rooms, then direct conversations, with unread counts) and the
+//! quick switcher.
 //!
 //! Only visible rows are built. A list that is longer than the screen is paged, so that it stays
 //! still while the user clicks or moves within a page.
@@ -54,6 +54,23 @@ pub fn draw(
         if let Some(entry) = list.get(at) {
             draw_entry(canvas, Rect::new(area.x, y, area.width, 1), at, entry);
         }
+    }
+}
+
+/// Draws the Activity pane's entry, with its shortcut and its number of unread items.
+pub fn draw_activity(canvas: &mut Canvas<'_>, row: Rect, unread: u32, is_open: bool) {
+    let theme = canvas.theme;
+    let style = match unread {
+        _ if is_open => theme.selected,
+        0 => theme.dim,
+        _ => theme.unread,
+    };
+    canvas.drawn.hits.push((row, ClickTarget::Activity));
+    canvas.text(row.x + 1, row.y, 1, "0", theme.dim);
+    let room = row.width.saturating_sub(4);
+    canvas.text(row.x + 3, row.y, room, "Activity", style);
+    if unread > 0 {
+        canvas.text_right(row.x + 3, row.y, room, &count(unread), theme.alert);
     }
 }
 
@@ -124,8 +141,9 @@ fn unread_badge(unread: u8, calls: u8, theme: &Theme) -> StyledSpan<'static> {
     }
 }
 
-/// 100 stands for 100 or more.
-fn count(unread: u8) -> String {
+/// An unread count, in which 100 stands for 100 or more.
+pub fn count(unread: impl Into<u32>) -> String {
+    let unread = unread.into();
     if unread < 100 { unread.to_string() } else { "99+".to_owned() }
 }
 

@@ -1,17 +1,20 @@
 //! The bottom rows: the composer and the key hints for the current state.
 
 use chatty_view::{
-    Action, ActiveConversation, ComposerMode, Member, Presence, Snapshot, TimelineEntry,
+    Action, ActiveConversation, ActivityFilter, ComposerMode, Member, Presence, Snapshot,
 };
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
 use super::status::is_scrolled_back;
 use crate::terminal::draw::canvas::Canvas;
+use crate::terminal::input::activity::open_panel;
 use crate::terminal::input::keys::QuitPrompt;
-use crate::terminal::input::selection::{MESSAGE_KEYS, SelectionAction, has_failed};
+use crate::terminal::input::selection::{
+    MESSAGE_KEYS, Selected, SelectionAction, has_failed, needs_acknowledgement,
+};
 use crate::terminal::state::{
-    ClickTarget, ComposerLayout, Focus, Sidebars, UiState, UnreadPosition,
+    ClickTarget, ComposerLayout, Focus, FrameLayout, Sidebars, UiState, UnreadPosition,
 };
 use crate::terminal::wrap::{Row, StyledSpan, row_width, text_width};
 
@@ -61,13 +64,14 @@ pub fn draw_composer(
 /// Draws as many key hints as fit, the most useful first.
 pub fn draw_hints(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot, own: &UiState<'_>) {
     let mut entries = screen.active.iter().flat_map(|active| &active.entries);
-    if let Some(selected) = entries.find(|entry| own.focus.entry() == Some(entry.id))
+    if let Some(entry) = entries.find(|entry| own.focus.entry() == Some(entry.id))
         && own.switcher.is_none()
     {
+        let selected = Selected { entry, screen };
         return draw_selection_hints(canvas, row, &selection_hints(selected, own.focus));
     }
     let mut line = String::new();
-    for key in hints(screen, own, canvas.drawn.unread) {
+    for key in hints(screen, own, &canvas.drawn) {
         let gap = if line.is_empty() { "" } else { GAP };
         if text_width(&line) + text_width(gap) + text_width(key) <= row.width {
             line.push_str(gap);
@@ -81,7 +85,8 @@ pub fn draw_hints(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot, own: &U
 type SelectionHint = (String, &'static str, SelectionAction);
 
 /// The keys that apply to the selected entry. The last is Esc.
-fn selection_hints(entry: &TimelineEntry, focus: Focus) -> Vec<SelectionHint> {
+fn selection_hints(selected: Selected<'_>, focus: Focus) -> Vec<SelectionHint> {
+    let entry = selected.entry;
     let leave = |key: &str, label, action| (key.to_owned(), label, SelectionAction::Leave(action));
     if let Focus::ConfirmDelete(id) = focus {
         let cancel = ("Esc".to_owned(), "cancel", SelectionAction::Stay);
@@ -93,7 +98,7 @@ fn selection_hints(entry: &TimelineEntry, focus: Focus) -> Vec<SelectionHint> {
         hints.push(leave("Del", "discard", Some(Action::Dismiss(entry.id))));
     } else {
         let keys = MESSAGE_KEYS.iter();
-        hints.extend(keys.filter_map(|it| Some((it.key.into(), it.label, (it.action)(entry)?))));
+        hints.extend(keys.filter_map(|it| Some((it.key.into(), it.label, (it.action)(selected)?))));
     }
     hints.push(leave("Esc", "back", None));
     hints
@@ -124,13 +129,22 @@ fn draw_selection_hints(canvas: &mut Canvas<'_>, row: Rect, hints: &[SelectionHi
     canvas.put(row.x, row.y, row.width, &longest.unwrap_or_default());
 }
 
-fn hints(screen: &Snapshot, own: &UiState<'_>, new: UnreadPosition) -> Vec<&'static str> {
+fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'static str> {
     if own.quit_prompt == QuitPrompt::Asked {
         return vec!["Ctrl-C again: quit", "any other key: stay"];
     }
     if own.switcher.is_some() {
         let enter = if own.focus == Focus::Composer { "Enter open" } else { "Enter add or remove" };
         return vec![enter, "Up, Down choose", "Esc back"];
+    }
+    if let Some(panel) = open_panel(screen).filter(|_| own.activity.is_some()) {
+        return match panel.filter {
+            _ if panel.items.is_empty() => vec!["Esc close", "Left, Right filter"],
+            ActivityFilter::Saved => vec!["Enter open", "x remove", "Esc close", "Tab filter"],
+            _ => {
+                vec!["Enter open", "x mark read", "Esc close", "Tab filter", "Alt-R mark all read"]
+            }
+        };
     }
     match own.search {
         Some(panel) if panel.has_results(screen.search.as_ref()) => {
@@ -153,15 +167,31 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, new: UnreadPosition) -> Vec<&'sta
     }
     let is_empty = own.composer.rows.iter().all(String::is_empty);
     let select = if is_empty { "Tab select" } else { "Alt-S select" };
-    if active.is_some_and(|active| active.thread.is_some()) {
-        return vec!["Esc close thread", select, "PgUp scroll"];
+    let mut keys = Vec::new();
+    let entries = active.iter().flat_map(|active| &active.entries);
+    if entries.filter(|entry| drawn.shown.contains(&entry.id)).any(needs_acknowledgement) {
+        keys.push(if is_empty { "Tab, then a: acknowledge" } else { "Alt-S, then a: acknowledge" });
+    }
+    if let Some(thread) = active.and_then(|active| active.thread.as_ref()) {
+        keys.push("Esc close thread");
+        if screen.activity.is_some() {
+            let follow = if thread.is_following { "Alt-T unfollow" } else { "Alt-T follow" };
+            keys.extend(["Alt-O also send", follow]);
+        }
+        keys.extend([select, "PgUp scroll"]);
+        return keys;
     }
     let is_back = active.is_some_and(|active| is_scrolled_back(active, own));
+    let is_unread_above = drawn.unread == UnreadPosition::Above && !own.has_shown_unread;
     let has_news = screen
         .conversations
         .iter()
         .any(|entry| !entry.is_active && (entry.unread > 0 || entry.mentions > 0));
-    let mut keys = vec!["Ctrl-K jump"];
+    keys.push("Ctrl-K jump");
+    if let Some(activity) = &screen.activity {
+        keys.extend((activity.unread > 0).then_some("Alt-0 activity"));
+        keys.extend(activity.notifications.is_quiet.then_some("Notifications paused"));
+    }
     if active.is_some_and(|active| is_away(active, &screen.me)) {
         // Without a reminder, a user could stay marked as away forever.
         keys.insert(0, "You are away: /back");
@@ -172,7 +202,10 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, new: UnreadPosition) -> Vec<&'sta
     if is_back {
         keys.extend(["End newest", "PgDn down"]);
     }
-    if new == UnreadPosition::Above && !own.has_shown_unread {
+    if active.is_some_and(|active| active.unread > 0 && (is_back || is_unread_above)) {
+        keys.push("Alt-R mark as read");
+    }
+    if is_unread_above {
         keys.push("Alt-U first unread");
     }
     if has_news {

@@ -5,7 +5,7 @@ use chatty_view::{Action, ActiveConversation, ConnectionState, ServerStatus, Sna
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::conversation_list::PRIVATE_MARK;
+use super::conversation_list::{self, PRIVATE_MARK};
 use crate::output::printer::count;
 use crate::terminal::draw::canvas::Canvas;
 use crate::terminal::state::{ClickTarget, format_duration};
@@ -61,7 +61,7 @@ fn server_indicators(servers: &[ServerStatus], theme: &Theme) -> Row<'static> {
 pub enum ListVisibility {
     /// It is shown.
     Visible,
-    /// It doesn't fit, so the header shows the mentions elsewhere and the cluster's status.
+    /// It doesn't fit, so the header shows Activity, the mentions elsewhere and the cluster's status.
     Hidden,
 }
 
@@ -83,6 +83,10 @@ pub fn draw_conversation(
         notes.push(vec![StyledSpan::new(pins, theme.accent)]);
     }
     if list == ListVisibility::Hidden {
+        if let Some(activity) = screen.activity.as_ref().filter(|activity| activity.unread > 0) {
+            let text = format!("Activity {}", conversation_list::count(activity.unread));
+            notes.push(vec![StyledSpan::new(text, theme.alert).clickable(ClickTarget::Activity)]);
+        }
         let others = screen.conversations.iter().filter(|entry| !entry.is_active);
         let calls: u32 = others.map(|entry| u32::from(entry.mentions)).sum();
         if calls > 0 {
@@ -93,8 +97,10 @@ pub fn draw_conversation(
     let mut end = row.right();
     for note in notes.iter().rev() {
         let taken = row_width(note);
-        // The name takes priority over the notes.
-        if end.saturating_sub(row.x) < taken + 2 + text_width(&active.name).min(row.width / 2) {
+        // The name takes priority over the notes, and so does the thread's label.
+        let label = if active.thread.is_some() { text_width("  Thread ×") } else { 0 };
+        let needed = text_width(&active.name).min(row.width / 2) + label;
+        if end.saturating_sub(row.x) < taken + 2 + needed {
             break;
         }
         end -= taken;

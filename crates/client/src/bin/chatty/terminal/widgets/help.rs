@@ -17,7 +17,9 @@ use crate::terminal::wrap::{Row, StyledSpan, text_width, wrap};
 /// The arguments of `/help` that show the key bindings.
 const KEYS_WORDS: [&str; 3] = ["keys", "key", "keyboard"];
 /// What users need to know besides the key bindings.
-const EXTRA_KEYS: [(&str, &str); 3] = [
+const EXTRA_KEYS: [(&str, &str); 5] = [
+    ("Left, Right", "in Activity, choose a filter or the saved messages"),
+    ("x, Del", "in Activity, mark an item as read, or remove a saved message"),
     (":name:", "insert an emoji; Tab completes its name"),
     ("Shift and mouse", "select text (on a Mac: Option, or Fn)"),
     ("Alt on a Mac", "Option, once your terminal sends it as Meta, or Esc+"),
@@ -175,6 +177,7 @@ pub fn draw(canvas: &mut Canvas<'_>, area: Rect, help: &Help) {
     canvas.text(area.x + 1, last, width, keys, canvas.theme.dim);
     canvas.drawn.help_at = at;
     // No messages are visible, and there is no cursor.
+    canvas.drawn.shown.clear();
     (canvas.drawn.cursor, canvas.drawn.lowest, canvas.drawn.highest) = (None, None, None);
 }
 

@@ -5,16 +5,14 @@ use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
 use super::message_text::inline;
+use super::result_list::{self, RESULT_ROWS};
 use crate::output::printer::count;
 use crate::terminal::draw::canvas::Canvas;
 use crate::terminal::input::search::SearchPanel;
-use crate::terminal::state::{ClickTarget, LocalZone};
+use crate::terminal::state::LocalZone;
 use crate::terminal::theme::Theme;
 use crate::terminal::wrap::{Row, StyledSpan, wrap};
 
-/// The rows of a result: its heading and its excerpt.
-const RESULT_ROWS: u16 = 3;
-const INDENT: u16 = 2;
 const SYNTAX: &str = "Type words or a \"phrase\". Filters: in:ROOM, in:@NICK, from:NICK, \
     after:YYYY-MM-DD, before:YYYY-MM-DD";
 
@@ -38,29 +36,20 @@ pub fn draw(
     let column = u16::try_from(column).unwrap_or(u16::MAX).min(width);
     canvas.drawn.cursor = Some(Position::new(area.x + 1 + column, area.y));
 
-    let mut top = area.y + 1;
-    let status = wrap(&[status(screen.search.as_ref(), theme)], area.width);
-    for row in status.iter().take(usize::from(area.height.saturating_sub(1))) {
-        canvas.put(area.x, top, area.width, row);
-        top += 1;
-    }
+    let below = Rect { y: area.y + 1, height: area.height.saturating_sub(1), ..area };
+    let list = result_list::draw_status(canvas, below, status(screen.search.as_ref(), theme));
     let Some(search) = &screen.search else { return };
-    let page = usize::from(area.bottom().saturating_sub(top) / RESULT_ROWS).max(1);
-    let selected = panel.selected(&search.hits);
-    let results = search.hits.iter().enumerate().skip(selected / page * page).take(page);
-    for ((index, hit), y) in results.zip((top..area.bottom()).step_by(RESULT_ROWS.into())) {
-        let rect = Rect { y, height: RESULT_ROWS, ..area }.intersection(area);
-        canvas.drawn.hits.push((rect, ClickTarget::SwitcherMatch(index)));
-        if index == selected {
-            canvas.text(area.x, y, 1, "›", theme.accent);
-        }
-        let width = area.width.saturating_sub(INDENT);
-        let heading = heading(hit, index == selected, theme, zone);
-        let rows = std::iter::once(heading).chain(excerpt(hit, theme, width));
-        for (row, y) in rows.zip(y..rect.bottom()) {
-            canvas.put(area.x + INDENT, y, width, &row);
-        }
-    }
+    let width = result_list::row_room(list);
+    result_list::draw(
+        canvas,
+        list,
+        &search.hits,
+        panel.selected(&search.hits),
+        |hit, is_selected| {
+            let heading = heading(hit, is_selected, theme, zone);
+            std::iter::once(heading).chain(excerpt(hit, theme, width)).collect()
+        },
+    );
 }
 
 fn status(search: Option<&SearchState>, theme: &Theme) -> StyledSpan<'static> {

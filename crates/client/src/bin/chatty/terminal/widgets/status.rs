@@ -1,9 +1,11 @@
 //! The rows between the timeline and the composer: a status line, and what Enter will do.
 
-use chatty_view::{Action, ActiveConversation, ComposerMode, Snapshot};
+use chatty_view::{Action, ActiveConversation, AttentionAction, ComposerMode, Snapshot};
 use ratatui::style::Style;
 
+use super::activity::button;
 use super::annotations::{quote_text, reactor_names};
+use super::conversation_list::count;
 use crate::terminal::state::{ClickTarget, Focus, UiState};
 use crate::terminal::theme::Theme;
 use crate::terminal::wrap::{Row, StyledSpan, rule, text_width, truncate};
@@ -37,6 +39,10 @@ pub fn status_line(
             newer if newer > 0 && !active.has_unloaded_newer => format!("{newer} more below"),
             _ => "more below".to_owned(),
         };
+        let text = match active.unread {
+            0 => text,
+            unread => format!("{text}, {} unread", count(unread)),
+        };
         Some(vec![StyledSpan::new(rule(&text, width), theme.accent).clickable(ClickTarget::Newest)])
     } else if let Some(transfers) = &own.transfers {
         Some(line(&format!("{transfers} (/cancel)"), theme.dim))
@@ -68,6 +74,24 @@ fn typing_text(nicks: &[String]) -> Option<String> {
         [one, two] => format!("{one} and {two} are typing…"),
         _ => "Several people are typing…".to_owned(),
     })
+}
+
+/// The open thread's checkboxes: where the next reply goes, and whether the user follows the thread.
+pub fn thread_options(screen: &Snapshot, theme: &Theme, width: u16) -> Option<Row<'static>> {
+    let active = screen.active.as_ref().filter(|_| screen.activity.is_some())?;
+    let thread = active.thread.as_ref()?;
+    let checkbox = |label: &str, is_on: bool, set: fn(bool) -> AttentionAction, room: u16| {
+        let (mark, style) = if is_on { ('x', theme.accent) } else { (' ', theme.dim) };
+        button(truncate(&format!("[{mark}] {label}"), room), set(!is_on), style)
+    };
+    let follow = checkbox("Follow", thread.is_following, AttentionAction::SetFollowing, width);
+    let also = checkbox(
+        &format!("Also send to {}", active.name),
+        thread.also_sends_to_room,
+        AttentionAction::SetAlsoSendToRoom,
+        width.saturating_sub(text_width(&follow.text) + 2),
+    );
+    Some(vec![also, StyledSpan::new("  ", theme.dim), follow])
 }
 
 /// The row directly above the composer, if Enter does something other than send a new message.

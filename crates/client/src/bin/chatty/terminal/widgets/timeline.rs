@@ -15,7 +15,7 @@ use jiff::civil::Date;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use super::annotations::{quote_row, reaction_rows};
+use super::annotations::{quote_row, reaction_rows, thread_row, urgency_rows};
 use super::attachment;
 use super::message_text::{TextLayout, inline};
 use crate::terminal::draw::canvas::Canvas;
@@ -70,6 +70,12 @@ pub fn draw(
         let all = layout.entry_rows(entry, before);
         let hidden = std::mem::take(&mut rows_below).min(all.len().saturating_sub(1));
         let count = all.len();
+        let height = all.iter().filter(|row| !row.part.is_separator()).count();
+        let room = usize::from(fits).saturating_sub(strips.len());
+        let visible = height.saturating_sub(hidden).min(room);
+        if visible > 0 && (visible * 2 > height || visible * 2 >= usize::from(fits)) {
+            canvas.drawn.shown.push(entry.id);
+        }
         for (below, strip) in all.into_iter().rev().enumerate().skip(hidden) {
             if strips.len() >= usize::from(fits) {
                 break 'lines;
@@ -91,7 +97,7 @@ pub fn draw(
 
     let marked = match active.composer_mode {
         Some(ComposerMode::Edit(edited)) => Some(edited),
-        _ => active.focus.map(|focus| focus.entry),
+        _ => active.focus.filter(|focus| !focus.is_first_unread).map(|focus| focus.entry),
     };
     let mut y = area.bottom();
     for (position, strip) in &strips {
@@ -101,7 +107,7 @@ pub fn draw(
         for (column, row) in &strip.parts {
             canvas.put(area.x + column, y, area.width.saturating_sub(*column), row);
         }
-        if matches!(strip.part, RowKind::Day | RowKind::Unread) {
+        if strip.part.is_separator() {
             continue;
         }
         if marked == Some(position.line) {
@@ -181,6 +187,12 @@ enum RowKind {
     Continuation,
 }
 
+impl RowKind {
+    const fn is_separator(self) -> bool {
+        matches!(self, Self::Day | Self::Unread)
+    }
+}
+
 /// Everything that determines how an entry is laid out.
 struct TimelineLayout<'t> {
     theme: &'t Theme,
@@ -211,7 +223,7 @@ impl TimelineLayout<'_> {
             before = None;
         }
         match entry.kind {
-            EntryKind::Event => strips.extend(self.event_rows(entry)),
+            EntryKind::Event if !entry.is_placeholder => strips.extend(self.event_rows(entry)),
             _ => strips
                 .extend(self.message_rows(entry, before.filter(|before| continues(before, entry)))),
         }
@@ -254,12 +266,16 @@ impl TimelineLayout<'_> {
             // The name column is too narrow for a tag, so it starts the text.
             lead.extend(tag.iter().flat_map(|tag| [tag.clone(), space()]));
         }
+        if entry.urgency.is_some() {
+            lead.extend([StyledSpan::new("[URGENT]", self.theme.alert), space()]);
+        }
         if let Some(file) = &entry.file {
             lead.push(attachment::label(file, self.theme));
             lead.extend((!entry.text.is_empty()).then(space));
         }
         let edited = entry.is_edited.then(|| StyledSpan::new("(edited)", soft));
-        let notes = edited.into_iter().chain(self.delivery_note(entry));
+        let saved = entry.is_saved.then(|| StyledSpan::new("(saved)", soft));
+        let notes = edited.into_iter().chain(saved).chain(self.delivery_note(entry));
         let part = if entry.kind == EntryKind::Message && !is_named {
             RowKind::Continuation
         } else {
@@ -319,7 +335,7 @@ impl TimelineLayout<'_> {
         stacked(RowKind::First, beside, column, wrap(&text, self.width - column))
     }
 
-    /// Wraps `lead`, the message and `notes` into rows, followed by its reactions.
+    /// Wraps `lead`, the message and `notes` into rows, followed by its acknowledgements, reactions and thread.
     fn text<'l>(
         &self,
         lead: Row<'l>,
@@ -328,9 +344,12 @@ impl TimelineLayout<'_> {
         width: u16,
     ) -> Vec<Row<'l>> {
         let theme = self.theme;
-        let style = if entry.delivery == DeliveryState::Sending { theme.dim } else { Style::new() };
+        let is_dim = entry.delivery == DeliveryState::Sending || entry.is_placeholder;
+        let style = if is_dim { theme.dim } else { Style::new() };
         let mut rows = TextLayout { theme, style, width }.rows(lead, &entry.text, notes);
+        rows.extend(urgency_rows(entry, theme, width));
         rows.extend(reaction_rows(entry, theme, width));
+        rows.extend(thread_row(entry, theme, self.zone, self.clock_ms, width));
         rows
     }
 

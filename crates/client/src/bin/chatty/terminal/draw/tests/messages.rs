@@ -54,19 +54,6 @@ fn discussion() -> Snapshot {
     screen
 }
 
-fn active(screen: &mut Snapshot) -> &mut ActiveConversation {
-    screen.active.as_mut().unwrap()
-}
-
-/// The position of the first cell of an ASCII text.
-fn find(buffer: &Buffer, wanted: &str) -> Position {
-    let starts = |at: &Position| {
-        let mut cells = (at.x..).map(|x| buffer.cell((x, at.y)).map(|cell| cell.symbol()));
-        wanted.chars().all(|c| cells.next().flatten() == Some(c.to_string().as_str()))
-    };
-    buffer.area.positions().find(starts).unwrap_or_else(|| panic!("{}", picture(buffer)))
-}
-
 fn formatted() -> Snapshot {
     let styles = vec![
         TextSpan::Bold(vec![text("Gale "), TextSpan::Italic(vec![text("warning")])]),
