@@ -10,6 +10,7 @@ use chatty_tests::{
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
+mod activity;
 mod attachments;
 mod invitations;
 mod restrictions;
@@ -269,7 +270,7 @@ fn scrolling_back_ten_thousand_messages_keeps_page_bounded() {
 }
 
 #[test]
-fn click_jumps_to_first_unread_message() {
+fn room_opens_at_first_unread_message_and_a_key_returns_there() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let ann = browser.open("ann", &cluster.web_address("s1"));
@@ -284,8 +285,12 @@ fn click_jumps_to_first_unread_message() {
     assert!(talk.finish().success());
     ann.wait_for_text("lobby 99+\n");
     ann.send("/join lobby");
-    ann.wait_for_text("bob 299 bottles\n");
-    ann.click("Jump to first unread");
+    ann.wait_for_text("new\nbob 0 bottles\n");
+    ann.click("Jump to newest");
+    ann.wait_until("only the newest are shown", |screen| {
+        screen.contains("bob 299 bottles\n") && !screen.contains("bob 0 bottles\n")
+    });
+    ann.press("Alt-u");
     ann.wait_for_text("new\nbob 0 bottles\n");
 }
 

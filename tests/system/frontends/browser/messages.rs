@@ -56,7 +56,9 @@ fn messages_are_changed_found_and_linked_while_a_server_is_killed() {
     bob.send("Use gear two");
     ann.click("1 reply");
     ann.wait_for_selector(".thread .text:has-text('Use gear two')");
-    ann.send("That works");
+    ann.click_selector(".also-send");
+    ann.fill("Reply in thread", "That works");
+    ann.press("Enter");
     ann.click("Close thread");
     let quote = format!("{} .quote:has-text('ann The winch slips')", message("That works"));
     bob.wait_for_selector(&quote);

@@ -266,6 +266,10 @@ export class Timeline extends Component<Props, State> {
 
   override render({ conversation, now, actions, selected }: Props) {
     const { below, isNewAbove, isLive } = this.state;
+    const hasMoreBelow = below > 0 || conversation.has_unloaded_newer;
+    // After a jump, the messages above it stay unread.
+    const canMarkAsRead =
+      conversation.unread > 0 && (hasMoreBelow || conversation.focus?.is_first_unread === false);
     return (
       <div class="timeline">
         <div
@@ -314,12 +318,14 @@ export class Timeline extends Component<Props, State> {
             Jump to first unread
           </button>
         )}
-        {(below > 0 || conversation.has_unloaded_newer) && (
+        {(hasMoreBelow || canMarkAsRead) && (
           <div class="below-buttons">
-            <button class="jump-to-newest" onClick={this.toNewest}>
-              {conversation.has_unloaded_newer ? "Jump to newest" : `${String(below)} more below`}
-            </button>
-            {conversation.unread > 0 && <button onClick={this.#markAsRead}>Mark as read</button>}
+            {hasMoreBelow && (
+              <button class="jump-to-newest" onClick={this.toNewest}>
+                {conversation.has_unloaded_newer ? "Jump to newest" : `${String(below)} more below`}
+              </button>
+            )}
+            {canMarkAsRead && <button onClick={this.#markAsRead}>Mark as read</button>}
           </div>
         )}
       </div>
