@@ -60,7 +60,8 @@ export function ThreadPanel({
   const isAtEnd = useRef(true);
   const newest = replies.at(-1);
   useLayoutEffect(() => {
-    isAtEnd.current = true;
+    // The first message may arrive after a jump to a reply.
+    if (!focus) isAtEnd.current = true;
   }, [root?.link]);
   useLayoutEffect(() => {
     if (newest?.delivery === "sending") isAtEnd.current = true;
