@@ -57,6 +57,8 @@ pub(crate) struct Attention {
     pub(crate) is_in_thread: bool,
     /// Whether the user was at the end of the active conversation when the front end was hidden.
     pub(crate) was_caught_up: bool,
+    /// Whether the choice of the first conversation waits for the unread items.
+    pub(crate) defers_start: bool,
 }
 
 impl Attention {

@@ -1,5 +1,7 @@
 //! The Activity panel: its items with their text, its pages, and its refreshes.
 
+use std::time::Duration;
+
 use chatty_core::chat::features::timeline::activity::{
     self, ActivityPage, ActivityUpdate, ITEMS_MAX, ListActivity,
 };
@@ -29,6 +31,9 @@ use crate::text::spans;
 const PAGE: usize = 30;
 /// The maximum number of loaded items. Filters narrow them down further.
 const ROWS_MAX: usize = 1000;
+
+/// The time between two requests to a server that is catching up.
+const INCOMPLETE_RETRY: Duration = Duration::from_secs(3);
 
 /// The open panel.
 #[derive(Clone, Debug, Default)]
@@ -190,7 +195,10 @@ impl Panel {
         newer.truncate(ROWS_MAX);
         self.next.take_if(|_| newer.len() == ROWS_MAX);
         self.rows = newer;
-        self.is_incomplete |= !page.is_complete;
+        if !page.is_complete {
+            (self.is_incomplete, self.is_stale) = (true, true);
+            self.throttle.defer(session.now() + INCOMPLETE_RETRY);
+        }
         // The server may stop before it has found anything.
         self.wants_more |= self.rows.is_empty() && self.next.is_some();
     }

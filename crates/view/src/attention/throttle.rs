@@ -26,6 +26,11 @@ impl Throttle {
         self.due = Some(now);
     }
 
+    /// Sends no request before this time, unless it is expedited.
+    pub(super) const fn defer(&mut self, until: Time) {
+        self.earliest = until;
+    }
+
     pub(super) const fn cancel(&mut self) {
         self.due = None;
     }

@@ -98,6 +98,9 @@ impl View {
             self.navigation.release_reading();
             self.attention.panel = None;
         }
+        if std::mem::take(&mut self.attention.defers_start) && self.session.can_use_activity() {
+            self.open_initial();
+        }
         self.navigation.seek_first_unread(
             &self.attention.items,
             &self.follower,

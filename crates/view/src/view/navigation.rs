@@ -70,7 +70,7 @@ impl View {
     }
 
     /// Opens a session's first conversation: where the account left off, or the landing room.
-    fn open_initial(&mut self) {
+    pub(super) fn open_initial(&mut self) {
         if let Some(active) = self.conversations.active_id() {
             if let Some(conversation) = self.conversations.get_mut(&active)
                 && conversation.status == ConversationStatus::Listed
@@ -78,6 +78,11 @@ impl View {
                 conversation.divider = conversation.unread_divider();
             }
             return self.conversations.open(active, &mut self.session);
+        }
+        self.attention.defers_start =
+            self.session.can_use_activity() && !self.attention.items.is_known();
+        if self.attention.defers_start {
+            return;
         }
         let first = |(conv, c): &(&ConversationId, &Conversation)| {
             let counts = (c.counts.unread, c.counts.mentions);

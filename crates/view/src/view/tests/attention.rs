@@ -7,11 +7,13 @@ mod unread;
 
 use std::time::Duration;
 
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::timeline::urgent::MissingSites;
 use chatty_core::client::{self, Conn};
 use chatty_core::id::SessionId;
 use chatty_core::io;
 use chatty_core::kit::{self, Disk, Servers};
-use chatty_core::session::{Direct, ServerAddr};
+use chatty_core::session::{Direct, Item, ServerAddr};
 
 use crate::model::AttentionAction::{self, *};
 use crate::model::{
@@ -30,6 +32,11 @@ struct Team {
     servers: Servers,
     users: Vec<User>,
     sessions: u64,
+    /// The only server that accepts new connections.
+    only_server: Option<usize>,
+    /// Replaces the servers' answers about missing sites.
+    missing_sites: Option<Vec<String>>,
+    site_requests: usize,
 }
 
 struct User {
@@ -46,7 +53,14 @@ impl Team {
         let configs = (1..=3).map(|n| kit::config(n, 3)).collect();
         let mut servers = Servers::new(configs, &Disk::default());
         servers.link_all();
-        let mut team = Self { servers, users: Vec::new(), sessions: 0 };
+        let mut team = Self {
+            servers,
+            users: Vec::new(),
+            sessions: 0,
+            only_server: None,
+            missing_sites: None,
+            site_requests: 0,
+        };
         team.pass(5000);
         team.add("ann", Vec::new(), true);
         team.add("bob", Vec::new(), true);
@@ -73,9 +87,18 @@ impl Team {
         self.users.len() - 1
     }
 
-    /// Starts another device of a user.
+    /// Starts another device of a user, at `deck`.
     fn add_device(&mut self, user: usize) -> usize {
-        self.add("", self.users[user].view.client().token().to_vec(), true)
+        let device = self.add("", self.users[user].view.client().token().to_vec(), true);
+        self.act(device, Action::Open(deck()));
+        device
+    }
+
+    fn move_to(&mut self, user: usize, server: usize) {
+        self.only_server = Some(server);
+        self.set_offline(user, false);
+        self.only_server = None;
+        assert_eq!(self.users[user].connections[0].1, server);
     }
 
     fn pass(&mut self, ms: u64) {
@@ -103,11 +126,19 @@ impl Team {
                 return;
             }
             for delivery in delivered {
+                let mut item = (*delivery.item).clone();
+                if let Item::Fact(fact) = &mut item
+                    && let Some(MissingSites { key, sites, .. }) = MissingSites::read(fact)
+                {
+                    *fact = MissingSites::new(key, self.missing_sites.clone().unwrap_or(sites))
+                        .to_fact();
+                    self.site_requests += 1;
+                }
                 for User { view, connections, .. } in &mut self.users {
                     for (conn, ..) in
                         connections.iter().filter(|it| delivery.sessions.contains(&it.2))
                     {
-                        let item = client::Input::Item(*conn, (*delivery.item).clone());
+                        let item = client::Input::Item(*conn, item.clone());
                         view.handle(now.time, Input::Net(item));
                     }
                 }
@@ -123,7 +154,8 @@ impl Team {
                 Output::Net(client::Output::Dial(conn, addr)) => {
                     let server = usize::from(addr.as_bytes()[1] - b'1');
                     let mut outcome = client::Input::Disconnected(conn, "refused".into());
-                    if !user.is_offline && self.servers.is_ready(server) {
+                    let is_allowed = self.only_server.is_none_or(|only| only == server);
+                    if !user.is_offline && is_allowed && self.servers.is_ready(server) {
                         self.sessions += 1;
                         user.connections.push((conn, server, SessionId(self.sessions)));
                         self.servers.input(server, io::Input::SessionUp(SessionId(self.sessions)));

@@ -46,6 +46,60 @@ fn item_dismissed_offline_is_hidden_at_once_and_reported_later() {
 }
 
 #[test]
+fn change_that_a_crashed_server_did_not_pass_on_is_sent_again() {
+    let mut team = Team::new();
+    team.move_to(ANN, 0);
+    team.move_to(BOB, 2);
+    team.types(ANN, "@bob one");
+    team.types(BOB, "/activity");
+    team.servers.unlink(2);
+    team.types(BOB, "/activity dismiss 1");
+    team.servers.kill(2);
+    team.set_offline(BOB, false);
+    let phone = team.add_device(BOB);
+    assert_eq!(team.unread_items(phone), 0);
+}
+
+#[test]
+fn mention_that_arrives_late_is_unread_although_later_messages_are_read() {
+    let mut team = Team::new();
+    let cid = team.add("cid", Vec::new(), true);
+    [(ANN, 0), (BOB, 0), (cid, 2)].into_iter().for_each(|(user, to)| team.move_to(user, to));
+    team.act(BOB, Action::Open(deck()));
+    team.servers.unlink(2);
+    team.types(cid, "@bob late");
+    team.sends(ANN, 1..=20);
+    team.look_at(BOB, "m20");
+    team.servers.link(2, 0);
+    team.servers.link(2, 1);
+    team.pass(5000);
+    assert_eq!((team.timeline(BOB)[0].as_str(), team.unread_items(BOB)), ("@bob late", 1));
+}
+
+#[test]
+fn new_device_starts_in_the_conversation_with_the_most_mentions() {
+    let mut team = Team::new();
+    team.types(ANN, "@bob one");
+    team.types(ANN, "@bob two");
+    team.types(ANN, "/msg bob three");
+    let phone = team.add("", team.users[BOB].view.client().token().to_vec(), true);
+    assert_eq!(team.active(phone).id, deck());
+}
+
+#[test]
+fn panel_is_incomplete_only_while_its_server_is_cut_off() {
+    let mut team = Team::new();
+    team.move_to(BOB, 2);
+    team.servers.unlink(2);
+    team.types(BOB, "/activity");
+    assert!(team.panel(BOB).is_incomplete);
+    team.servers.link(2, 0);
+    team.servers.link(2, 1);
+    team.pass(10_000);
+    assert!(!team.panel(BOB).is_incomplete);
+}
+
+#[test]
 fn panel_keeps_its_pages_when_it_is_refreshed() {
     let mut team = Team::new();
     for number in 1..=35 {
@@ -71,6 +125,7 @@ fn panel_drops_what_is_deleted_blocked_or_no_longer_readable() {
     assert_eq!((team.items(BOB).len(), team.unread_items(BOB)), (0, 0));
     team.types(BOB, "/unignore ann");
     assert_eq!((team.items(BOB).len(), team.unread_items(BOB)), (1, 1));
+    team.act(ANN, Action::RunCommand("/room private".into()));
     team.types(ANN, "/ban bob");
     assert_eq!((team.items(BOB).len(), team.unread_items(BOB)), (0, 0));
 }

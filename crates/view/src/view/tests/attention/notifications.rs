@@ -46,6 +46,19 @@ fn urgent_message_reminds_until_it_is_acknowledged() {
 }
 
 #[test]
+fn sender_sees_the_missing_sites_which_are_polled_until_there_are_none() {
+    let mut team = Team::new();
+    team.missing_sites = Some(vec!["ship".into()]);
+    team.types(ANN, "/urgent @bob fire");
+    team.look_at(ANN, "@bob fire");
+    assert_eq!(team.entry(ANN, "@bob fire").urgency.unwrap().missing_sites, ["ship"]);
+    team.missing_sites = None;
+    team.pass(20_000);
+    assert!(team.entry(ANN, "@bob fire").urgency.unwrap().missing_sites.is_empty());
+    assert_eq!(team.site_requests, 2);
+}
+
+#[test]
 fn do_not_disturb_silences_all_but_urgent_messages_until_it_ends() {
     let mut team = Team::new();
     team.types(BOB, "/dnd 1m");

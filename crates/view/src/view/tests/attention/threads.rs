@@ -1,7 +1,7 @@
 //! Threads that stay out of the room.
 
 use super::*;
-use crate::model::DeliveryState;
+use crate::model::{DeliveryState, FileMessage, PreparedFile};
 
 /// Bob has started a thread in `deck`, and Ann has it open.
 fn with_thread() -> Team {
@@ -31,6 +31,17 @@ fn replies_stay_in_their_thread_unless_they_are_also_sent_to_the_room() {
     let preview = team.entry(BOB, "root").thread.unwrap();
     assert_eq!((preview.repliers[0].nick.as_str(), preview.new_replies), ("ann", 2));
     assert_eq!(preview.last_reply_ms, team.entry(BOB, "four").time_ms);
+}
+
+#[test]
+fn file_from_the_thread_stays_in_it() {
+    let mut team = with_thread();
+    let (name, hash) = ("plan.txt".to_owned(), "ab".repeat(32));
+    let file = PreparedFile { name, size: 4, hash, ..PreparedFile::default() };
+    let message =
+        FileMessage { conversation: deck(), in_thread: true, file, caption: String::new() };
+    team.act(ANN, Action::SendFile(message));
+    assert_eq!((team.timeline(BOB), team.entry(BOB, "root").reply_count), (vec!["root".into()], 1));
 }
 
 #[test]

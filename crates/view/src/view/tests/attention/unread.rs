@@ -22,6 +22,20 @@ fn room_opens_at_the_first_unread_message_and_is_read_as_far_as_shown() {
 }
 
 #[test]
+fn position_far_back_covers_the_messages_of_every_server() {
+    let mut team = Team::new();
+    let cid = team.add("cid", Vec::new(), true);
+    team.move_to(ANN, 0);
+    team.move_to(cid, 1);
+    team.sends(ANN, 1..=5);
+    team.sends(cid, 6..=200);
+    team.act(BOB, Action::Open(deck()));
+    team.look_at(BOB, "m10");
+    let phone = team.add_device(BOB);
+    assert_eq!(team.focused(phone).unwrap(), "m11");
+}
+
+#[test]
 fn reading_on_loads_the_following_pages() {
     let mut team = Team::new();
     team.sends(ANN, 1..=160);
@@ -35,12 +49,13 @@ fn reading_on_loads_the_following_pages() {
 #[test]
 fn screen_from_before_the_scroll_reads_nothing() {
     let mut team = Team::new();
-    team.sends(ANN, 1..=30);
+    team.sends(ANN, 1..=29);
+    team.types(ANN, "@bob tea");
     team.act(BOB, Action::Open(deck()));
-    team.look_at(BOB, "m30");
-    assert_eq!(team.badges(BOB), (30, 0));
+    team.look_at(BOB, "@bob tea");
+    assert_eq!(team.badges(BOB), (30, 1));
     team.attend(BOB, Shown(vec![team.entry(BOB, "m1").id]));
-    assert_eq!(team.badges(BOB), (29, 0));
+    assert_eq!(team.badges(BOB), (29, 1));
 }
 
 #[test]
@@ -101,6 +116,7 @@ fn direct_conversation_opens_at_its_first_unread_message() {
     team.types(ANN, "/msg bob");
     team.sends(ANN, 1..=130);
     let phone = team.add_device(BOB);
+    team.types(phone, "/msg ann");
     assert_eq!(team.focused(phone).unwrap(), "m1");
     team.look_at(phone, "m10");
     team.types(BOB, "/msg ann");
