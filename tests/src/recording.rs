@@ -131,7 +131,7 @@ pub fn assert_snapshot(name: &str, look: impl Fn() -> String) {
 }
 
 /// A snapshot's content, independent of layout: its columns one after another, without keys, times,
-/// dates and help. The web app reports the same text.
+/// dates, help and the entry for Activity. The web app reports the same text.
 ///
 /// # Panics
 /// If there is no such snapshot.
@@ -147,7 +147,7 @@ fn screen_text(screen: &str) -> String {
         for (nth, part) in row.split('│').take(3).enumerate() {
             let words = words(part);
             let reported = match (nth, words.as_slice()) {
-                (_, []) | (1, ["a", "day,", ..]) => continue,
+                (_, []) | (0, ["0", "Activity", ..]) | (1, ["a", "day,", ..]) => continue,
                 (0, [me, "s?", servers @ ..]) => [&[*me][..], servers].concat(),
                 (0, [_key, news @ ..]) => news.to_vec(),
                 (1, ["--:--", line @ ..]) => line.to_vec(),

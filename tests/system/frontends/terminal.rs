@@ -5,6 +5,7 @@ use chatty_tests::{
 };
 use nix::sys::signal::Signal;
 
+mod attention;
 mod files;
 mod messages;
 mod mistakes;
@@ -43,6 +44,14 @@ fn account_in(cluster: &TestCluster, user: &TestUser, rooms: &[&str]) -> String 
 #[track_caller]
 fn device(user: &TestUser, account: &str) -> Terminal {
     Terminal::run(&user.command(&["--identity", account]))
+}
+
+/// Selects the last message, then moves the selection up.
+#[track_caller]
+fn select(session: &Terminal, up: usize) {
+    session.press("Tab");
+    session.wait_for_text("r reply");
+    (0..up).for_each(|_| session.press("Up"));
 }
 
 /// Counts the screen rows that contain exactly `text`.

@@ -1,17 +1,9 @@
 //! Editing, deleting, replying, reacting and searching.
 
-use chatty_tests::{SHORT, Terminal, TestCluster, eventually};
+use chatty_tests::{SHORT, TestCluster, eventually};
 use nix::sys::signal::Signal;
 
-use super::{LOBBY, leave, opened};
-
-/// Selects the last message, then moves the selection up.
-#[track_caller]
-fn select(session: &Terminal, up: usize) {
-    session.press("Tab");
-    session.wait_for_text("r reply");
-    (0..up).for_each(|_| session.press("Up"));
-}
+use super::{LOBBY, leave, opened, select};
 
 #[test]
 fn edit_reaction_reply_and_deletion_reach_others_while_a_server_is_killed() {

@@ -124,17 +124,25 @@ fn new_device_counts_unreads_after_full_restart() {
 }
 
 #[test]
-fn room_with_many_unreads_leads_to_first_unread() {
+fn room_with_many_unreads_opens_at_first_unread_and_keeps_the_rest_unread() {
     let cluster = TestCluster::up(1);
     let bob = cluster.user("bob");
     let account = account_in(&cluster, &bob, &["lobby", "work"]);
     send_long_messages(&cluster.user("ann"), "work", 80);
     let bob = device(&bob, &account);
     bob.wait_for_text("Message work"); // the room with unread messages
-    bob.wait_for_text("unread messages above, Alt-U to jump");
-    bob.press("M-u");
     bob.wait_for_text("  line 1 of many");
-    bob.wait_for_absence("unread messages above");
+    bob.wait_for_unread("work", "75"); // five fit on the screen
+    bob.press("M-1");
+    bob.wait_for_text(LOBBY);
+    bob.wait_for_unread("work", "75");
+    bob.press("M-2");
+    bob.wait_for_text("  line 10 of many");
+    bob.press("End");
+    bob.wait_for_text("  line 80 of many");
+    bob.wait_for_unread("work", "");
+    bob.press("M-u");
+    bob.wait_for_text("  line 6 of many");
 }
 
 #[test]

@@ -367,6 +367,8 @@ impl TerminalApp {
         let switcher = switcher.or_else(|| self.picker.as_ref().map(EmojiPicker::view));
         let emoji = input::emoji::completions(&self.editor);
         let first_new = screen.active.as_ref().and_then(|active| active.first_unread);
+        let is_all_read =
+            screen.activity.is_some() && screen.active.as_ref().is_some_and(|it| it.unread == 0);
         let active = screen.active.as_ref().map(|active| active.id);
         let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == active);
         let activity = open_panel(&screen).map(|panel| self.activity.sync(panel));
@@ -379,7 +381,9 @@ impl TerminalApp {
             focus: self.focus,
             quit_prompt: self.quit_prompt,
             rows_below: self.scroll_position.map_or(0, |position| position.rows_below),
-            has_shown_unread: first_new.is_some() && first_new == self.shown_unread,
+            has_shown_unread: is_all_read
+                || (first_new.is_some() && first_new == self.shown_unread),
+            has_skipped_unread: self.reading.is_paused(),
             zone: &self.zone,
             sidebars: self.sidebars,
             list_from: list_from.map(|(_, from)| from),

@@ -66,6 +66,11 @@ impl ReadReporter {
         self.is_paused = true;
     }
 
+    /// See [`Self::pause`].
+    pub const fn is_paused(&self) -> bool {
+        self.is_paused
+    }
+
     /// Lets the read marker follow the screen, because the user has chosen where to be.
     pub const fn resume(&mut self) {
         (self.is_paused, self.is_interrupted) = (false, false);

@@ -37,8 +37,10 @@ pub struct UiState<'a> {
     pub quit_prompt: QuitPrompt,
     /// The scroll offset within the bottom entry: see [`ScrollPosition::rows_below`].
     pub rows_below: u16,
-    /// Whether the first unread entry has been on the screen.
+    /// Whether the first unread entry has been on the screen, or is read by now.
     pub has_shown_unread: bool,
+    /// Whether the timeline has skipped unread messages to show a command's output.
+    pub has_skipped_unread: bool,
     /// The time zone for displayed times.
     pub zone: &'a LocalZone,
     /// Whether the sidebars are shown.

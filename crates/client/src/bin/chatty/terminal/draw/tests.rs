@@ -87,6 +87,7 @@ fn painted<'a>(
         quit_prompt: QuitPrompt::No,
         rows_below: 0,
         has_shown_unread: false,
+        has_skipped_unread: false,
         zone: &ZONE,
         sidebars: Sidebars::Shown,
         list_from: None,

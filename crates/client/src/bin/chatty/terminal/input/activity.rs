@@ -90,6 +90,8 @@ pub struct ActivityPane {
     at: usize,
     /// The selected item's ID, so that a new item doesn't move another one under the selection.
     selected: Option<String>,
+    /// Whether any items have appeared since it was opened. The first unread one is selected then.
+    has_loaded: bool,
 }
 
 impl ActivityPane {
@@ -99,7 +101,9 @@ impl ActivityPane {
             *self = Self { filter: panel.filter, ..Self::default() };
         }
         let same = panel.items.iter().position(|item| Some(&item.id) == self.selected.as_ref());
-        self.select(same.unwrap_or(self.at), panel);
+        let unread = panel.items.iter().position(|item| item.is_unread && !self.has_loaded);
+        self.has_loaded |= !panel.items.is_empty();
+        self.select(unread.or(same).unwrap_or(self.at), panel);
         self.at
     }
 
@@ -110,6 +114,7 @@ impl ActivityPane {
         panel: Option<&ActivityPanel>,
     ) -> Vec<AttentionAction> {
         let Some(panel) = panel else {
+            self.has_loaded = false;
             let opens = key == ActivityKey::Toggle;
             return Vec::from_iter(opens.then_some(AttentionAction::OpenActivity(self.filter)));
         };
@@ -197,6 +202,17 @@ mod tests {
         assert_eq!(reopened, [AttentionAction::OpenActivity(ActivityFilter::Unread)]);
         assert_eq!(pane.on_key(ActivityKey::Open, Some(&panel(""))), []);
         assert_eq!(pane.sync(&panel("zabc")), 2);
+    }
+
+    #[test]
+    fn pane_opens_at_the_first_unread_item() {
+        let (mut pane, mut panel) = (ActivityPane::default(), panel("abc"));
+        panel.items[1].is_unread = true;
+        assert_eq!(pane.sync(&panel), 1);
+        panel.items[0].is_unread = true;
+        assert_eq!(pane.sync(&panel), 1);
+        pane.on_key(ActivityKey::Toggle, None);
+        assert_eq!(pane.sync(&panel), 0);
     }
 
     #[test]

@@ -236,6 +236,7 @@ impl TerminalApp {
             quit_prompt: self.quit_prompt,
             rows_below: upto.map_or(0, |position| position.rows_below),
             has_shown_unread: true,
+            has_skipped_unread: false,
             zone: &self.zone,
             sidebars: self.sidebars,
             list_from: None,

@@ -202,7 +202,8 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
     if is_back {
         keys.extend(["End newest", "PgDn down"]);
     }
-    if active.is_some_and(|active| active.unread > 0 && (is_back || is_unread_above)) {
+    let is_behind = is_back || is_unread_above || own.has_skipped_unread;
+    if is_behind && active.is_some_and(|active| active.unread > 0) {
         keys.push("Alt-R mark as read");
     }
     if is_unread_above {

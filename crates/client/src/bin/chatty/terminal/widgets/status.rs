@@ -36,12 +36,9 @@ pub fn status_line(
         Some(line(&names.collect::<Vec<_>>().join("  "), Style::new()))
     } else if is_scrolled_back(active, own) {
         let text = match active.newer {
+            _ if active.unread > 0 => format!("more below, {} unread", count(active.unread)),
             newer if newer > 0 && !active.has_unloaded_newer => format!("{newer} more below"),
             _ => "more below".to_owned(),
-        };
-        let text = match active.unread {
-            0 => text,
-            unread => format!("{text}, {} unread", count(unread)),
         };
         Some(vec![StyledSpan::new(rule(&text, width), theme.accent).clickable(ClickTarget::Newest)])
     } else if let Some(transfers) = &own.transfers {
