@@ -70,6 +70,8 @@ const commands = {
   phones() {
     device = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true };
   },
+  /** Cuts a user's profile off from the network, or connects it again. */
+  set_offline: (user, is_offline) => users.get(user).setOffline(is_offline),
   /** Opens a tab and returns its number. */
   async open(user, address) {
     const tab = await (await profile_of(user)).newPage();

@@ -67,6 +67,12 @@ impl Browser {
         Page { browser: self, tab: self.command(&json!(["open", who, address])) }
     }
 
+    /// Turns flight mode on or off for a profile.
+    #[track_caller]
+    pub fn set_offline(&self, who: &str, is_offline: bool) {
+        self.command(&json!(["set_offline", who, is_offline]));
+    }
+
     /// The address of a page that has nothing to do with chatty.
     #[track_caller]
     pub fn other_site(&self) -> String {

@@ -187,6 +187,7 @@ const UPDATES: Numbers = &[
     ("admin::cluster_settings::ErasureWarning", 66),
     ("admin::sites::SitesUpdate", 67),
     ("admin::sites::NetworkStatus", 68),
+    ("admin::offline::OfflinePolicy", 80),
 ];
 
 /// The values stored on disk.

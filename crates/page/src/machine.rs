@@ -17,11 +17,12 @@ use chatty_core::types::token::FOREIGN_TOKEN;
 use chatty_core::wire::{DecodeError, Wire as _};
 use chatty_view::commands::grammar::{ParsedInput, parse};
 use chatty_view::commands::messages::MessageCommand;
+use chatty_view::offline::{CacheWrite, OfflineData};
 use chatty_view::{Action, ComposerMode, ConnectionState, View, Viewport, Visibility, view};
 
 use crate::frames::{FrameBuffer, MESSAGE_BYTES_MAX, frame};
 use crate::json::{Visitor, read};
-use crate::outbox;
+use crate::outbox::{self, StoredOutbox};
 
 /// The room that a user without rooms starts in.
 const DEFAULT_ROOM: &str = "lobby";
@@ -56,6 +57,10 @@ pub struct Config {
     /// The last outboxes saved by [`HostCommand::KeepOutbox`], from this tab and from closed ones.
     /// `None` if storage is unavailable.
     pub left: Option<Vec<Vec<u8>>>,
+    /// The queued changes that were saved with those outboxes.
+    pub changes: Vec<Vec<u8>>,
+    /// The account's unexpired records from [`HostCommand::Cache`].
+    pub cache: Vec<Vec<u8>>,
     /// Who opened the web app.
     pub visitor: Visitor,
 }
@@ -73,9 +78,11 @@ pub enum HostCommand {
     HangUp(u32),
     /// Replace the saved drafts.
     KeepDrafts(Vec<u8>),
-    /// Replace the saved outbox, and report `kept` with this number, or `unkept`. It supersedes all
-    /// earlier versions.
-    KeepOutbox(u32, Vec<u8>),
+    /// Replace the saved outbox, which is the messages and the queued changes, and report `kept` with this number, or
+    /// `unkept`. It supersedes all earlier versions.
+    KeepOutbox(u32, Vec<u8>, Vec<u8>),
+    /// Change the account's offline cache.
+    Cache(CacheWrite),
     /// Replace the account's saved token.
     KeepToken(Vec<u8>),
     /// Something on the screen has changed.
@@ -113,8 +120,8 @@ pub struct Machine {
     now: Time,
     /// The open connections, newest last, each with its partial frame.
     open: Vec<(u32, FrameBuffer)>,
-    /// The journal, if storage is available.
-    outbox: Option<Journal>,
+    /// `None` if storage is unavailable.
+    outbox: Option<StoredOutbox>,
     token: Vec<u8>,
     token_at: Time,
     /// Until when timers run normally even in a hidden tab.
@@ -133,12 +140,8 @@ pub struct Machine {
 impl Machine {
     /// Creates the state machine. The first [`Self::timeout`] dials.
     pub fn new(config: Config) -> Self {
-        let Config { pages, seed, token, drafts, left, visitor } = config;
+        let Config { pages, seed, token, drafts, left, changes, cache, visitor } = config;
         let journal = left.as_deref().map(outbox::merge_journals);
-        let mut todo = VecDeque::new();
-        if let (Some(journal), Some([_, _, ..])) = (&journal, left.as_deref()) {
-            todo.push_back(HostCommand::KeepOutbox(0, outbox::encode(journal)));
-        }
         let client = client::Config {
             seeds: pages.clone(),
             roam: pages.first().cloned().map_or(Roam::Anywhere, Roam::First),
@@ -150,7 +153,9 @@ impl Machine {
             ..client::Config::default()
         };
         let landing = DEFAULT_ROOM.to_owned();
-        let mut view = View::new(view::Config { client, seed, landing, kept: drafts });
+        let offline = OfflineData::new(cache, left.is_some().then_some(changes));
+        let mut view = View::new(view::Config { client, seed, landing, kept: drafts })
+            .with_offline_data(&offline);
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);
         }
@@ -160,12 +165,12 @@ impl Machine {
         if let Some((_, purpose, secret)) = parts(&format!("#{}", visitor.link)) {
             view = view.by_link(purpose, secret);
         }
-        Self {
+        let mut machine = Self {
             view,
             pages,
             now: Time::default(),
             open: Vec::new(),
-            outbox: journal,
+            outbox: journal.map(StoredOutbox::new),
             token,
             token_at: Time::default(),
             busy_until: Time::default(),
@@ -173,8 +178,12 @@ impl Machine {
             connected_at: Time::default(),
             uploading_until: Time::default(),
             visibility: Visibility::Visible,
-            todo,
+            todo: VecDeque::new(),
+        };
+        if left.is_some_and(|left| left.len() > 1) {
+            machine.save_outbox();
         }
+        machine
     }
 
     /// Handles a user's [`Action`], given as JSON.
@@ -304,15 +313,19 @@ impl Machine {
 
     /// Reports that the outbox is saved up to this batch.
     pub fn outbox_saved(&mut self, now_ms: f64, batch: u32) {
-        self.at(now_ms);
-        self.net(Input::Kept(batch.into()));
+        let now = self.at(now_ms);
+        if let Some(saved) = self.outbox.as_mut().and_then(|outbox| outbox.on_saved(batch)) {
+            self.net(Input::Kept(saved.messages));
+            self.view.on_changes_stored(now, Some(saved.changes));
+        }
     }
 
     /// Reports that the outbox can no longer be saved and that the saved copy was deleted.
     pub fn outbox_failed(&mut self, now_ms: f64, reason: String) {
-        self.at(now_ms);
+        let now = self.at(now_ms);
         self.outbox = None;
         self.net(Input::Unkept(reason));
+        self.view.on_changes_stored(now, None);
     }
 
     /// Fires every timer that is due. Calling early does nothing.
@@ -355,10 +368,13 @@ impl Machine {
         while let Some(output) = self.view.poll_output() {
             self.handle_output(output);
         }
+        if self.outbox.as_ref().is_some_and(|it| it.lacks(self.view.changes_version())) {
+            self.save_outbox();
+        }
         if self.now.since(self.token_at) >= TOKEN_SAVE_PERIOD {
             self.save_token();
         }
-        self.todo.pop_front()
+        self.todo.pop_front().or_else(|| self.view.poll_cache_write().map(HostCommand::Cache))
     }
 
     /// Converts the time of a call. If the clock goes back, time stands still.
@@ -400,10 +416,9 @@ impl Machine {
                 self.todo.push_back(HostCommand::HangUp(number(conn.0)));
             }
             view::Output::Net(Output::Keep(batch, notes)) => {
-                if let Some(journal) = &mut self.outbox {
-                    notes.into_iter().for_each(|note| journal.apply(note));
-                    let written = outbox::encode(journal);
-                    self.todo.push_back(HostCommand::KeepOutbox(number(batch), written));
+                if let Some(outbox) = &mut self.outbox {
+                    outbox.apply(batch, notes);
+                    self.save_outbox();
                 }
             }
             // A new password issues a new token and invalidates the old one.
@@ -458,9 +473,17 @@ impl Machine {
     /// Clears the outbox. An unsent message of another account ends the session, and would end all
     /// later ones if it were kept.
     fn forget_outbox(&mut self) {
-        if let Some(journal) = &mut self.outbox {
-            *journal = Journal::default();
-            self.todo.push_back(HostCommand::KeepOutbox(0, outbox::encode(journal)));
+        if let Some(outbox) = &mut self.outbox {
+            outbox.journal = Journal::default();
+            self.save_outbox();
+        }
+    }
+
+    fn save_outbox(&mut self) {
+        if let Some(outbox) = &mut self.outbox {
+            let number = outbox.start_saving(self.view.changes_version());
+            let (messages, changes) = (outbox::encode(&outbox.journal), self.view.queued_changes());
+            self.todo.push_back(HostCommand::KeepOutbox(number, messages, changes));
         }
     }
 

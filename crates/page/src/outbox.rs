@@ -3,7 +3,59 @@
 //! Browser storage replaces a value atomically and few messages are ever pending, so nothing is
 //! appended. A new tab takes over the messages of closed tabs.
 
+use std::collections::BTreeMap;
+
 use chatty_core::client::{Journal, Note};
+
+/// How far a saved outbox goes.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Versions {
+    /// The client's last batch of journal records.
+    pub(crate) messages: u64,
+    /// The version of the view's queued changes.
+    pub(crate) changes: u64,
+}
+
+/// The outbox as it is given to storage. The queued changes are saved with the journal, but apart from it, because
+/// version 0.2.0 would send anything in a journal as a message.
+#[derive(Debug)]
+pub(crate) struct StoredOutbox {
+    pub(crate) journal: Journal,
+    latest: Versions,
+    last_save: u32,
+    /// The saves that storage has yet to confirm, by number.
+    saving: BTreeMap<u32, Versions>,
+}
+
+impl StoredOutbox {
+    pub(crate) fn new(journal: Journal) -> Self {
+        Self { journal, latest: Versions::default(), last_save: 0, saving: BTreeMap::new() }
+    }
+
+    pub(crate) fn apply(&mut self, batch: u64, notes: Vec<Note>) {
+        notes.into_iter().for_each(|note| self.journal.apply(note));
+        self.latest.messages = batch;
+    }
+
+    /// Whether this version of the queued changes has yet to be given to storage.
+    pub(crate) const fn lacks(&self, changes: u64) -> bool {
+        self.latest.changes < changes
+    }
+
+    /// Returns the number of a new save.
+    pub(crate) fn start_saving(&mut self, changes: u64) -> u32 {
+        self.latest.changes = changes;
+        self.last_save += 1;
+        self.saving.insert(self.last_save, self.latest);
+        self.last_save
+    }
+
+    /// Handles a completed save, which supersedes the earlier ones.
+    pub(crate) fn on_saved(&mut self, number: u32) -> Option<Versions> {
+        self.saving.retain(|save, _| *save >= number);
+        self.saving.remove(&number)
+    }
+}
 
 /// Merges the journals of several tabs. Unreadable ones are skipped, as are those of a different
 /// account than the first.

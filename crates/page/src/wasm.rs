@@ -6,6 +6,7 @@
 use chatty_core::types::file::{PieceHashes, piece_hash};
 use chatty_core::types::strings::hex;
 use chatty_view::Visibility;
+use chatty_view::offline::CacheWrite;
 use js_sys::{Array, JsString, Uint8Array};
 use wasm_bindgen::prelude::*;
 
@@ -20,7 +21,9 @@ export type Step =
     | ["send", number, Uint8Array<ArrayBuffer>]
     | ["hang_up", number]
     | ["keep_drafts", Uint8Array<ArrayBuffer>]
-    | ["keep_outbox", number, Uint8Array<ArrayBuffer>]
+    | ["keep_outbox", number, Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>]
+    | ["cache_put", string, Uint8Array<ArrayBuffer>, number]
+    | ["cache_retain", string[]]
     | ["keep_token", Uint8Array<ArrayBuffer>]
     | ["changed"]
     | ["pick_file"]
@@ -68,13 +71,17 @@ impl Machine {
         token: Vec<u8>,
         drafts: Vec<u8>,
         left: Option<Vec<Uint8Array>>,
+        changes: Vec<Uint8Array>,
+        cache: Vec<Uint8Array>,
         visitor: &str,
     ) -> Result<Self, JsError> {
         // A panic ends the state machine, so at least log it.
         std::panic::set_hook(Box::new(|panic| log_error(&panic.to_string())));
-        let left = left.map(|left| left.iter().map(Uint8Array::to_vec).collect());
+        let copy = |all: Vec<Uint8Array>| all.iter().map(Uint8Array::to_vec).collect();
+        let (left, changes, cache) = (left.map(copy), copy(changes), copy(cache));
         let visitor = read(visitor).map_err(|error| JsError::new(&error.to_string()))?;
-        Ok(Self(machine::Machine::new(Config { pages, seed, token, drafts, left, visitor })))
+        let config = Config { pages, seed, token, drafts, left, changes, cache, visitor };
+        Ok(Self(machine::Machine::new(config)))
     }
 
     /// Handles a user's `Action`, given as JSON.
@@ -169,7 +176,16 @@ impl Machine {
             HostCommand::Send(conn, message) => ("send", vec![conn.into(), bytes(message)]),
             HostCommand::HangUp(conn) => ("hang_up", vec![conn.into()]),
             HostCommand::KeepDrafts(drafts) => ("keep_drafts", vec![bytes(drafts)]),
-            HostCommand::KeepOutbox(batch, all) => ("keep_outbox", vec![batch.into(), bytes(all)]),
+            HostCommand::KeepOutbox(batch, messages, changes) => {
+                ("keep_outbox", vec![batch.into(), bytes(messages), bytes(changes)])
+            }
+            HostCommand::Cache(CacheWrite::Put { key, bytes: record, days }) => {
+                ("cache_put", vec![key.into(), bytes(record), days.into()])
+            }
+            HostCommand::Cache(CacheWrite::Retain(keys)) => {
+                ("cache_retain", vec![Array::from_iter(keys.into_iter().map(JsValue::from)).into()])
+            }
+            HostCommand::Cache(_) => return self.poll(),
             HostCommand::KeepToken(token) => ("keep_token", vec![bytes(token)]),
             HostCommand::Changed => ("changed", vec![]),
             HostCommand::PickFile => ("pick_file", vec![]),

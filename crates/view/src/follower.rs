@@ -13,6 +13,7 @@ use crate::conversations::state::{ConversationStatus, room_of};
 use crate::conversations::topic::request_topic_event;
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};
 use crate::model::ConversationId;
+use crate::offline::cache::LISTED_BY_CACHE;
 use crate::preferences::Preferences;
 use crate::reading::Reading;
 use crate::requests::RequestPurpose;
@@ -135,7 +136,7 @@ impl Follower {
             if is_back {
                 conversation.status = ConversationStatus::Listed;
             }
-            let is_known = conversation.listed_at.replace(last_ticket).is_some();
+            let is_known = conversation.listed_at.replace(last_ticket) > Some(LISTED_BY_CACHE);
             if is_back && conversations.active_id() == Some(conv) {
                 conversations.open(conv, session);
             }

@@ -30,6 +30,7 @@ mod files;
 mod search;
 mod typing;
 mod push;
+pub mod offline;
 pub mod commands;
 mod markup;
 pub mod emoji;

@@ -37,7 +37,7 @@ pub use conversation::{
 };
 pub use credential::{CredentialList, CredentialSummary, NewCredential};
 pub use directory::{Directory, DirectoryRoom};
-pub use entry::{DeliveryState, EntryId, EntryKind, TextSpan, TimelineEntry};
+pub use entry::{DeliveryState, EntryId, EntryKind, PendingChange, TextSpan, TimelineEntry};
 pub use file::{
     FileMessage, FileStatus, FileSummary, PreparedFile, Upload, UploadCheck, UploadId, UploadReport,
 };

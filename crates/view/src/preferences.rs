@@ -92,7 +92,7 @@ impl Preferences {
         let members = conversations.get(&conv).map(|c| c.members.people.as_slice());
         let people = members.unwrap_or_default().iter().take(NAMES_MAX);
         MentionMatcher::new(
-            session.client().called(),
+            session.my_name(),
             self.highlight_words(),
             people.map(|person| person.nick.as_str()),
         )

@@ -122,6 +122,9 @@ impl Reading {
         let active =
             conversations.active_id().filter(|active| self.is_seen(*active, conversations))?;
         let timeline = &conversations.get(&active)?.timeline;
+        if timeline.is_cached() {
+            return None;
+        }
         // A marker covers everything before it, also what the user has jumped over.
         if timeline.is_detached() || navigation.is_jumping() {
             return None;

@@ -1,13 +1,14 @@
 //! The session with the servers: the client state machine, its clock, and the view's pending requests.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use chatty_core::chat::features::account::login::Login;
 use chatty_core::chat::features::account::reset::ResetPassword;
 use chatty_core::chat::features::admin::server_list::ServerReachability;
 use chatty_core::client::{self, Client, Command, Conn, Failure, Ticket};
 use chatty_core::event::{Body, Identity};
-use chatty_core::id::AccountId;
+use chatty_core::id::{AccountId, Mid};
 use chatty_core::session::{ANNOTATIONS_SINCE, Item, Level, Target};
 use chatty_core::time::Time;
 use chatty_core::types::message::{Extras, MessageRef};
@@ -19,6 +20,7 @@ use crate::conversations::timeline;
 use crate::model::{
     Author, ConnectionState, ConversationId, DeliveryState, ServerStatus, SiteAway,
 };
+use crate::offline::changes::ChangeQueue;
 use crate::requests::RequestPurpose;
 
 /// The first of the view's own tickets. Programs that use the client directly stay below it.
@@ -38,6 +40,10 @@ pub(crate) struct Session {
     account: Option<AccountId>,
     /// The user's nickname in the previous run.
     previous_nick: String,
+    /// The account in the previous run, until the first attach.
+    previous_account: Option<AccountId>,
+    /// The unconfirmed changes to messages. `None` unless the front end works offline.
+    pub(crate) changes: Option<ChangeQueue>,
 }
 
 /// The connection to the current or last server.
@@ -60,6 +66,8 @@ impl Session {
             servers: Vec::new(),
             account: None,
             previous_nick,
+            previous_account: None,
+            changes: None,
         }
     }
 
@@ -132,11 +140,57 @@ impl Session {
 
     /// Records the account of an attach, and returns whether it replaces another. That one's requests are dropped.
     pub(crate) fn attach_as(&mut self, account: AccountId) -> bool {
-        let is_other = self.account.replace(account).is_some_and(|before| before != account);
+        let before = self.account.replace(account).or(self.previous_account.take());
+        let is_other = before.is_some_and(|before| before != account);
         if is_other {
             self.requests.clear();
         }
         is_other
+    }
+
+    /// Takes this to be the user's account until a server reports it.
+    pub(crate) const fn assume_account(&mut self, account: AccountId) {
+        self.previous_account = Some(account);
+    }
+
+    /// The user's account, if it is known or assumed.
+    pub(crate) fn account(&self) -> Option<AccountId> {
+        self.client.account().or(self.previous_account)
+    }
+
+    /// Whether the front end works offline, and is waiting for a server.
+    pub(crate) fn is_offline(&self) -> bool {
+        self.changes.is_some() && self.client.server().is_none() && !self.client.is_ended()
+    }
+
+    /// How long there has been no server.
+    pub(crate) fn outage(&self) -> Duration {
+        match self.connection_state() {
+            ConnectionState::Connecting { elapsed_ms, .. } => Duration::from_millis(elapsed_ms),
+            _ => Duration::ZERO,
+        }
+    }
+
+    /// The current server's minor version of the protocol.
+    pub(crate) fn server_minor(&self) -> Option<u16> {
+        self.server().map(|server| server.minor)
+    }
+
+    pub(crate) fn new_change_id(&mut self) -> Mid {
+        self.client.new_change_id(self.now)
+    }
+
+    /// Like [`Self::request_feature`], for a change that may have its ID already.
+    pub(crate) fn request_with_id(
+        &mut self,
+        conv: ConversationId,
+        purpose: RequestPurpose,
+        change: &impl chatty_core::chat::features::Feature,
+        id: Option<Mid>,
+    ) {
+        let ticket = self.ticket();
+        self.requests.insert(ticket, (conv, purpose));
+        self.client.ask_with_id(self.now, ticket, change, id);
     }
 
     pub(crate) const fn was_attached(&self) -> bool {
@@ -237,8 +291,7 @@ impl Session {
         entry.who.as_ref().map(|(account, nick)| {
             // An outgoing message is the user's own, even before a server has confirmed the
             // account.
-            let is_me =
-                Some(*account) == self.client.account() || entry.state == DeliveryState::Sending;
+            let is_me = Some(*account) == self.account() || entry.state == DeliveryState::Sending;
             Author::new(*account, nick, is_me)
         })
     }
@@ -254,7 +307,7 @@ impl Session {
     }
 
     pub(crate) fn me(&self) -> AccountId {
-        self.client.account().unwrap_or_default()
+        self.account().unwrap_or_default()
     }
 
     pub(crate) fn clock_ms(&self) -> u64 {
@@ -282,9 +335,7 @@ impl Session {
     ) where
         F: chatty_core::chat::features::Feature,
     {
-        let ticket = self.ticket();
-        self.requests.insert(ticket, (conv, purpose));
-        self.client.ask(self.now, ticket, feature);
+        self.request_with_id(conv, purpose, feature, None);
     }
 
     /// The conversation that shows an entry, or `None` for a nickname change, which belongs to no

@@ -8,6 +8,7 @@ mod server_items;
 mod client_events;
 mod responses;
 mod pages;
+mod offline;
 mod render;
 
 use std::collections::VecDeque;
@@ -31,6 +32,7 @@ use crate::model::{
     AccountState, Action, ConversationId, EntryId, EntryKind, Notification, Upload, Visibility,
 };
 use crate::navigation::Navigation;
+use crate::offline::cache::Cache;
 use crate::preferences::Preferences;
 use crate::push::Push;
 use crate::reading::Reading;
@@ -100,6 +102,8 @@ pub struct View {
     typists: Typists,
     push: Push,
     outputs: VecDeque<Output>,
+    /// `None` unless the front end works offline.
+    cache: Option<Cache>,
     /// Whether the snapshot has changed, besides what [`Conversations`] has noticed.
     changed: bool,
 }
@@ -124,6 +128,7 @@ impl View {
             typists: Typists::default(),
             push: Push::default(),
             outputs: VecDeque::new(),
+            cache: None,
             changed: true,
         };
         view.restore_state(saved, &journal.unwrap_or_default());
@@ -238,6 +243,7 @@ impl View {
         ];
         own.into_iter()
             .chain([self.files.tickets.deadline(), self.session.client().next_deadline()])
+            .chain([self.offline_deadline()])
             .flatten()
             .min()
     }
@@ -322,6 +328,7 @@ impl View {
         self.messages.refresh(&mut self.conversations, &mut self.session);
         self.files.advance_uploads(&self.messages, &mut self.conversations, &mut self.session);
         self.files.refresh_tickets(&self.conversations, &mut self.session);
+        self.advance_offline();
         self.process_client_outputs();
         self.reading.refresh_read_position(
             &self.navigation,
@@ -345,9 +352,17 @@ impl View {
                     }
                     self.on_event(event.clone());
                     self.account.observe(&event, &self.session);
+                    if let Some(cache) = &mut self.cache {
+                        cache.on_event(&event, &mut self.session);
+                    }
                     self.outputs.push_back(Output::Net(client::Output::Emit(event)));
                 }
-                client::Output::Tell(update) => self.on_update(&update),
+                client::Output::Tell(update) => {
+                    if let Some(cache) = &mut self.cache {
+                        cache.on_update(&update, &self.conversations, &self.session);
+                    }
+                    self.on_update(&update);
+                }
                 output => self.outputs.push_back(Output::Net(output)),
             }
         }

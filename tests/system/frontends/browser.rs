@@ -19,6 +19,7 @@ mod credentials;
 mod health;
 mod identities;
 mod messages;
+mod offline;
 mod passwords;
 mod slow_link;
 

@@ -8,7 +8,7 @@ use crate::chat::features::Feature;
 use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::urgent::SendMessage;
-use crate::types::id::RequestId;
+use crate::types::id::{Mid, RequestId};
 use crate::types::message::{Extras, Reply};
 use crate::types::time::Time;
 use crate::wire::session::{
@@ -99,14 +99,33 @@ impl Client {
 
     /// Sends a feature request. It is answered like [`Command::Ask`].
     pub fn ask<F: Feature>(&mut self, now: Time, ticket: Ticket, feature: &F) {
+        self.ask_with_id(now, ticket, feature, None);
+    }
+
+    /// A new ID for [`Self::ask_with_id`]. It needs a server's clock, so call this only while attached.
+    pub fn new_change_id(&mut self, now: Time) -> Mid {
+        self.new_mid(now)
+    }
+
+    /// Like [`Self::ask`]. A change that has an ID is applied once, however often it is sent and by whichever client.
+    pub fn ask_with_id<F: Feature>(
+        &mut self,
+        now: Time,
+        ticket: Ticket,
+        feature: &F,
+        id: Option<Mid>,
+    ) {
         if matches!(self.phase, Phase::Ended) {
             return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
         }
-        let mid = self.new_mid(now);
+        let mid = id.unwrap_or_else(|| self.new_mid(now));
         let (request, outgoing) = (self.request_id(), OutgoingRequest::feature(feature, mid));
         let deadline = now + self.patience();
         if let Err(failure) = self.requests.submit(request, ticket, outgoing, None, deadline) {
             return self.emit(ClientEvent::Failed { ticket, failure });
+        }
+        if id.is_some() {
+            self.requests.keep_id(request);
         }
         self.update_resting(now);
         if F::FOLLOWS_MESSAGES {

@@ -131,6 +131,13 @@ impl PendingRequests {
         unsent.for_each(|pending| pending.outgoing.set_timestamp(clock_ms));
     }
 
+    /// Exempts a request from [`Self::set_timestamps`], because an earlier client may have sent it.
+    pub(super) fn keep_id(&mut self, request: RequestId) {
+        if let Some(pending) = self.open.get_mut(&request) {
+            pending.was_sent = true;
+        }
+    }
+
     /// If the request leaves a room, makes it wait for that room's messages up to number `last_submitted`. A
     /// rejoin made meanwhile is ordered after the leave. A feature request waits for all rooms.
     pub(super) fn order_after_messages(&mut self, request: RequestId, last_submitted: u64) {

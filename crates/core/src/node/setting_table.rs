@@ -50,6 +50,8 @@ settings! {
         "The oldest beyond this number are erased, unless their room has its own limit. 0 means no limit.";
     PUSH_INCLUDE_TEXT = "push.include_text", Switch, "yes", Some("Text in notifications"),
         "Whether push notifications show the message, or only its author and room.";
+    OFFLINE_DAYS = "offline_days", Number(0, 365), "14", Some("Days of offline history"),
+        "How long browsers keep recent messages for reading without a network. 0 turns this off.";
     FILE_SIZE = "limits.file_size", Size(FILE_BYTES_MAX), "", Some("Largest file"),
         "The maximum size of one file. 0 turns files off.";
     ACCOUNT_FILES_SIZE = "limits.account_files_size", Size(u64::MAX), "", Some("File storage per person"),

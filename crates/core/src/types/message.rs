@@ -159,6 +159,12 @@ impl Reaction {
         self.users.iter().any(|(user, _)| *user == account)
             || self.others.contains(&short_hash(account))
     }
+
+    /// Removes a user's reaction.
+    pub fn remove(&mut self, account: AccountId) {
+        self.users.retain(|(user, _)| *user != account);
+        self.others.retain(|hash| *hash != short_hash(account));
+    }
 }
 
 fn short_hash(account: AccountId) -> [u8; 4] {

@@ -47,7 +47,7 @@ impl Page {
         let (token, drafts) = (self.token.clone(), self.drafts.clone());
         let left = Some(vec![self.outbox.clone()]);
         let (pages, visitor) = (vec![S1.into()], self.visitor.clone());
-        let config = Config { pages, seed: 1, token, drafts, left, visitor };
+        let config = Config { pages, seed: 1, token, drafts, left, visitor, ..Config::default() };
         self.machine = Some(Machine::new(config));
         self.at_ms = 0.0;
         self.advance(0.0);
@@ -123,12 +123,12 @@ impl Page {
                     self.conns.remove(&conn);
                 }
                 HostCommand::KeepDrafts(drafts) => self.drafts = drafts,
-                HostCommand::KeepOutbox(batch, outbox) => {
+                HostCommand::KeepOutbox(batch, outbox, _) => {
                     self.outbox = outbox;
                     self.machine().outbox_saved(now, batch);
                 }
                 HostCommand::KeepToken(token) => self.token = token,
-                HostCommand::Changed | HostCommand::Notify(_) => {}
+                HostCommand::Changed | HostCommand::Notify(_) | HostCommand::Cache(_) => {}
                 HostCommand::PickFile => self.file_pickers += 1,
                 HostCommand::Ended(end) => self.ended = Some(end),
             }

@@ -7,7 +7,9 @@ export type Step =
 | ["send", number, Uint8Array<ArrayBuffer>]
 | ["hang_up", number]
 | ["keep_drafts", Uint8Array<ArrayBuffer>]
-| ["keep_outbox", number, Uint8Array<ArrayBuffer>]
+| ["keep_outbox", number, Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>]
+| ["cache_put", string, Uint8Array<ArrayBuffer>, number]
+| ["cache_retain", string[]]
 | ["keep_token", Uint8Array<ArrayBuffer>]
 | ["changed"]
 | ["pick_file"]
@@ -70,7 +72,7 @@ export class Machine {
      * # Errors
      * The JSON is not a valid visitor.
      */
-    constructor(pages: string[], seed: bigint, token: Uint8Array | number[], drafts: Uint8Array | number[], left: Uint8Array[] | null | undefined, visitor: string);
+    constructor(pages: string[], seed: bigint, token: Uint8Array | number[], drafts: Uint8Array | number[], left: Uint8Array[] | null | undefined, changes: Uint8Array[], cache: Uint8Array[], visitor: string);
     /**
      * When to call [`Self::timeout`].
      */
@@ -131,7 +133,7 @@ export interface InitOutput {
     readonly machine_ends: (a: number, b: number) => void;
     readonly machine_hidden: (a: number, b: number) => void;
     readonly machine_kept: (a: number, b: number, c: number) => void;
-    readonly machine_new: (a: number, b: number, c: bigint, d: number, e: number, f: number, g: number, h: number, i: number, j: number, k: number) => [number, number, number];
+    readonly machine_new: (a: number, b: number, c: bigint, d: number, e: number, f: number, g: number, h: number, i: number, j: number, k: number, l: number, m: number, n: number, o: number) => [number, number, number];
     readonly machine_next_deadline: (a: number) => [number, number];
     readonly machine_poll: (a: number) => any;
     readonly machine_seen: (a: number, b: number) => void;

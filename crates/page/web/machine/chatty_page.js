@@ -135,11 +135,13 @@ export class Machine {
      * @param {Uint8Array | number[]} token
      * @param {Uint8Array | number[]} drafts
      * @param {Uint8Array[] | null | undefined} left
+     * @param {Uint8Array[]} changes
+     * @param {Uint8Array[]} cache
      * @param {string} visitor
      */
-    constructor(pages, seed, token, drafts, left, visitor) {
-        const val6 = BigInt.asIntN(64, seed);
-        let ptr0, len0, ptr1, len1, ptr2, len2, ptr3, len3, ptr4, len4;
+    constructor(pages, seed, token, drafts, left, changes, cache, visitor) {
+        const val8 = BigInt.asIntN(64, seed);
+        let ptr0, len0, ptr1, len1, ptr2, len2, ptr3, len3, ptr4, len4, ptr5, len5, ptr6, len6;
         try {
             ptr0 = passArrayJsValueToWasm0(pages, wasm.__wbindgen_malloc);
             len0 = WASM_VECTOR_LEN;
@@ -149,17 +151,23 @@ export class Machine {
             len2 = WASM_VECTOR_LEN;
             ptr3 = isLikeNone(left) ? 0 : passArrayJsValueToWasm0(left, wasm.__wbindgen_malloc);
             len3 = WASM_VECTOR_LEN;
-            ptr4 = passStringToWasm0(visitor, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
+            ptr4 = passArrayJsValueToWasm0(changes, wasm.__wbindgen_malloc);
             len4 = WASM_VECTOR_LEN;
+            ptr5 = passArrayJsValueToWasm0(cache, wasm.__wbindgen_malloc);
+            len5 = WASM_VECTOR_LEN;
+            ptr6 = passStringToWasm0(visitor, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
+            len6 = WASM_VECTOR_LEN;
         } catch (e) {
-            if (ptr4) { wasm.__wbindgen_free(ptr4, len4 * 1, 1); }
+            if (ptr6) { wasm.__wbindgen_free(ptr6, len6 * 1, 1); }
+            if (ptr5) { wasm.__externref_drop_slice(ptr5, len5); wasm.__wbindgen_free(ptr5, len5 * 4, 4); }
+            if (ptr4) { wasm.__externref_drop_slice(ptr4, len4); wasm.__wbindgen_free(ptr4, len4 * 4, 4); }
             if (ptr3) { wasm.__externref_drop_slice(ptr3, len3); wasm.__wbindgen_free(ptr3, len3 * 4, 4); }
             if (ptr2) { wasm.__wbindgen_free(ptr2, len2 * 1, 1); }
             if (ptr1) { wasm.__wbindgen_free(ptr1, len1 * 1, 1); }
             if (ptr0) { wasm.__externref_drop_slice(ptr0, len0); wasm.__wbindgen_free(ptr0, len0 * 4, 4); }
             throw e;
         }
-        const ret = wasm.machine_new(ptr0, len0, val6, ptr1, len1, ptr2, len2, ptr3, len3, ptr4, len4);
+        const ret = wasm.machine_new(ptr0, len0, val8, ptr1, len1, ptr2, len2, ptr3, len3, ptr4, len4, ptr5, len5, ptr6, len6);
         if (ret[2]) {
             throw takeFromExternrefTable0(ret[1]);
         }

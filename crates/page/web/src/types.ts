@@ -441,6 +441,8 @@ secrets: Array<string>,
 warning: string | null,
 };
 
+export type PendingChange = "reaction" | "edit" | "deletion";
+
 export type PreparedFile = {
 /** Its name. Paths and unsafe characters are removed from it. */
 name: string,
@@ -718,6 +720,8 @@ time_ms: number,
 text: Array<TextSpan>,
 /** How far the user's own message has got. It is replicated only once its file is. */
 delivery: DeliveryState,
+/** The user's change to it that no server has confirmed. Its text and reactions already include it. */
+pending: PendingChange | null,
 /** Whether it mentions the user or contains one of their highlight words. */
 mentions_me: boolean,
 /** Whether it is the first unread entry. */

@@ -74,6 +74,7 @@ impl Composer {
         };
         let Some(conversation) = conversations.get_mut(&conv) else { return };
         let Some(entry) = conversation.entry(id) else { return };
+        let (entry, _) = session.with_queued_changes(conv, entry);
         let text = entry_text::as_typed(entry.kind, &entry.text);
         let draft = std::mem::replace(&mut conversation.draft, text);
         let (draft, reply) = match conversation.composer_mode.take() {

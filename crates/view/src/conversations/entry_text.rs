@@ -94,7 +94,7 @@ impl RawEntry {
         }
     }
 
-    fn set_text(&mut self, typed: &str) {
+    pub(crate) fn set_text(&mut self, typed: &str) {
         let (manner, bare) =
             if self.file.is_some() { (Manner::Said, typed) } else { Manner::of(typed) };
         (self.kind, self.text) = (kind(manner), display_text(manner, bare));

@@ -49,7 +49,8 @@ impl Conversations {
     /// Requests a conversation's entries, if they are not loaded yet.
     pub(crate) fn open(&mut self, conv: ConversationId, session: &mut Session) {
         let Some(conversation) = self.listed.get_mut(&conv) else { return };
-        if conversation.status != ConversationStatus::Listed {
+        // The active conversation opens once a server has sent the list.
+        if conversation.status != ConversationStatus::Listed || session.is_offline() {
             return;
         }
         conversation.status = ConversationStatus::Opening;

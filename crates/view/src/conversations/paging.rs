@@ -80,6 +80,7 @@ impl Conversations {
         if conversation.timeline.above() != OlderEntries::Unloaded
             || conversation.timeline.below() == NewerEntries::Loading
             || conversation.status == ConversationStatus::Opening
+            || conversation.timeline.is_cached()
         {
             return;
         }

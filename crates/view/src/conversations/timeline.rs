@@ -3,7 +3,9 @@
 //! A message is identified by its author and message ID, so it appears once even if its key
 //! changes. Outgoing messages follow all other entries until they have a key.
 
-use std::collections::{BTreeMap, VecDeque};
+mod cached;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -75,6 +77,8 @@ pub(crate) struct Timeline {
     had_replies: bool,
     /// Where the last deleted entries were, because a front end may use one as its scroll position.
     vacated: VecDeque<(EntryId, EntryPosition)>,
+    /// The keys of the entries from the cache, while it stands in for the newest page.
+    cached: Option<BTreeSet<Key>>,
 }
 
 /// What precedes the first loaded entry.
@@ -283,6 +287,7 @@ impl Timeline {
 
     /// Removes all entries that have a key from a server.
     pub(crate) fn clear(&mut self) {
+        self.drop_cached(&[]);
         self.forget(|_| true);
         self.vacated.clear();
         (self.above, self.below) = (OlderEntries::Unloaded, NewerEntries::Nothing);
@@ -341,6 +346,7 @@ impl Timeline {
     /// they arrived since, or the server lacks them. Earlier ones may have gaps, so they are
     /// dropped and refetched.
     pub(crate) fn replace_newest(&mut self, newest: Vec<(Key, RawEntry)>, above: OlderEntries) {
+        self.drop_cached(&newest);
         if let Some((first, _)) = newest.first().filter(|_| above != OlderEntries::Nothing) {
             self.forget(|key| key < *first);
         }

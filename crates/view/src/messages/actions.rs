@@ -1,17 +1,21 @@
 //! Edits, deletes, reacts and replies to messages.
 //!
-//! A change is shown when the server's update arrives, so the screen never shows a state that no server has.
+//! A change is shown when the server's update arrives, so the screen never shows a state that no server has. Only a front
+//! end that works offline shows it earlier, as pending: see [`crate::offline::changes`].
 
 use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use chatty_core::chat::features::timeline::pins::{Pin, Place};
 use chatty_core::event::{Identity, Rank, TEXT_BYTES_MAX};
+use chatty_core::id::Mid;
 use chatty_core::types::annotation::check_emoji;
 use chatty_core::types::message::MessageRef;
+use serde::{Deserialize, Serialize};
 
 use crate::conversations::{Conversations, entry_text};
 use crate::emoji;
 use crate::messages::{MessageRequest, Messages, link};
 use crate::model::{ConversationId, EntryId, EntryKind};
+use crate::offline::changes::{ChangeQueue, QUEUED_MAX};
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
@@ -19,8 +23,8 @@ use crate::session::Session;
 /// The confirmation of a pin.
 pub(crate) const PINNED: &str = "Message pinned. /pins lists all pins.";
 
-/// A change to a message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A change to a message. Browsers store it, so add new variants last.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Change {
     /// Its new text.
     Edit(String),
@@ -127,14 +131,14 @@ pub(crate) fn edit_message(
     let is_same = held.is_some_and(|held| entry_text::as_typed(held.kind, &held.text) == text);
     let is_edit = |change: &Change| matches!(change, Change::Edit(_));
     if !is_same || pending_changes(conv, message, session).any(is_edit) {
-        change(conv, message, Change::Edit(text.to_owned()), session);
+        return change(conv, message, Change::Edit(text.to_owned()), conversations, session);
     }
     true
 }
 
-pub(crate) fn delete_entry(id: EntryId, conversations: &Conversations, session: &mut Session) {
+pub(crate) fn delete_entry(id: EntryId, conversations: &mut Conversations, session: &mut Session) {
     if let Some((conv, message, _)) = conversations.target(id) {
-        change(conv, message, Change::Delete, session);
+        change(conv, message, Change::Delete, conversations, session);
     }
 }
 
@@ -168,7 +172,8 @@ pub(crate) fn react(
     let has_reacted = pending.last().unwrap_or_else(|| {
         entry.reactions.iter().any(|other| other.emoji == emoji && other.includes(session.me()))
     });
-    change(conv, message, Change::React { emoji, add: add.unwrap_or(!has_reacted) }, session);
+    let add = add.unwrap_or(!has_reacted);
+    change(conv, message, Change::React { emoji, add }, conversations, session);
 }
 
 pub(crate) fn show_link(id: EntryId, conversations: &mut Conversations, session: &Session) {
@@ -186,16 +191,31 @@ fn pending_changes(
     message: MessageRef,
     session: &Session,
 ) -> impl Iterator<Item = &Change> {
-    session.pending().filter_map(move |(of, purpose)| match purpose {
+    let sent = session.pending().filter_map(move |(of, purpose)| match purpose {
         RequestPurpose::Messages(MessageRequest::Change(changed, change)) => {
             ((*of, *changed) == (conv, message)).then_some(change)
         }
         _ => None,
-    })
+    });
+    let identity = session.identity(conv, message);
+    sent.chain(session.changes.iter().flat_map(move |queue| queue.of(identity)))
 }
 
-fn change(conv: ConversationId, message: MessageRef, change: Change, session: &mut Session) {
+/// Returns whether the change was accepted. If not, it shows an error.
+fn change(
+    conv: ConversationId,
+    message: MessageRef,
+    change: Change,
+    conversations: &mut Conversations,
+    session: &mut Session,
+) -> bool {
+    if session.changes.as_ref().is_some_and(ChangeQueue::is_full) {
+        let text = format!("{QUEUED_MAX} changes are waiting. Try again once you are connected.");
+        conversations.show_note(conv, EntryKind::Error, text, session);
+        return false;
+    }
     change_in(conv, session.identity(conv, message), change, session);
+    true
 }
 
 pub(crate) fn change_in(
@@ -204,15 +224,29 @@ pub(crate) fn change_in(
     change: Change,
     session: &mut Session,
 ) {
+    let me = session.me();
+    match &mut session.changes {
+        Some(queue) => queue.push(me, conv, identity, change),
+        None => send_change(conv, identity, change, None, session),
+    }
+}
+
+pub(crate) fn send_change(
+    conv: ConversationId,
+    identity: Identity,
+    change: Change,
+    id: Option<Mid>,
+    session: &mut Session,
+) {
     let purpose = MessageRequest::Change(identity.into(), change.clone());
     let purpose = RequestPurpose::Messages(purpose);
     match change {
         Change::Edit(text) => {
-            session.request_feature(conv, purpose, &EditMessage::new(identity, text));
+            session.request_with_id(conv, purpose, &EditMessage::new(identity, text), id);
         }
-        Change::Delete => session.request_feature(conv, purpose, &DeleteMessage::new(identity)),
+        Change::Delete => session.request_with_id(conv, purpose, &DeleteMessage::new(identity), id),
         Change::React { emoji, add } => {
-            session.request_feature(conv, purpose, &React::new(identity, emoji, add));
+            session.request_with_id(conv, purpose, &React::new(identity, emoji, add), id);
         }
     }
 }

@@ -108,8 +108,7 @@ impl Messages {
         if line.identity().is_some_and(|message| self.deleted.contains(&message)) {
             return None;
         }
-        let mut entry =
-            entry_text::entry(conversations.next_entry_id(), line, session.client().account())?;
+        let mut entry = entry_text::entry(conversations.next_entry_id(), line, session.account())?;
         if entry.file.is_some() {
             files.tickets.check();
         }

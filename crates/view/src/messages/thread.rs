@@ -69,7 +69,9 @@ pub(crate) fn load_older_replies(conversations: &mut Conversations, session: &mu
     let Some(conv) = conversations.active_id() else { return };
     let thread = conversations.get_mut(&conv).and_then(|c| c.thread.as_mut());
     let replies = thread.map(|thread| &mut thread.replies);
-    let Some(replies) = replies.filter(|replies| replies.above() == OlderEntries::Unloaded) else {
+    let Some(replies) =
+        replies.filter(|it| it.above() == OlderEntries::Unloaded && !it.is_cached())
+    else {
         return;
     };
     if replies.newest_first().count() + PAGE as usize > REPLIES_MAX {

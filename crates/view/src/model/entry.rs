@@ -30,6 +30,8 @@ pub struct TimelineEntry {
     pub text: Vec<TextSpan>,
     /// How far the user's own message has got. It is replicated only once its file is.
     pub delivery: DeliveryState,
+    /// The user's change to it that no server has confirmed. Its text and reactions already include it.
+    pub pending: Option<PendingChange>,
     /// Whether it mentions the user or contains one of their highlight words.
     pub mentions_me: bool,
     /// Whether it is the first unread entry.
@@ -122,6 +124,20 @@ pub enum DeliveryState {
     Rejected(String),
     /// May or may not have been sent, for this reason.
     Unconfirmed(String),
+}
+
+/// A change to a message that waits to be sent. Of several, the last kind in this list is shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum PendingChange {
+    /// A reaction was added or removed.
+    Reaction,
+    /// It was edited.
+    Edit,
+    /// It was deleted.
+    Deletion,
 }
 
 /// A part of a formatted text. Front ends display it and never interpret it as markup.

@@ -79,6 +79,7 @@ impl View {
     /// Clears all state after a login to another account.
     fn reset_for_new_account(&mut self) {
         self.conversations.reset();
+        self.cache.iter_mut().for_each(|cache| cache.clear());
         self.composer.discard_ahead(&mut self.conversations, &self.session);
         self.account.reset();
         self.push.reset();

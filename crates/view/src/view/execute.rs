@@ -133,7 +133,9 @@ impl View {
                 _ = self.messages.edit_entry(id, &text, &mut self.conversations, &mut self.session)
             }
             Action::Reply(id, text) => _ = self.reply_to_entry(id, &text),
-            Action::DeleteMessage(id) => delete_entry(id, &self.conversations, &mut self.session),
+            Action::DeleteMessage(id) => {
+                delete_entry(id, &mut self.conversations, &mut self.session)
+            }
             Action::ToggleReaction(id, emoji) => {
                 react(id, &emoji, None, &mut self.conversations, &mut self.session)
             }

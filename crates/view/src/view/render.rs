@@ -146,6 +146,8 @@ impl View {
         entry: &timeline::RawEntry,
         matcher: &MentionMatcher,
     ) -> TimelineEntry {
+        let (entry, pending) = self.session.with_queued_changes(conv, entry);
+        let entry = entry.as_ref();
         let typed = match entry.kind {
             EntryKind::Message | EntryKind::Emote | EntryKind::Notice => {
                 spans(&entry.text, matcher)
@@ -170,6 +172,7 @@ impl View {
             mentions_me,
             text,
             unformatted,
+            pending,
             file: self.files.render(conv, entry, &self.session),
             ..TimelineEntry::default()
         };

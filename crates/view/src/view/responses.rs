@@ -63,7 +63,11 @@ impl View {
         };
         let not = if failure.is_certain() { "was not" } else { "may not have been" };
         let text = match change {
-            Change::Edit(text) if !self.messages.deleted().contains(&identity) => {
+            // A queued edit may have been written long before the deletion.
+            Change::Edit(text)
+                if self.session.changes.is_some()
+                    || !self.messages.deleted().contains(&identity) =>
+            {
                 format!("Your edit {not} saved ({failure}): {text}")
             }
             Change::Edit(_) => format!("Your edit {not} saved: {failure}"),
@@ -86,7 +90,9 @@ impl View {
         };
         match purpose {
             MessageRequest::Change(message, change) => {
-                self.on_changed(conv, message, change, response.err());
+                if !self.stays_queued(ticket, conv, response.err()) {
+                    self.on_changed(conv, message, change, response.err());
+                }
             }
             MessageRequest::Refresh(messages) => self.messages.on_refreshed(
                 conv,
@@ -349,6 +355,10 @@ impl View {
                         Failure::Refused(..) => ConversationStatus::Removed(reason),
                         _ => ConversationStatus::Listed,
                     };
+                    // It opens at the next connection.
+                    if self.session.is_offline() && conversation.listed_at.is_some() {
+                        return;
+                    }
                 }
             }
             RequestPurpose::Page(before) => {

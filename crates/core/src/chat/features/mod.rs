@@ -326,6 +326,7 @@ updates! {
     73 => account::notifications::NotificationPreferences,
     74 => account::notifications::Alert,
     75 => room::room_mentions::RoomMentionRule,
+    80 => admin::offline::OfflinePolicy,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
@@ -344,7 +345,7 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::OWNER => admin::owner::changed(context),
         kinds::USED => invite::used(context),
         kinds::SUSPENDED => admin::suspend::changed(context),
-        kinds::CLUSTER_SETTING => context.apply_settings(),
+        kinds::CLUSTER_SETTING => admin::cluster_settings::changed(context),
         kinds::CHAT_NAME => admin::chat_name::changed(context),
         kinds::DELETED_ACCOUNT | kinds::ERASED_ACCOUNT => account::delete::changed(context),
         kinds::IMPORTED_MEMBERS => admin::identities::members_imported(context),
@@ -411,6 +412,7 @@ pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
     if admin::owner::owner(&chat.rooms) == Some(account) {
         updates.push(admin::health::HealthReport::of(chat).to_fact());
     }
+    updates.extend(admin::offline::OfflinePolicy::of(&chat.rooms).map(|it| it.to_fact()));
     updates
 }
 

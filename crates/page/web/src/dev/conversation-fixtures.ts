@@ -61,6 +61,7 @@ export function entry(
     is_first_unread: false,
     mid: isMessage ? String(id) : null,
     link: isMessage ? `message/${String(id)}` : null,
+    pending: null,
     is_edited: false,
     quote: null,
     reactions: [],

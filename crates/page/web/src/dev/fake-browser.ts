@@ -92,6 +92,8 @@ export class Page implements BrowserEnv {
         opening.addEventListener("success", () => this.#databases.push(opening.result));
         return opening;
       },
+      databases: () => database.databases(),
+      deleteDatabase: (name: string) => database.deleteDatabase(name),
     } as unknown as IDBFactory;
     this.locks = {
       request: (name: string, options: LockOptions, callback: Held) =>

@@ -21,6 +21,10 @@ export class Database {
     return new Database(factory, name, await connect(factory, name));
   }
 
+  close(): void {
+    this.#connection.close();
+  }
+
   /** Replaces the connection after a failure. Resolves to whether that worked. */
   reopen(): Promise<boolean> {
     const replace = (connection: IDBDatabase) => {

@@ -47,6 +47,8 @@ const RELOAD_MS = 5000;
  * early would give its user a new account.
  */
 const STORAGE_MS = 10_000;
+/** How long the start waits for the offline cache. Another tab may have been frozen while it was writing. */
+const CACHE_MS = 3000;
 /** How long one server has to deliver a file that is loaded on demand. */
 const FILE_MS = 15_000;
 
@@ -227,7 +229,11 @@ export class Session {
     const known = this.#store?.pages ?? [];
     const others = known.length > 0 ? known : await fetched;
     this.#token = (await this.#store?.token()) ?? new Uint8Array();
-    this.#start_with([this.#env.origin, ...others.filter((page) => page !== this.#env.origin)]);
+    const cached = await Promise.race([
+      this.#store?.cache.read(this.#token),
+      new Promise<undefined>((resolve) => setTimeout(resolve, CACHE_MS)),
+    ]);
+    this.#start_with([this.#env.origin, ...others.filter((page) => page !== this.#env.origin)], cached);
     void fetched.then((pages) => this.#note_new_pages(pages));
     this.#env.watch({
       seen: () => {
@@ -254,14 +260,14 @@ export class Session {
     });
   }
 
-  #start_with(pages: string[]): void {
+  #start_with(pages: string[], cached: Uint8Array[] = []): void {
     const drafts = this.#store?.drafts_of(this.#token) ?? new Uint8Array();
-    const unsent = this.#store?.unsent;
+    const { unsent, changes = [] } = this.#store ?? {};
     const { name = "", link = "", device = "", checks_name = false, password, reset } = this.#sign_in;
     // The password is used only once. The link is kept until a server has accepted the user.
     this.#sign_in = { name, link, device, checks_name };
     const visitor = to_json(this.#sign_in);
-    this.#machine = new Machine(pages, this.#env.seed(), this.#token, drafts, unsent, visitor);
+    this.#machine = new Machine(pages, this.#env.seed(), this.#token, drafts, unsent, changes, cached, visitor);
     this.#pages = pages;
     this.#drive((machine, now) => {
       if (this.#is_hidden) machine.hidden(now);
@@ -386,7 +392,13 @@ export class Session {
         this.#store?.save_drafts(step[1]);
         break;
       case "keep_outbox":
-        this.#store?.save_outbox(step[1], step[2]);
+        this.#store?.save_outbox(step[1], step[2], step[3]);
+        break;
+      case "cache_put":
+        this.#store?.cache.put(this.#token, step[1], step[2], step[3]);
+        break;
+      case "cache_retain":
+        this.#store?.cache.retain(this.#token, step[1]);
         break;
       case "keep_token": {
         const is_new = this.#token.length === 0;

@@ -3,8 +3,12 @@
  *
  * All tabs share the account. Drafts and the outbox belong to a numbered slot, which a tab holds with a lock until it
  * closes. A reloaded tab takes the same slot again. A new tab also takes over the outboxes of free slots.
+ *
+ * An outbox has two keys, which are written together: `outbox N` for messages, and `changes N` for edits, deletions and
+ * reactions. Version 0.2.0 knows only the first, and leaves the second for a newer app.
  */
 
+import { OfflineCache } from "./cache.js";
 import { Database } from "./database.js";
 import { acquire_lock } from "./locks.js";
 
@@ -42,8 +46,11 @@ const POLL_MS = 50;
 export class SessionStore {
   /** The outboxes found in this slot and in free slots. */
   unsent: Bytes[] = [];
+  /** The queued changes of those outboxes. */
+  changes: Bytes[] = [];
   /** The servers' last known web addresses. */
   pages: string[] = [];
+  readonly cache: OfflineCache;
 
   readonly #database: Database;
   readonly #locks: LockManager;
@@ -65,18 +72,21 @@ export class SessionStore {
   /** Releases the lock on which other tabs wait while this one creates the account. */
   #release_account: (() => void) | undefined;
 
-  private constructor(database: Database, locks: LockManager, callbacks: OutboxListener, slot: number) {
+  private constructor(database: Database, env: StorageEnv, callbacks: OutboxListener, slot: number) {
     this.#database = database;
-    this.#locks = locks;
+    this.#locks = env.locks;
+    this.cache = new OfflineCache(env, () => {
+      this.write();
+      return this.#get<Bytes>("token");
+    });
     this.#listener = callbacks;
     this.#slot = slot;
   }
 
   /** Takes a slot and reads its data. Fails if the browser offers no storage. */
   static async open(env: StorageEnv, callbacks: OutboxListener): Promise<SessionStore> {
-    const { locks } = env;
-    const slot = await take_slot(locks, env.page);
-    const stored = new SessionStore(await Database.open(env.database), locks, callbacks, slot);
+    const slot = await take_slot(env.locks, env.page);
+    const stored = new SessionStore(await Database.open(env.database), env, callbacks, slot);
     stored.pages = (await stored.#get<string[]>("pages")) ?? [];
     await stored.read();
     await stored.#take_over();
@@ -88,6 +98,7 @@ export class SessionStore {
     this.write();
     this.#drafts = (await this.#get<Drafts>(`drafts ${String(this.#slot)}`)) ?? ["", NONE];
     this.unsent = [(await this.#get<Bytes>(`outbox ${String(this.#slot)}`)) ?? NONE];
+    this.changes = [(await this.#get<Bytes>(`changes ${String(this.#slot)}`)) ?? NONE];
   }
 
   /**
@@ -161,6 +172,7 @@ export class SessionStore {
     this.#waiting.clear();
     this.#newest.clear();
     await this.#database.transact_or_retry("readwrite", (store) => store.clear(), "default");
+    await this.cache.clear();
   }
 
   /** The stored drafts if they belong to this token's account. Another tab may have switched accounts. */
@@ -176,8 +188,9 @@ export class SessionStore {
     this.#put(`drafts ${String(this.#slot)}`, this.#drafts);
   }
 
-  save_outbox(batch: number, outbox: Bytes): void {
+  save_outbox(batch: number, outbox: Bytes, changes = NONE): void {
     this.#batch = batch;
+    this.#stage(`changes ${String(this.#slot)}`, changes);
     this.#put(`outbox ${String(this.#slot)}`, outbox);
   }
 
@@ -187,7 +200,8 @@ export class SessionStore {
 
   /** Discards the outbox, which belongs to another account. */
   forget_outbox(): void {
-    this.unsent = [NONE];
+    [this.unsent, this.changes] = [[NONE], []];
+    this.#stage(`changes ${String(this.#slot)}`, undefined);
     this.#put(`outbox ${String(this.#slot)}`, undefined);
   }
 
@@ -221,7 +235,7 @@ export class SessionStore {
         if (value === undefined) store.delete(key);
         else store.put(value, key);
       }
-      for (const { slot } of taken_over) store.delete(`outbox ${slot}`);
+      for (const { slot } of taken_over) delete_outbox(store, slot);
       store.transaction.commit();
     });
     written.then(() => {
@@ -233,9 +247,14 @@ export class SessionStore {
     }, fail);
   }
 
-  #put(key: string, value: Value | undefined): void {
+  /** Sets a value that the next write includes. */
+  #stage(key: string, value: Value | undefined): void {
     this.#newest.set(key, value);
     this.#waiting.add(key);
+  }
+
+  #put(key: string, value: Value | undefined): void {
+    this.#stage(key, value);
     if (!this.#is_writing) this.write();
   }
 
@@ -245,7 +264,7 @@ export class SessionStore {
    */
   #give_up(error: unknown): void {
     this.#database
-      .transact("readwrite", (store) => store.delete(`outbox ${String(this.#slot)}`))
+      .transact("readwrite", (store) => delete_outbox(store, String(this.#slot)))
       // If this fails too, the database is closed and the old outbox remains.
       .catch(() => undefined);
     const reason = error instanceof Error ? error.message : "browser storage is unavailable";
@@ -260,11 +279,13 @@ export class SessionStore {
   async #take_over(): Promise<void> {
     const keys = await this.#database.transact_or_retry("readonly", (store) => store.getAllKeys());
     for (const key of keys.result) {
-      const slot = typeof key === "string" && /^outbox (\d+)$/.exec(key)?.[1];
+      const slot = typeof key === "string" && /^(?:outbox|changes) (\d+)$/.exec(key)?.[1];
       if (!slot || Number(slot) === this.#slot) continue;
+      // For a slot's second key, this fails because this tab has the lock.
       const release = await acquire_lock(this.#locks, lock_of(slot), { ifAvailable: true });
       if (release === undefined) continue;
       this.unsent.push((await this.#get<Bytes>(`outbox ${slot}`)) ?? NONE);
+      this.changes.push((await this.#get<Bytes>(`changes ${slot}`)) ?? NONE);
       this.#taken_over.push({ slot, release });
     }
   }
@@ -272,6 +293,11 @@ export class SessionStore {
 
 /** Identifies a token's account. In every server version, a token starts with a 16-byte cluster ID and account ID. */
 const account_of = (token: Bytes) => String(token.subarray(0, 32));
+
+function delete_outbox(store: IDBObjectStore, slot: string): void {
+  store.delete(`outbox ${slot}`);
+  store.delete(`changes ${slot}`);
+}
 
 const lock_of = (slot: number | string) => `chatty page ${String(slot)}`;
 

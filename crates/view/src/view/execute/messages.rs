@@ -68,7 +68,7 @@ impl View {
                 )
                 .ok_or(NO_MATCH)?
                 .id;
-                delete_entry(id, &self.conversations, &mut self.session);
+                delete_entry(id, &mut self.conversations, &mut self.session);
             }
             MessageCommand::Reply { nick, text } => {
                 let nick = nick.as_deref().map(fold);

@@ -3,6 +3,7 @@
 mod changes;
 mod files;
 mod finding;
+mod offline;
 mod thread_composer;
 
 use chatty_core::event::{Besides, Identity};

@@ -5,9 +5,10 @@ use serde::{Deserialize, Serialize};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::register_kinds::CLUSTER_SETTING;
+use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::node::Node;
 use crate::node::setting_table::{ALL, GUESTS, Setting, SettingValues};
@@ -96,16 +97,22 @@ pub(crate) fn register(setting: Setting) -> FeatureKey {
     )
 }
 
+/// A setting's value in its register.
+pub(super) fn stored_value(rooms: &Rooms, setting: Setting) -> Option<String> {
+    let FeatureKey { feature, room, about } = register(setting);
+    let value: Option<&str> = postcard::from_bytes(rooms.feature(feature, room, about)?.0).ok()?;
+    setting.kind.normalize(value?)
+}
+
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    context.apply_settings();
+    super::offline::setting_changed(context);
+}
+
 /// Puts the registers into effect.
 pub(crate) fn apply(chat: &mut Chat, node: &mut Node) {
-    let read = |setting: Setting| {
-        let FeatureKey { feature, room, about } = register(setting);
-        let value: Option<&str> =
-            postcard::from_bytes(chat.rooms.feature(feature, room, about)?.0).ok()?;
-        setting.kind.normalize(value?)
-    };
     let mut stored = SettingValues::default();
-    ALL.iter().for_each(|setting| stored.set(*setting, read(*setting)));
+    ALL.iter().for_each(|setting| stored.set(*setting, stored_value(&chat.rooms, *setting)));
     if stored != node.settings.stored && !bug!(SettingsIgnored) {
         node.apply_settings(stored);
         chat.sessions.reset_rates(&node.config.limits);

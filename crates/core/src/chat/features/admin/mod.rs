@@ -8,6 +8,7 @@ pub mod file_status;
 pub mod free_name;
 pub mod health;
 pub mod identities;
+pub mod offline;
 pub mod owner;
 pub mod roster;
 pub mod sites;

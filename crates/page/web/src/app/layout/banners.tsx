@@ -37,22 +37,22 @@ export function ConnectionBanner({
       </div>
     );
   }
-  const { errors: reason } = connectionState.connecting;
-  if (sinceMs < BANNER_DELAY_MS) return null;
+  const { errors } = connectionState.connecting;
+  if (navigator.onLine && sinceMs < BANNER_DELAY_MS) return null;
   return (
-    <div class="banner warning" role="status">
-      <div>
+    <div class="banner offline" role="status">
+      <details>
+        <summary>You're offline. Changes will be sent later.</summary>
         {/* Screen readers should not announce every tick. */}
-        <p>
-          Reconnecting… No server has responded for <span aria-live="off">{formatDuration(sinceMs)}</span>.
-          Your messages will be sent once you are connected.
-        </p>
-        {reason.map((reason) => (
-          <small key={reason}>
-            <bdi>{reason}</bdi>
-          </small>
-        ))}
-      </div>
+        <div aria-live="off">
+          <small>Reconnecting… No server has responded for {formatDuration(sinceMs)}.</small>
+          {errors.map((error) => (
+            <small key={error}>
+              <bdi>{error}</bdi>
+            </small>
+          ))}
+        </div>
+      </details>
     </div>
   );
 }

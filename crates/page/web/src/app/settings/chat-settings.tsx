@@ -7,7 +7,7 @@ import { Confirm } from "../components/confirm";
 import { Dialog } from "../components/dialog";
 
 /** How many settings come before "More limits". */
-const COMMON_SETTINGS = 8;
+const COMMON_SETTINGS = 9;
 
 interface Change {
   key: string;

@@ -87,7 +87,7 @@ export class MessageRow extends Component<Props, State> {
       : isContinuation
         ? "continuation"
         : "with-author";
-    const hasText = !file || entry.text.length > 0 || typeof entry.delivery === "object";
+    const hasText = !file || entry.text.length > 0 || entry.pending || typeof entry.delivery === "object";
     const isActive = hasPointer || hasKeyboardFocus;
     const tabIndex = hasKeyboardFocus ? 0 : -1;
     return (
@@ -205,14 +205,17 @@ function Time({ ms }: { ms: number }) {
   );
 }
 
+const PENDING_LABELS = { edit: "edit pending", deletion: "deletion pending", reaction: "reaction pending" };
+
 /** The state of a message that isn't replicated yet. CSS delays the states that are usually brief. */
 function DeliveryStatus({
-  entry: { id, delivery: state, file },
+  entry: { id, delivery: state, file, pending },
   actions,
 }: {
   entry: TimelineEntry;
   actions: MessageActions;
 }) {
+  if (pending) return <span class={`state pending-${pending}`}>{PENDING_LABELS[pending]}</span>;
   if (state === "replicated") return null;
   if (state === "sending" || state === "stored") {
     // The file shows its own progress.

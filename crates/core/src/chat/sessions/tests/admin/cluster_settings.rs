@@ -1,15 +1,16 @@
 //! Who can change cluster settings, and what a change does at once.
 
 use super::owner::{pass, submit};
-use crate::chat::features::Tell as _;
 use crate::chat::features::admin::cluster_settings::{
     ErasureWarning, ListClusterSettings, SetClusterSetting,
 };
+use crate::chat::features::admin::offline::OfflinePolicy;
 use crate::chat::features::admin::owner::ClaimOwnership;
+use crate::chat::features::{Tell as _, account_updates};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
-use crate::node::setting_table::{ALL, SettingValues};
-use crate::types::id::SessionId;
+use crate::node::setting_table::{ALL, OFFLINE_DAYS, SettingValues};
+use crate::types::id::{AccountId, SessionId};
 use crate::wire::session::Item;
 
 fn owned() -> (World, SessionId) {
@@ -58,4 +59,20 @@ fn shorter_age_is_counted_and_not_applied_until_it_is_confirmed() {
         "This permanently erases about 3 messages in 1 conversation."
     );
     assert!(world.replica.node.default_retention().is_for_ever());
+}
+
+#[test]
+fn offline_policy_is_sent_once_it_has_been_set() {
+    let (mut world, ann) = owned();
+    let policy = |world: &World| {
+        account_updates(&world.replica.chat, AccountId::new(1)).iter().find_map(OfflinePolicy::read)
+    };
+    assert_eq!(policy(&world), None);
+    let defaults = SettingValues::of(&Limits::default(), <_>::default());
+    assert_eq!(defaults.number(OFFLINE_DAYS), Some(OfflinePolicy::default().days));
+    for (value, expected) in [(Some("0"), OfflinePolicy::new(0)), (None, OfflinePolicy::default())]
+    {
+        assert_eq!(submit(&mut world, ann, &set("offline_days", value)), "done");
+        assert_eq!(policy(&world), Some(expected));
+    }
 }

@@ -1,0 +1,101 @@
+import { afterEach, expect, test, vi } from "vitest";
+
+import { Database } from "../database.js";
+import { SessionStore } from "../storage.js";
+import { Browser } from "../../dev/fake-browser.js";
+import { FakeServers } from "../../dev/fake-servers.js";
+
+const ORIGIN = "http://127.0.0.1:1";
+const DAY_MS = 86_400_000;
+const callbacks = { saved: () => undefined, save_failed: () => undefined };
+const [ANN, BOB] = [new Uint8Array(33).fill(1), new Uint8Array(33).fill(2)];
+const bytes = (byte: number) => new Uint8Array([byte]);
+
+afterEach(() => vi.restoreAllMocks());
+
+/** A tab in which Ann is logged in. */
+async function logged_in() {
+  const browser = new Browser(new FakeServers());
+  const page = browser.open(ORIGIN);
+  const store = await SessionStore.open(page, callbacks);
+  await store.token();
+  store.save_token(ANN);
+  const databases = async () => (await page.database.databases()).map(({ name }) => name);
+  return { browser, page, store, cache: store.cache, databases };
+}
+
+test("records are replaced by key, and those that are not retained are deleted", async () => {
+  const { cache } = await logged_in();
+  for (const [key, byte] of Object.entries({ a: 1, b: 2, c: 3 })) cache.put(ANN, key, bytes(byte), 1);
+  expect(await cache.read(ANN)).toEqual([1, 2, 3].map(bytes));
+  cache.put(ANN, "d", bytes(4), 1);
+  cache.retain(ANN, ["a"]);
+  cache.retain(ANN, ["a", "b", "c"]);
+  cache.put(ANN, "b", bytes(5), 1);
+  expect(await cache.read(ANN)).toEqual([1, 5].map(bytes));
+});
+
+test.each([
+  ["expires", 3],
+  ["is from the future", -3],
+])("a record that %s is deleted", async (_, days) => {
+  const { cache } = await logged_in();
+  cache.put(ANN, "a", bytes(1), 2);
+  await cache.read(ANN);
+  const now = vi.spyOn(Date, "now").mockReturnValue(Date.now() + days * DAY_MS);
+  cache.put(ANN, "b", bytes(2), 2);
+  expect(await cache.read(ANN)).toEqual([bytes(2)]);
+  now.mockRestore();
+  expect(await cache.read(ANN)).not.toContainEqual(bytes(1));
+});
+
+test("each account has its own database, and only the current one's is kept", async () => {
+  const { store, cache, databases } = await logged_in();
+  cache.put(ANN, "a", bytes(1), 1);
+  await cache.read(ANN);
+  expect(await databases()).toEqual(["chatty", `chatty cache ${"01".repeat(32)}`]);
+  store.save_token(BOB);
+  expect([await cache.read(BOB), await databases()]).toEqual([[], ["chatty"]]);
+});
+
+test("retaining nothing deletes the database", async () => {
+  const { cache, databases } = await logged_in();
+  cache.put(ANN, "a", bytes(1), 1);
+  await cache.read(ANN);
+  cache.retain(ANN, []);
+  expect([await cache.read(ANN), await databases()]).toEqual([[], ["chatty"]]);
+});
+
+test("logging out deletes the cache, and another tab can't bring it back", async () => {
+  const { browser, store, cache, databases } = await logged_in();
+  const other = await SessionStore.open(browser.open(ORIGIN), callbacks);
+  cache.put(ANN, "a", bytes(1), 1);
+  await cache.read(ANN);
+  await store.forget();
+  expect(await databases()).toEqual(["chatty"]);
+  other.cache.put(ANN, "a", bytes(1), 1);
+  expect([await other.cache.read(ANN), await databases()]).toEqual([[], ["chatty"]]);
+});
+
+test("changes are stored apart from the outbox that version 0.2.0 reads, and a new tab takes them over", async () => {
+  const { browser, page, store } = await logged_in();
+  const closed = browser.open(ORIGIN);
+  const second = await SessionStore.open(closed, callbacks);
+  second.save_outbox(1, bytes(1), bytes(2));
+  await second.read();
+  closed.close();
+  // The older app opens version 1 of the database, and takes over the messages.
+  const old = await Database.open(page.database);
+  expect((await old.transact("readonly", (kept) => kept.get("outbox 1"))).result).toEqual(bytes(1));
+  await old.transact("readwrite", (kept) => kept.delete("outbox 1"));
+  await old.transact("readwrite", (kept) => kept.put(bytes(3), "outbox 0"));
+  await store.read();
+
+  const reloaded = browser.open(ORIGIN, page);
+  const next = await SessionStore.open(reloaded, callbacks);
+  expect([next.unsent[0], next.changes[1]]).toEqual([bytes(3), bytes(2)]);
+  next.save_outbox(1, bytes(3), bytes(2));
+  await next.read();
+  const keys = await (await Database.open(reloaded.database)).transact("readonly", (kept) => kept.getAllKeys());
+  expect(keys.result).toEqual(["changes 0", "outbox 0", "token"]);
+});

@@ -1,0 +1,254 @@
+//! Copies of the conversation list, the members and the latest messages, to show while there is no server.
+//!
+//! The cache is only for display. The client never sees it, so it moves no cursor, and its entries are never marked as
+//! read. Nothing is stored before a server has sent the conversation list and the cluster's policy.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use chatty_core::chat::features::Tell;
+use chatty_core::chat::features::account::settings::Settings;
+use chatty_core::chat::features::admin::chat_name::ChatInfo;
+use chatty_core::chat::features::admin::identities::OwnIdentities;
+use chatty_core::chat::features::admin::offline::OfflinePolicy;
+use chatty_core::chat::features::members::member_list::MembersUpdate;
+use chatty_core::chat::features::timeline::annotations::MessagesStale;
+use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
+use chatty_core::client::{ClientEvent, Failure, Ticket};
+use chatty_core::session::{ACTIVITY_SINCE, Code, Fact, Line};
+use chatty_core::time::Time;
+use chatty_core::types::message::MessageUpdate;
+
+use crate::conversations::Conversations;
+use crate::conversations::state::{Conversation, ConversationStatus};
+use crate::follower::Follower;
+use crate::model::ConversationId;
+use crate::offline::CacheWrite;
+use crate::offline::pages::{CachedPage, Pages};
+use crate::offline::records::{
+    LIST_KEY, List, Listing, Record, RoomDetails, details_key, page_key,
+};
+use crate::session::Session;
+
+/// When a conversation from the cache counts as listed: before any server's list, which therefore replaces it.
+pub(crate) const LISTED_BY_CACHE: Ticket = Ticket(0);
+
+/// How many of the most recent conversations are listed, and how many of those have their messages stored.
+const LISTED_MAX: usize = 2000;
+const PAGES_MAX: usize = 200;
+/// The delay before changes are stored. Removals are stored at once.
+const SAVE_DELAY: Duration = Duration::from_secs(1);
+/// The updates that are stored with the list.
+const STORED_UPDATES: [u16; 3] = [Settings::NUMBER, ChatInfo::NUMBER, OwnIdentities::NUMBER];
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Cache {
+    pages: Pages,
+    /// The latest of each of [`STORED_UPDATES`].
+    updates: BTreeMap<u16, Fact>,
+    /// The rooms whose members or topic have changed since they were stored.
+    unsaved_rooms: BTreeSet<ConversationId>,
+    /// See [`OfflinePolicy::days`].
+    days: u32,
+    save_at: Option<Time>,
+    /// Whether the current server has sent the list and the policy.
+    is_ready: bool,
+    /// The writes of the latest input, until the front end takes them.
+    writes: VecDeque<CacheWrite>,
+}
+
+impl Cache {
+    /// Lists the stored conversations. Returns the cache and the stored updates.
+    pub(crate) fn restore(
+        stored: &[Vec<u8>],
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) -> (Self, Vec<Fact>) {
+        let records = stored.iter().filter_map(|bytes| Record::decode(bytes));
+        let (mut lists, others): (Vec<_>, Vec<_>) =
+            records.partition(|record| matches!(record, Record::List(_)));
+        let mut cache = Self::default();
+        let Some(Record::List(list)) = lists.pop() else { return (cache, Vec::new()) };
+        session.assume_account(list.account);
+        for listing in list.conversations {
+            let conversation = conversations.get_or_insert(listing.id.clone().into(), "");
+            listing.restore(conversation);
+        }
+        for record in others {
+            match record {
+                Record::Page(conv, lines, has_older) => {
+                    cache.pages.all.insert(conv.into(), CachedPage::stored(lines, has_older));
+                }
+                Record::Room(conv, details) => {
+                    if let Some(conversation) = conversations.get_mut(&conv.into()) {
+                        details.restore(conversation);
+                    }
+                }
+                Record::List(_) => {}
+            }
+        }
+        (cache, list.updates)
+    }
+
+    /// A conversation's messages, oldest first, and whether it has older ones.
+    pub(crate) fn page(&self, conv: ConversationId) -> Option<(&[Line], bool)> {
+        self.pages.all.get(&conv).map(|page| (page.lines.as_slice(), page.has_older))
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Time> {
+        self.save_at.filter(|_| self.is_ready).into_iter().chain(self.pages.deadline()).min()
+    }
+
+    pub(crate) fn poll_write(&mut self) -> Option<CacheWrite> {
+        self.writes.pop_front()
+    }
+
+    /// Forgets everything, here and in storage.
+    pub(crate) fn clear(&mut self) {
+        (self.pages, self.unsaved_rooms) = Default::default();
+        self.writes = [CacheWrite::Retain(Vec::new())].into();
+    }
+
+    /// Notes that a conversation has changed in a way that no update may report.
+    pub(crate) fn mark_outdated(&mut self, conv: ConversationId) {
+        self.pages.mark_outdated(conv);
+    }
+
+    fn save_within(&mut self, delay: Duration, session: &Session) {
+        let at = session.now() + delay;
+        self.save_at = Some(self.save_at.map_or(at, |before| before.min(at)));
+    }
+
+    pub(crate) fn on_event(&mut self, event: &ClientEvent, session: &mut Session) {
+        let is_removal = match event {
+            ClientEvent::Attached(_) => {
+                // An older server can't say whether the cluster allows a cache.
+                let knows_policy = session.server_minor() >= Some(ACTIVITY_SINCE);
+                self.days = if knows_policy { OfflinePolicy::default().days } else { 0 };
+                self.updates.clear();
+                self.pages.on_attached(session.now());
+                true
+            }
+            ClientEvent::Line { line, .. } | ClientEvent::Direct { line, .. } => {
+                let Some(conv) = session.conversation_of(line) else { return };
+                if line.identity().is_some() {
+                    self.pages.on_message(conv, line);
+                } else {
+                    self.unsaved_rooms.insert(conv);
+                }
+                false
+            }
+            ClientEvent::Answered { ticket, answer }
+                if self.pages.on_response(*ticket, Ok(answer), session) =>
+            {
+                true
+            }
+            ClientEvent::Failed { ticket, failure }
+                if self.pages.on_response(*ticket, Err(failure), session) =>
+            {
+                true
+            }
+            ClientEvent::RoomClosed(_) => true,
+            // The device was logged out, or the account was suspended or deleted.
+            ClientEvent::Ended(Some(Failure::Refused(Code::BadToken | Code::Forbidden, _))) => {
+                return self.clear();
+            }
+            _ => return,
+        };
+        self.save_within(if is_removal { Duration::ZERO } else { SAVE_DELAY }, session);
+    }
+
+    pub(crate) fn on_update(
+        &mut self,
+        update: &Fact,
+        conversations: &Conversations,
+        session: &Session,
+    ) {
+        let is_removal = if STORED_UPDATES.contains(&update.number) {
+            self.updates.insert(update.number, update.clone());
+            false
+        } else if let Some(policy) = OfflinePolicy::read(update) {
+            if std::mem::replace(&mut self.days, policy.days) != policy.days && self.is_ready {
+                // Everything is stored again with the new expiry.
+                self.clear();
+            }
+            true
+        } else if let Some(list) = ConversationsUpdate::read(update) {
+            !list.gone.is_empty()
+        } else if let Some(members) = MembersUpdate::read(update) {
+            self.unsaved_rooms.insert(ConversationId::Room(members.room));
+            false
+        } else if let Some(changed) = MessageUpdate::read(update) {
+            let Some(conv) = conversations.in_room(changed.message.room, session) else { return };
+            self.pages.on_update(conv, &changed);
+            changed.annotations.is_deleted
+        } else if let Some(MessagesStale { room, erased, .. }) = MessagesStale::read(update) {
+            let affected = match room {
+                Some(room) => Vec::from_iter(conversations.in_room(room, session)),
+                None => self.pages.all.keys().copied().collect(),
+            };
+            affected.into_iter().for_each(|conv| self.pages.mark_outdated(conv));
+            erased.into_iter().for_each(|account| self.pages.erase(account));
+            true
+        } else {
+            return;
+        };
+        self.save_within(if is_removal { Duration::ZERO } else { SAVE_DELAY }, session);
+    }
+
+    /// Stores what has changed and requests the next page, as far as those are due.
+    pub(crate) fn advance(
+        &mut self,
+        follower: &Follower,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        self.is_ready = session.client().server().is_some() && !follower.is_waiting();
+        if !self.is_ready {
+            return self.pages.suspend();
+        }
+        if self.save_at.take_if(|at| *at <= session.now()).is_some() {
+            self.save(conversations, session);
+        }
+        self.pages.fetch_next(conversations, session);
+    }
+
+    fn save(&mut self, conversations: &Conversations, session: &Session) {
+        if self.days == 0 {
+            return self.clear();
+        }
+        let is_member = |it: &Conversation| {
+            it.listed_at.is_some() && !matches!(it.status, ConversationStatus::Removed(_))
+        };
+        let mut listed = Vec::from_iter(conversations.iter().filter(|(_, it)| is_member(it)));
+        listed.sort_by_key(|(conv, it)| {
+            Reverse((conversations.active_id() == Some(**conv), it.last))
+        });
+        listed.truncate(LISTED_MAX);
+        let cached = Vec::from_iter(listed.iter().take(PAGES_MAX).map(|(conv, _)| **conv));
+        self.pages.track(&cached, conversations);
+
+        let keys = cached.iter().flat_map(|conv| [page_key(*conv), details_key(*conv)]);
+        self.writes.push_back(CacheWrite::Retain(keys.chain([LIST_KEY.to_owned()]).collect()));
+        let mut records = vec![Record::List(List {
+            account: session.me(),
+            updates: self.updates.values().cloned().collect(),
+            conversations: listed.iter().map(|(conv, it)| Listing::of(**conv, it)).collect(),
+        })];
+        for (conv, page) in &mut self.pages.all {
+            if std::mem::take(&mut page.is_unsaved) {
+                records.push(Record::Page((*conv).into(), page.lines.clone(), page.has_older));
+            }
+        }
+        for conv in std::mem::take(&mut self.unsaved_rooms) {
+            let room = conversations.get(&conv).filter(|_| cached.contains(&conv));
+            records.extend(room.map(|room| Record::Room(conv.into(), RoomDetails::of(room))));
+        }
+        self.writes.extend(records.iter().map(|record| CacheWrite::Put {
+            key: record.key(),
+            bytes: record.encode(),
+            days: self.days,
+        }));
+    }
+}

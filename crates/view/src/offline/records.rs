@@ -1,0 +1,133 @@
+//! The stored form of the cache: one record for the conversation list, and two for each conversation.
+
+use chatty_core::chat::features::room::policy::Door;
+use chatty_core::event::Rank;
+use chatty_core::id::AccountId;
+use chatty_core::session::{Fact, Line};
+use chatty_core::time::Key;
+use serde::{Deserialize, Serialize};
+
+use crate::conversations::state::Conversation;
+use crate::conversations::topic::RoomTopic;
+use crate::model::{ConversationId, Member, MemberList, Presence};
+use crate::saved_state::SavedConversationId;
+
+/// The first byte of a record. Records of other versions are ignored, and the next connection replaces them.
+const VERSION: u8 = 1;
+
+/// The key of the [`List`].
+pub(super) const LIST_KEY: &str = "list";
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) enum Record {
+    List(List),
+    /// A conversation's latest messages, oldest first, and whether there are older ones.
+    Page(SavedConversationId, Vec<Line>, bool),
+    Room(SavedConversationId, RoomDetails),
+}
+
+/// The account and its conversations.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct List {
+    pub(super) account: AccountId,
+    /// The updates that decide how conversations are shown, such as who is blocked.
+    pub(super) updates: Vec<Fact>,
+    pub(super) conversations: Vec<Listing>,
+}
+
+/// A conversation as the sidebar shows it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Listing {
+    pub(super) id: SavedConversationId,
+    pub(super) name: String,
+    join_policy: Door,
+    rank: Option<Rank>,
+    read_only_reason: String,
+    unread: u8,
+    mentions: u8,
+    last: Option<Key>,
+}
+
+/// A room's topic and members. Who is online is not stored, because it would be wrong.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct RoomDetails {
+    topic: String,
+    total: u32,
+    members: Vec<(AccountId, String, Rank)>,
+}
+
+pub(super) fn page_key(conv: ConversationId) -> String {
+    match conv {
+        ConversationId::Room(room) => format!("page of room {room}"),
+        ConversationId::Person(account) => format!("page of user {account}"),
+    }
+}
+
+pub(super) fn details_key(conv: ConversationId) -> String {
+    format!("details for {}", page_key(conv))
+}
+
+impl Record {
+    pub(super) fn key(&self) -> String {
+        match self {
+            Self::List(_) => LIST_KEY.to_owned(),
+            Self::Page(conv, ..) => page_key(conv.clone().into()),
+            Self::Room(conv, _) => details_key(conv.clone().into()),
+        }
+    }
+
+    pub(super) fn encode(&self) -> Vec<u8> {
+        chatty_core::types::to_bytes(&(VERSION, self))
+    }
+
+    pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
+        postcard::from_bytes(bytes.strip_prefix(&[VERSION])?).ok()
+    }
+}
+
+impl Listing {
+    pub(super) fn of(conv: ConversationId, conversation: &Conversation) -> Self {
+        Self {
+            id: conv.into(),
+            name: conversation.name.clone(),
+            join_policy: conversation.join_policy,
+            rank: conversation.rank,
+            read_only_reason: conversation.read_only_reason.clone(),
+            unread: conversation.counts.unread,
+            mentions: conversation.counts.mentions,
+            last: conversation.last,
+        }
+    }
+
+    pub(super) fn restore(self, conversation: &mut Conversation) {
+        (conversation.name, conversation.has_its_id) = (self.name, true);
+        (conversation.join_policy, conversation.rank) = (self.join_policy, self.rank);
+        conversation.read_only_reason = self.read_only_reason;
+        (conversation.counts.unread, conversation.counts.mentions) = (self.unread, self.mentions);
+        (conversation.counts.newest, conversation.last) = (self.last, self.last);
+        conversation.listed_at = Some(super::cache::LISTED_BY_CACHE);
+    }
+}
+
+impl RoomDetails {
+    pub(super) fn of(conversation: &Conversation) -> Self {
+        let members = conversation.members.people.iter();
+        Self {
+            topic: conversation.topic.text().to_owned(),
+            total: conversation.members.total,
+            members: members.map(|it| (it.account, it.nick.clone(), it.role.into())).collect(),
+        }
+    }
+
+    pub(super) fn restore(self, conversation: &mut Conversation) {
+        let member = |(account, nick, rank): (AccountId, String, Rank)| Member {
+            account,
+            nick,
+            role: rank.into(),
+            presence: Presence::Offline { since_ms: 0 },
+        };
+        let people = self.members.into_iter().map(member).collect();
+        conversation.members = MemberList { total: self.total, online: 0, people };
+        conversation.topic = RoomTopic::of(&self.topic, &[]);
+    }
+}

@@ -1,0 +1,175 @@
+//! Connects the cache and the queue of changes to the front end's storage and to the timelines.
+
+use std::time::Duration;
+
+use chatty_core::client::{Failure, Ticket};
+use chatty_core::session::Line;
+use chatty_core::time::{Key, Time};
+
+use crate::conversations::state::ConversationStatus;
+use crate::conversations::timeline::{OlderEntries, RawEntry};
+use crate::model::ConversationId;
+use crate::offline::cache::Cache;
+use crate::offline::changes::ChangeQueue;
+use crate::offline::pages::is_thread_only;
+use crate::offline::{CacheWrite, OfflineData};
+use crate::view::View;
+
+/// How long a start without an active conversation waits for a server to choose one.
+const CHOICE_WAIT: Duration = Duration::from_secs(2);
+
+impl View {
+    /// Enables use without a network, starting with what earlier runs have stored. After each input, the front end
+    /// executes [`Self::poll_cache_write`], and stores [`Self::queued_changes`] if [`Self::changes_version`] has grown.
+    #[must_use]
+    pub fn with_offline_data(mut self, data: &OfflineData) -> Self {
+        self.session.changes = Some(ChangeQueue::restore(data.changes.as_deref()));
+        let (cache, updates) =
+            Cache::restore(&data.cache, &mut self.conversations, &mut self.session);
+        updates.iter().for_each(|update| self.on_update(update));
+        self.cache = Some(cache);
+        self.advance_offline();
+        self
+    }
+
+    /// The next change to the stored cache.
+    pub fn poll_cache_write(&mut self) -> Option<CacheWrite> {
+        self.cache.as_mut()?.poll_write()
+    }
+
+    /// The unconfirmed edits, deletions and reactions, for [`OfflineData::changes`].
+    pub fn queued_changes(&self) -> Vec<u8> {
+        self.session.changes.as_ref().map(ChangeQueue::encode).unwrap_or_default()
+    }
+
+    /// The version of [`Self::queued_changes`]. It starts at 0.
+    pub fn changes_version(&self) -> u64 {
+        self.session.changes.as_ref().map_or(0, ChangeQueue::version)
+    }
+
+    /// Reports that this version of the queued changes is stored, or with `None` that storage has failed. Changes are
+    /// not sent before that.
+    pub fn on_changes_stored(&mut self, now: Time, version: Option<u64>) {
+        self.session.set_now(now);
+        self.session.changes.iter_mut().for_each(|queue| queue.on_stored(version));
+        self.drain();
+    }
+
+    /// Handles the response to a change, and returns whether the change will be sent again, by this run or the next.
+    pub(super) fn stays_queued(
+        &mut self,
+        ticket: Ticket,
+        conv: ConversationId,
+        failure: Option<&Failure>,
+    ) -> bool {
+        let has_ended = self.session.client().is_ended();
+        let Some(queue) = &mut self.session.changes else { return false };
+        // No update arrives for a room that isn't open.
+        if self.conversations.get(&conv).is_some_and(|it| it.status != ConversationStatus::Open) {
+            self.cache.iter_mut().for_each(|cache| cache.mark_outdated(conv));
+        }
+        (has_ended && failure.is_some()) || queue.on_response(ticket, failure)
+    }
+
+    /// Sends the requests that are due, and shows or removes cached entries.
+    pub(super) fn advance_offline(&mut self) {
+        let Some(cache) = &mut self.cache else { return };
+        self.session.send_queued_changes();
+        cache.advance(&self.follower, &self.conversations, &mut self.session);
+        if self.session.is_offline() {
+            self.choose_conversation();
+            self.show_cached_page();
+            self.show_cached_thread();
+        }
+        self.drop_cached_entries();
+    }
+
+    /// When [`Self::advance_offline`] is due.
+    pub(super) fn offline_deadline(&self) -> Option<Time> {
+        self.cache.as_ref()?.deadline().into_iter().chain(self.choice_deadline()).min()
+    }
+
+    fn choice_deadline(&self) -> Option<Time> {
+        let is_undecided =
+            self.conversations.active_id().is_none() && self.conversations.iter().len() > 0;
+        (is_undecided && self.session.is_offline())
+            .then(|| self.session.now() + CHOICE_WAIT.saturating_sub(self.session.outage()))
+    }
+
+    /// Opens the most recent conversation, if no server says where to start.
+    fn choose_conversation(&mut self) {
+        if self.choice_deadline().is_some_and(|at| at <= self.session.now())
+            && let Some((&conv, _)) = self.conversations.iter().max_by_key(|(_, it)| it.last)
+        {
+            self.activate(conv);
+        }
+    }
+
+    /// The entries for those of a conversation's cached messages that fit, and whether it has older messages.
+    fn cached_entries(
+        &mut self,
+        conv: ConversationId,
+        fits: impl Fn(&Line) -> bool,
+    ) -> Option<(Vec<(Key, RawEntry)>, bool)> {
+        let (lines, has_older) = self.cache.as_ref()?.page(conv)?;
+        let entries = lines.iter().filter(|line| fits(line)).filter_map(|line| {
+            let (files, conversations) = (&mut self.files, &mut self.conversations);
+            Some((
+                line.key(),
+                self.messages.entry_of(conv, line, files, conversations, &self.session)?,
+            ))
+        });
+        Some((entries.collect(), has_older))
+    }
+
+    fn show_cached_page(&mut self) {
+        let Some(conv) = self.conversations.active_id() else { return };
+        let is_unloaded = self.conversations.get(&conv).is_some_and(|it| {
+            matches!(it.status, ConversationStatus::Listed | ConversationStatus::Opening)
+                && !it.timeline.is_cached()
+                && !it.timeline.is_detached()
+        });
+        if is_unloaded
+            && let Some((entries, has_older)) =
+                self.cached_entries(conv, |line| !is_thread_only(line))
+            && let Some(conversation) = self.conversations.get_mut(&conv)
+        {
+            conversation.timeline.show_cached(entries, has_older);
+            self.changed = true;
+        }
+    }
+
+    fn show_cached_thread(&mut self) {
+        let Some(conv) = self.conversations.active_id() else { return };
+        let thread = self.conversations.get(&conv).and_then(|it| it.thread.as_ref());
+        let loading = thread.filter(|it| it.replies.above() == OlderEntries::Loading);
+        let Some(root) = loading.filter(|it| it.replies.newest().is_none()).map(|it| it.root)
+        else {
+            return;
+        };
+        let is_reply = |line: &Line| line.event.details().reply.is_some_and(|it| it.root == root);
+        if let Some((entries, has_older)) = self.cached_entries(conv, is_reply)
+            && let Some(thread) = self.conversations.active_mut().and_then(|it| it.thread.as_mut())
+        {
+            thread.replies.show_cached(entries, has_older);
+            self.changed = true;
+        }
+    }
+
+    /// Removes the cached entries that no page is about to replace, and those that the cache has dropped.
+    fn drop_cached_entries(&mut self) {
+        let Some(cache) = &self.cache else { return };
+        let (active, is_offline) = (self.conversations.active_id(), self.session.is_offline());
+        for (conv, conversation) in self.conversations.iter_mut() {
+            if !conversation.timelines().any(|timeline| timeline.is_cached()) {
+                continue;
+            }
+            let is_removed = matches!(conversation.status, ConversationStatus::Removed(_));
+            let is_awaited = is_offline || active == Some(*conv);
+            if is_removed || !is_awaited || cache.page(*conv).is_none() {
+                conversation.timelines_mut().for_each(|timeline| timeline.drop_cached(&[]));
+                self.changed = true;
+            }
+        }
+    }
+}

@@ -1,0 +1,234 @@
+//! The web app without a network, and what its cache must forget.
+
+use super::*;
+
+const OFFLINE: &str = "You're offline. Changes will be sent later.";
+
+/// The name of each IndexedDB database, and everything in it as text.
+const STORED: &str = "(async () => {
+    const done = (request) => new Promise((resolve, reject) => {
+        request.onsuccess = () => resolve(request.result);
+        request.onerror = () => reject(request.error);
+    });
+    const as_text = (_, value) => (value instanceof Uint8Array ? new TextDecoder().decode(value) : value);
+    // The lock keeps this from recreating a cache that is being deleted.
+    return navigator.locks.request('chatty cache', async () => {
+        let all = '';
+        for (const { name } of await indexedDB.databases()) {
+            const database = await done(indexedDB.open(name));
+            for (const store of database.objectStoreNames) {
+                const values = await done(database.transaction(store).objectStore(store).getAll());
+                all += `${name}: ${JSON.stringify(values, as_text)}\\n`;
+            }
+            database.close();
+        }
+        return all;
+    });
+})()";
+
+/// Waits until the browser's databases contain all of `present` and none of `absent`.
+#[track_caller]
+fn wait_for_storage(page: &Page<'_>, present: &[&str], absent: &[&str]) {
+    eventually("the browser stores what it should", LONG, || {
+        let stored = page.evaluate(STORED).as_str().expect("a text").to_owned();
+        let missing = present.iter().filter(|text| !stored.contains(**text));
+        let wrong = Vec::from_iter(missing.chain(absent.iter().filter(|it| stored.contains(**it))));
+        if wrong.is_empty() { Ok(()) } else { Err(format!("{wrong:?} in {stored}")) }
+    });
+}
+
+/// Turns flight mode on, and starts the app again.
+#[track_caller]
+fn reload_offline(browser: &Browser, who: &str, page: &Page<'_>) {
+    page.evaluate("navigator.serviceWorker.ready.then(() => null)");
+    browser.set_offline(who, true);
+    page.reload();
+    page.wait_for_text(OFFLINE);
+}
+
+/// Chooses an item in the menu of the message with this text.
+#[track_caller]
+fn choose(page: &Page<'_>, text: &str, item: &str) {
+    page.evaluate(&format!(
+        "[...document.querySelectorAll('.log .message')]
+            .find((row) => row.querySelector('.text').textContent.includes('{text}'))
+            .focus()"
+    ));
+    page.press("Enter");
+    page.click_selector(&format!("dialog button:is(:text-is('{item}'), [aria-label='{item}'])"));
+}
+
+#[track_caller]
+fn open_conversation(page: &Page<'_>, name: &str) {
+    if page.evaluate("document.querySelector('.sidebar') === null") == true {
+        page.click_selector(".open-sidebar");
+    }
+    page.click_selector(&format!(".sidebar .rooms li button:has(bdi:text-is('{name}'))"));
+    page.wait_for_text(&format!("▏Message {name}\n"));
+}
+
+fn mid(message: &Value) -> &str {
+    message["mid"].as_str().expect("an ID")
+}
+
+fn works_in_flight_mode(browser: &Browser) {
+    let cluster = TestCluster::up(1);
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    registers(&cluster, &ann);
+    ann.ok(&["join", "deck"]);
+    bob.send("deck", "The anchor is up");
+    ann.ok(&["join", ROOM]);
+    ann.send(ROOM, "We sail at nien");
+    ann.send(ROOM, "Wrong room");
+    let lost = ann.send(ROOM, "Bring soup");
+    bob.send(ROOM, "Who steers, ann?");
+    let page = browser.open("ann", &cluster.web_address("s1"));
+    page.log_in("ann", PASSWORD);
+    page.wait_for_text("bob Who steers, ann?\n");
+    wait_for_storage(&page, &["The anchor is up", "Who steers"], &[]);
+
+    reload_offline(browser, "ann", &page);
+    // She has never opened this room here.
+    open_conversation(&page, "deck");
+    page.wait_for_text("bob The anchor is up\n");
+    open_conversation(&page, ROOM);
+    choose(&page, "Who steers", "Reply");
+    page.fill("Message to lobby", "I do");
+    page.press("Enter");
+    choose(&page, "Who steers", "React with 👍");
+    for (old, new) in [("nien", "We sail at nine"), ("soup", "Bring bread")] {
+        choose(&page, old, "Edit");
+        page.fill("Edit message", new);
+        page.press("Enter");
+    }
+    choose(&page, "Wrong room", "Delete…");
+    page.click("Delete");
+    let pending = "ann We sail at nine  edit pending\nann Wrong room  deletion pending\n\
+                   ann Bring bread  edit pending\nbob Who steers, ann?  reaction pending\nann I do  sending\n";
+    page.wait_for_text(pending);
+    page.reload();
+    page.wait_for_text(pending);
+    assert_eq!(bob.history(ROOM).len(), 4, "nothing has left the device");
+
+    ann.ok(&["delete-message", ROOM, mid(&lost)]);
+    browser.set_offline("ann", false);
+    page.wait_for_text("Your edit was not saved (that message was deleted): Bring bread");
+    page.wait_for_text("ann We sail at nine (edited)\nbob Who steers, ann?\n");
+    page.wait_until("all is sent", |screen| {
+        screen.contains("ann I do\n") && !screen.contains("pending") && !screen.contains(OFFLINE)
+    });
+    page.reload();
+    page.wait_for_selector("[aria-label='👍 1: ann'][aria-pressed=true]");
+    wait_for_storage(&page, &["We sail at nine"], &["nien", "Wrong room", "Bring"]);
+    assert_eq!(bob.history(ROOM), ["We sail at nine", "Who steers, ann?", "I do"]);
+    // Neither fetching nor reading offline has marked it as read.
+    if page.evaluate("document.querySelector('.sidebar') === null") == true {
+        page.click_selector(".open-sidebar");
+    }
+    page.wait_for_selector(".sidebar .rooms li button.unread:has(bdi:text-is('deck'))");
+}
+
+#[test]
+fn in_flight_mode_a_user_reloads_reads_replies_edits_and_reacts_and_all_arrives_once() {
+    let Some(browser) = Browser::start() else { return };
+    works_in_flight_mode(&browser);
+}
+
+#[test]
+fn flight_mode_works_on_a_phone() {
+    let Some(browser) = Browser::start() else { return };
+    browser.emulate_phones();
+    works_in_flight_mode(&browser);
+}
+
+#[test]
+fn cache_loses_deleted_expired_and_forbidden_messages_in_rooms_that_are_not_opened() {
+    let Some(browser) = Browser::start() else { return };
+    let cluster = TestCluster::up_with(1, &[("# check_seconds = 3600", "check_seconds = 1")]);
+    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    registers(&cluster, &ann);
+    for room in [ROOM, "deck", "log"] {
+        bob.ok(&["join", room]);
+        ann.ok(&["join", room]);
+    }
+    bob.ok(&["group", "ann", "--name", "den"]);
+    let deleted = bob.send("deck", "a deleted text");
+    bob.send("log", "an expired text");
+    bob.send("log", "a recent text");
+    bob.send("den", "a private text");
+    bob.send(ROOM, "Start here, ann");
+    let page = browser.open("ann", &cluster.web_address("s1"));
+    page.log_in("ann", PASSWORD);
+    page.wait_for_text("▏Message lobby\n");
+    let gone = ["a deleted text", "an expired text", "a private text"];
+    wait_for_storage(&page, &gone, &[]);
+
+    reload_offline(&browser, "ann", &page);
+    bob.ok(&["delete-message", "deck", mid(&deleted)]);
+    bob.ok(&["keep", "log", "--messages", "1"]);
+    bob.ok(&["kick", "den", "ann"]);
+    bob.wait_for_history("log", &["a recent text"]);
+    wait_for_storage(&page, &gone, &[]);
+    browser.set_offline("ann", false);
+    wait_for_storage(&page, &["a recent text"], &gone);
+
+    let config = cluster.server("s1");
+    for (days, present, absent) in
+        [("0", &[][..], &["chatty cache", "a recent text"][..]), ("1", &["a recent text"], &[])]
+    {
+        chatty_tests::system::succeed(&mut config.command(&[
+            "config",
+            "set",
+            "offline_days",
+            days,
+        ]))
+        .expect("the setting is changed");
+        wait_for_storage(&page, present, absent);
+    }
+}
+
+#[test]
+fn cache_is_deleted_by_logout_revocation_suspension_and_account_deletion() {
+    let Some(browser) = Browser::start() else { return };
+    let cluster = TestCluster::up(1);
+    let (owner, ann) = (cluster.owner("cid"), cluster.user("ann"));
+    registers(&cluster, &ann);
+    ann.ok(&["join", ROOM]);
+    owner.send(ROOM, "a cached text");
+    let log_in = |device: &str| {
+        let page = browser.open(device, &cluster.web_address("s1"));
+        page.log_in("ann", PASSWORD);
+        wait_for_storage(&page, &["chatty cache", "a cached text"], &[]);
+        page
+    };
+    let wait_for_erasure = |page: &Page<'_>, shown: &str| {
+        page.wait_for_text(shown);
+        wait_for_storage(page, &[], &["chatty cache", "a cached text"]);
+        assert!(!page.screen().contains("a cached text"), "{}", page.screen());
+    };
+
+    let lost = log_in("lost");
+    reload_offline(&browser, "lost", &lost);
+    let devices = ann.ok(&["devices"]);
+    let device = devices.iter().find(|device| device["this"] == false).expect("the browser");
+    ann.ok(&["devices", "--revoke", device["id"].as_str().expect("an ID")]);
+    browser.set_offline("lost", false);
+    wait_for_erasure(&lost, "logged out");
+
+    let shared = log_in("shared");
+    for button in ["ann profile and settings", "My account", "Log out of this browser"] {
+        shared.click(button);
+    }
+    wait_for_erasure(&shared, "Choose a nickname");
+
+    let laptop = log_in("laptop");
+    reload_offline(&browser, "laptop", &laptop);
+    owner.ok(&["suspend", "ann"]);
+    browser.set_offline("laptop", false);
+    wait_for_erasure(&laptop, "suspended");
+    owner.ok(&["suspend", "ann", "--end"]);
+
+    let phone = log_in("phone");
+    owner.ok(&["delete-account", "ann", "--yes"]);
+    wait_for_erasure(&phone, "Choose a nickname");
+}
