@@ -112,6 +112,20 @@ fn change_during_outage_gets_next_server_time() {
 }
 
 #[test]
+fn change_of_an_earlier_client_keeps_its_id() {
+    use crate::chat::features::timeline::annotations::DeleteMessage;
+
+    let mut client = Client::new(config(), 1);
+    client.handle_timeout(at(0));
+    let (conn, _) = dialed(&mut client);
+    let deletion = DeleteMessage::new(timeline_entry(1, 1, 1, "tea").identity().unwrap());
+    let id = Mid::at(CLOCK_MS - 5000, 7);
+    client.ask_with_id(at(0), Ticket(5), &deletion, Some(id));
+    accept(&mut client, 0, conn, newer("s1", CLOCK_MS));
+    assert_eq!(change_id(&mut client), id);
+}
+
+#[test]
 fn read_request_has_no_change_id() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
