@@ -2,7 +2,7 @@
 
 use super::*;
 
-const OFFLINE: &str = "You're offline. Changes will be sent later.";
+const OFFLINE_BANNER: &str = ".banner summary:has-text(\"You're offline\")";
 
 /// The name of each IndexedDB database, and everything in it as text.
 const STORED: &str = "(async () => {
@@ -43,7 +43,7 @@ fn reload_offline(browser: &Browser, who: &str, page: &Page<'_>) {
     page.evaluate("navigator.serviceWorker.ready.then(() => null)");
     browser.set_offline(who, true);
     page.reload();
-    page.wait_for_text(OFFLINE);
+    page.wait_for_selector(OFFLINE_BANNER);
 }
 
 /// Chooses an item in the menu of the message with this text.
@@ -115,8 +115,9 @@ fn works_in_flight_mode(browser: &Browser) {
     page.wait_for_text("Your edit was not saved (that message was deleted): Bring bread");
     page.wait_for_text("ann We sail at nine (edited)\nbob Who steers, ann?\n");
     page.wait_until("all is sent", |screen| {
-        screen.contains("ann I do\n") && !screen.contains("pending") && !screen.contains(OFFLINE)
+        screen.contains("ann I do\n") && !screen.contains("pending")
     });
+    assert_eq!(page.evaluate("document.querySelector('.banner.offline')"), Value::Null);
     page.reload();
     page.wait_for_selector("[aria-label='👍 1: ann'][aria-pressed=true]");
     wait_for_storage(&page, &["We sail at nine"], &["nien", "Wrong room", "Bring"]);
@@ -202,7 +203,7 @@ fn cache_is_deleted_by_logout_revocation_suspension_and_account_deletion() {
         page
     };
     let wait_for_erasure = |page: &Page<'_>, shown: &str| {
-        page.wait_for_text(shown);
+        page.wait_for_selector(&format!("body:has-text('{shown}')"));
         wait_for_storage(page, &[], &["chatty cache", "a cached text"]);
         assert!(!page.screen().contains("a cached text"), "{}", page.screen());
     };
