@@ -267,7 +267,16 @@ export class Session {
     // The password is used only once. The link is kept until a server has accepted the user.
     this.#sign_in = { name, link, device, checks_name };
     const visitor = to_json(this.#sign_in);
-    this.#machine = new Machine(pages, this.#env.seed(), this.#token, drafts, unsent, changes, cached, visitor);
+    this.#machine = new Machine(
+      pages,
+      this.#env.seed(),
+      this.#token,
+      drafts,
+      unsent,
+      changes,
+      cached,
+      visitor,
+    );
     this.#pages = pages;
     this.#drive((machine, now) => {
       if (this.#is_hidden) machine.hidden(now);

@@ -19,6 +19,8 @@ export function MemberPanel({ memberList, me, now, openUserCard }: Props) {
     undefined,
   );
   const more = memberList.total - memberList.people.length;
+  // A server's list has at least the user as connected. The offline cache has nobody.
+  const isStored = memberList.people.every(({ presence }) => presence !== "online" && "offline" in presence);
   const part = (heading: string, people: Member[]) =>
     people.length > 0 && (
       <section>
@@ -48,7 +50,7 @@ export function MemberPanel({ memberList, me, now, openUserCard }: Props) {
         memberList.people.filter((person) => person.presence === "online"),
       )}
       {part(
-        "Away",
+        isStored ? "Members" : "Away",
         memberList.people.filter((person) => person.presence !== "online"),
       )}
       {more > 0 && <p>and {more} more</p>}

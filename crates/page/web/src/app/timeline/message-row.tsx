@@ -87,7 +87,8 @@ export class MessageRow extends Component<Props, State> {
       : isContinuation
         ? "continuation"
         : "with-author";
-    const hasText = !file || entry.text.length > 0 || entry.pending || typeof entry.delivery === "object";
+    const hasText =
+      !file || entry.text.length > 0 || entry.pending !== null || typeof entry.delivery === "object";
     const isActive = hasPointer || hasKeyboardFocus;
     const tabIndex = hasKeyboardFocus ? 0 : -1;
     return (

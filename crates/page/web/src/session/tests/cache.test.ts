@@ -96,6 +96,8 @@ test("changes are stored apart from the outbox that version 0.2.0 reads, and a n
   expect([next.unsent[0], next.changes[1]]).toEqual([bytes(3), bytes(2)]);
   next.save_outbox(1, bytes(3), bytes(2));
   await next.read();
-  const keys = await (await Database.open(reloaded.database)).transact("readonly", (kept) => kept.getAllKeys());
+  const keys = await (
+    await Database.open(reloaded.database)
+  ).transact("readonly", (kept) => kept.getAllKeys());
   expect(keys.result).toEqual(["changes 0", "outbox 0", "token"]);
 });
