@@ -176,6 +176,14 @@ impl Session {
         self.server().map(|server| server.minor)
     }
 
+    pub(crate) fn rewrite_unsent(&mut self, ticket: Ticket, text: String) {
+        self.client.rewrite_unsent(ticket, text);
+    }
+
+    pub(crate) fn withdraw_unsent(&mut self, ticket: Ticket) {
+        self.client.withdraw_unsent(ticket);
+    }
+
     pub(crate) fn new_change_id(&mut self) -> Mid {
         self.client.new_change_id(self.now)
     }

@@ -9,6 +9,7 @@ mod client_events;
 mod responses;
 mod pages;
 mod offline;
+mod unsent;
 mod render;
 
 use std::collections::VecDeque;

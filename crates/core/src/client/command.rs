@@ -73,6 +73,23 @@ impl Client {
         self.flush_journal();
     }
 
+    /// Whether a message is still waiting for its first server, and so can be rewritten or withdrawn.
+    pub fn is_unsent(&self, ticket: Ticket) -> bool {
+        self.outbox.is_draft(ticket)
+    }
+
+    /// Replaces a message's text, if it [is unsent](Self::is_unsent).
+    pub fn rewrite_unsent(&mut self, ticket: Ticket, text: String) {
+        self.outbox.rewrite(ticket, text);
+        self.flush_journal();
+    }
+
+    /// Drops a message, if it [is unsent](Self::is_unsent). It is then never answered.
+    pub fn withdraw_unsent(&mut self, ticket: Ticket) {
+        self.outbox.withdraw(ticket);
+        self.flush_journal();
+    }
+
     fn submit(
         &mut self,
         now: Time,

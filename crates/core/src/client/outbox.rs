@@ -231,6 +231,29 @@ impl Outbox {
         Ok(())
     }
 
+    /// Whether a message has no id yet, so that no server can know it.
+    pub(super) fn is_draft(&self, ticket: Ticket) -> bool {
+        self.drafts.iter().any(|draft| draft.ticket == ticket)
+    }
+
+    /// Replaces a draft's text. It keeps its position.
+    pub(super) fn rewrite(&mut self, ticket: Ticket, text: String) {
+        let Some(draft) = self.drafts.iter_mut().find(|draft| draft.ticket == ticket) else {
+            return;
+        };
+        draft.text.clone_from(&text);
+        let to = journal_target(&draft.to, draft.room, &draft.extras);
+        self.notes.add(|| Note::Said { nth: draft.nth, to, text, level: draft.wanted });
+    }
+
+    /// Removes a draft.
+    pub(super) fn withdraw(&mut self, ticket: Ticket) {
+        let at = self.drafts.iter().position(|draft| draft.ticket == ticket);
+        if let Some(draft) = at.and_then(|at| self.drafts.remove(at)) {
+            self.notes.add(|| Note::Done { nth: draft.nth });
+        }
+    }
+
     /// The action that is possible now.
     pub(super) fn next_step(&mut self, now: Time) -> Option<SendStep> {
         if self.paused_until.is_some_and(|until| until <= now) {

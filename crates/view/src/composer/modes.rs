@@ -20,7 +20,8 @@ pub(crate) enum Mode {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Editing {
     pub(crate) entry: EntryId,
-    pub(crate) message: MessageRef,
+    /// `None` if the message was unsent when the edit began.
+    pub(crate) message: Option<MessageRef>,
     /// The draft that was set aside.
     draft: String,
     /// What that draft replies to.
@@ -28,6 +29,18 @@ pub(crate) struct Editing {
 }
 
 impl Conversation {
+    /// Sets the draft aside, and puts a message's text in its place.
+    pub(crate) fn start_edit(&mut self, id: EntryId, message: Option<MessageRef>, text: String) {
+        let draft = std::mem::replace(&mut self.draft, text);
+        let (draft, reply) = match self.composer_mode.take() {
+            Some(Mode::Edit(previous)) => (previous.draft, previous.reply),
+            Some(Mode::Reply(reply)) => (draft, Some(reply)),
+            None => (draft, None),
+        };
+        self.composer_mode = Some(Mode::Edit(Editing { entry: id, message, draft, reply }));
+        self.is_confirming = false;
+    }
+
     /// Ends an edit, which brings back the previous draft, or else makes the draft an ordinary message.
     pub(crate) fn end_composer_mode(&mut self) {
         if let Some(Mode::Edit(Editing { draft, reply, .. })) = self.composer_mode.take() {
@@ -76,14 +89,7 @@ impl Composer {
         let Some(entry) = conversation.entry(id) else { return };
         let (entry, _) = session.with_queued_changes(conv, entry);
         let text = entry_text::as_typed(entry.kind, &entry.text);
-        let draft = std::mem::replace(&mut conversation.draft, text);
-        let (draft, reply) = match conversation.composer_mode.take() {
-            Some(Mode::Edit(previous)) => (previous.draft, previous.reply),
-            Some(Mode::Reply(reply)) => (draft, Some(reply)),
-            None => (draft, None),
-        };
-        conversation.composer_mode = Some(Mode::Edit(Editing { entry: id, message, draft, reply }));
-        conversation.is_confirming = false;
+        conversation.start_edit(id, Some(message), text);
     }
 }
 

@@ -36,6 +36,10 @@ impl Outbox {
         self.pending.insert(ticket, conv);
     }
 
+    pub(crate) fn withdraw(&mut self, ticket: Ticket) {
+        self.pending.remove(&ticket);
+    }
+
     /// Records a message's progress, and returns its conversation.
     pub(crate) fn acknowledge(&mut self, message: &MessageState) -> Option<ConversationId> {
         self.take_orphaned(message.ticket);

@@ -206,6 +206,20 @@ impl Timeline {
         self.outgoing.push_back((ticket, entry));
     }
 
+    /// An outgoing message and its ticket.
+    pub(crate) fn outgoing_entry(&self, id: EntryId) -> Option<(Ticket, &RawEntry)> {
+        self.outgoing
+            .iter()
+            .find(|(_, entry)| entry.id == id)
+            .map(|(ticket, entry)| (*ticket, entry))
+    }
+
+    pub(crate) fn rewrite_outgoing(&mut self, ticket: Ticket, text: &str) {
+        if let Some((_, entry)) = self.outgoing.iter_mut().find(|(own, _)| *own == ticket) {
+            entry.set_text(text);
+        }
+    }
+
     /// Removes the outgoing message with this ticket.
     pub(crate) fn take_outgoing(&mut self, ticket: Ticket) -> Option<RawEntry> {
         let at = self.outgoing.iter().position(|(own, _)| *own == ticket)?;

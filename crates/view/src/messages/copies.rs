@@ -286,7 +286,8 @@ fn remove_copies(
     let timeline = &conversation.timeline;
     let has_lost_position =
         timeline.below() == NewerEntries::Evicted && timeline.newest().is_none();
-    if matches!(&conversation.composer_mode, Some(Mode::Edit(edit)) if edit.message == message) {
+    if matches!(&conversation.composer_mode, Some(Mode::Edit(edit)) if edit.message == Some(message))
+    {
         conversation.end_composer_mode();
         let text = "The message that you were editing was deleted.";
         conversations.show_note(conv, EntryKind::Info, text.into(), session);

@@ -104,6 +104,9 @@ impl View {
                     conversation.timeline.remove(id);
                 }
             }
+            Action::StartEdit(id) if self.unsent(id).is_some() => self.start_unsent_edit(id),
+            Action::Edit(id, text) if self.unsent(id).is_some() => _ = self.edit_unsent(id, &text),
+            Action::DeleteMessage(id) if self.unsent(id).is_some() => self.withdraw_unsent(id),
             Action::StartEdit(id) => {
                 self.composer.start_edit(id, &self.messages, &mut self.conversations, &self.session)
             }

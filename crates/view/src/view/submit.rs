@@ -97,13 +97,21 @@ impl View {
         else {
             return false;
         };
-        let (message, text) =
-            (editing.message, self.composer.draft(&self.conversations).to_owned());
+        let (entry, message) = (editing.entry, editing.message);
+        let text = self.composer.draft(&self.conversations).to_owned();
         if password_at(&text).is_some() {
             let reason =
                 "Not saved, because that looks like a password. Cancel the edit to use a command.";
             self.show_note(conv, EntryKind::Error, reason.into());
-        } else if edit_message(conv, message, &text, &mut self.conversations, &mut self.session) {
+            return true;
+        }
+        let is_saved = match message {
+            Some(message) => {
+                edit_message(conv, message, &text, &mut self.conversations, &mut self.session)
+            }
+            None => self.edit_unsent(entry, &text),
+        };
+        if is_saved {
             self.conversations.cancel_composer_mode();
         }
         true

@@ -93,10 +93,10 @@ fn works_in_flight_mode(browser: &Browser) {
     page.wait_for_text("bob The anchor is up\n");
     open_conversation(&page, ROOM);
     choose(&page, "Who steers", "Reply");
-    page.fill("Message to lobby", "I do");
+    page.fill("Message to lobby", "I od");
     page.press("Enter");
     choose(&page, "Who steers", "React with 👍");
-    for (old, new) in [("nien", "We sail at nine"), ("soup", "Bring bread")] {
+    for (old, new) in [("nien", "We sail at nine"), ("soup", "Bring bread"), ("I od", "I do")] {
         choose(&page, old, "Edit");
         page.fill("Edit message", new);
         page.press("Enter");

@@ -28,7 +28,11 @@ impl View {
         shown: &mut TimelineEntry,
     ) {
         shown.quote = entry.reply.map(|reply| self.quote(conv, reply.parent));
-        let Some(message) = entry.message() else { return };
+        let Some(message) = entry.message() else {
+            let is_unsent = self.unsent(entry.id).is_some();
+            (shown.can_edit, shown.can_delete) = (is_unsent, is_unsent);
+            return;
+        };
         let is_blocked = |user: &&(AccountId, String)| self.preferences.is_ignored(user.0);
         let summary = |reaction: &Reaction| ReactionSummary {
             emoji: reaction.emoji.clone(),

@@ -361,3 +361,32 @@ fn full_queue_refuses_an_edit_and_leaves_it_in_the_composer() {
     assert_eq!(device.app.view.draft(), "green tea");
     assert!(device.app.texts()[1].contains("changes are waiting"));
 }
+
+#[test]
+fn unsent_message_is_edited_or_deleted_in_place_and_edited_normally_once_it_is_sent() {
+    let mut device = Device::filled(&[]).restart();
+    for text in ["frist", "second", "third"] {
+        device.act_offline(Action::SetDraft(text.into()));
+        device.act_offline(Action::Submit);
+    }
+    let [first, second, third] = ["frist", "second", "third"].map(|text| device.app.entry(text));
+    assert!(first.can_edit && second.can_delete);
+    for action in [
+        Action::StartEdit(first.id),
+        Action::SetDraft("first".into()),
+        Action::Submit,
+        Action::DeleteMessage(second.id),
+        Action::StartEdit(third.id),
+    ] {
+        device.act_offline(action);
+    }
+    assert_eq!(device.app.texts(), ["first", "third"]);
+    device.connect(&[]);
+    assert_eq!(Vec::from_iter(device.app.sent.iter().map(|it| &it.text)), ["first", "third"]);
+
+    device.app.types("last");
+    assert_eq!(device.app.view.draft(), "last");
+    device.app.receive_message(room("deck"), ME, "third", device.app.sent[1].mid);
+    device.app.act(Action::Submit);
+    assert_eq!(device.app.entry("last").pending, Some(PendingChange::Edit));
+}
