@@ -5,7 +5,7 @@
 
 pub(crate) mod cache;
 pub(crate) mod changes;
-pub(crate) mod pages;
+mod pages;
 mod records;
 
 /// What earlier runs have stored. Anything unreadable in it is ignored.

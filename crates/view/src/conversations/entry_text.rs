@@ -55,6 +55,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         is_urgent: details.attention.is_urgent(),
         attention: details.attention,
         stands_for: None,
+        has_unsaved_text: false,
     })
 }
 

@@ -69,6 +69,16 @@ impl Conversations {
         }
     }
 
+    /// Shows an error that quotes what the user wrote. It stays when the timeline jumps.
+    pub(crate) fn show_unsaved_text(&mut self, text: String, session: &Session) {
+        let id = self.next_entry_id();
+        let Some(conversation) = self.active_mut() else {
+            return self.show_in_active(EntryKind::Error, text, session);
+        };
+        let note = entry_text::note(id, EntryKind::Error, text, session.clock_ms());
+        conversation.timeline.note(RawEntry { has_unsaved_text: true, ..note });
+    }
+
     /// Shows a nickname change where that user is visible.
     pub(crate) fn on_nick_changed(&mut self, line: &chatty_core::session::Line, entry: RawEntry) {
         let account = line.event.actor;

@@ -64,6 +64,8 @@ pub(crate) struct RawEntry {
     pub(crate) is_urgent: bool,
     /// The first message of the thread for which it is a placeholder.
     pub(crate) stands_for: Option<MessageRef>,
+    /// Whether it is a note with the only copy of something that the user wrote.
+    pub(crate) has_unsaved_text: bool,
 }
 
 /// The loaded entries of one conversation.
@@ -323,7 +325,9 @@ impl Timeline {
     /// Replaces all entries with one that may lie far before them. Only the user's unsent messages stay.
     pub(crate) fn detach_at(&mut self, key: Key, entry: RawEntry) {
         self.clear();
-        let notes = self.positioned.values().filter(|note| note.state == DeliveryState::Replicated);
+        let notes = self.positioned.values();
+        let notes =
+            notes.filter(|it| it.state == DeliveryState::Replicated && !it.has_unsaved_text);
         for id in Vec::from_iter(notes.map(|note| note.id)) {
             self.remove(id);
         }

@@ -13,6 +13,7 @@ use chatty_core::chat::features::admin::chat_name::ChatInfo;
 use chatty_core::chat::features::admin::identities::OwnIdentities;
 use chatty_core::chat::features::admin::offline::OfflinePolicy;
 use chatty_core::chat::features::members::member_list::MembersUpdate;
+use chatty_core::chat::features::timeline::activity::ActivityUpdate;
 use chatty_core::chat::features::timeline::annotations::MessagesStale;
 use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
 use chatty_core::client::{ClientEvent, Failure, Ticket};
@@ -20,6 +21,7 @@ use chatty_core::session::{ACTIVITY_SINCE, Code, Fact, Line};
 use chatty_core::time::Time;
 use chatty_core::types::message::MessageUpdate;
 
+use crate::attention::items::Items;
 use crate::conversations::Conversations;
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::follower::Follower;
@@ -176,6 +178,8 @@ impl Cache {
             true
         } else if let Some(list) = ConversationsUpdate::read(update) {
             !list.gone.is_empty()
+        } else if update.number == ActivityUpdate::NUMBER {
+            false
         } else if let Some(members) = MembersUpdate::read(update) {
             self.unsaved_rooms.insert(ConversationId::Room(members.room));
             false
@@ -200,6 +204,7 @@ impl Cache {
     /// Stores what has changed and requests the next page, as far as those are due.
     pub(crate) fn advance(
         &mut self,
+        items: &Items,
         follower: &Follower,
         conversations: &Conversations,
         session: &mut Session,
@@ -209,12 +214,12 @@ impl Cache {
             return self.pages.suspend();
         }
         if self.save_at.take_if(|at| *at <= session.now()).is_some() {
-            self.save(conversations, session);
+            self.save(items, conversations, session);
         }
         self.pages.fetch_next(conversations, session);
     }
 
-    fn save(&mut self, conversations: &Conversations, session: &Session) {
+    fn save(&mut self, items: &Items, conversations: &Conversations, session: &Session) {
         if self.days == 0 {
             return self.clear();
         }
@@ -234,7 +239,10 @@ impl Cache {
         let mut records = vec![Record::List(List {
             account: session.me(),
             updates: self.updates.values().cloned().collect(),
-            conversations: listed.iter().map(|(conv, it)| Listing::of(**conv, it)).collect(),
+            conversations: listed
+                .iter()
+                .map(|(conv, it)| Listing::of(**conv, it, items, session))
+                .collect(),
         })];
         for (conv, page) in &mut self.pages.all {
             if std::mem::take(&mut page.is_unsaved) {

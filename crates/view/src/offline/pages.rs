@@ -263,6 +263,6 @@ impl Pages {
     }
 }
 
-pub(crate) fn is_thread_only(line: &Line) -> bool {
+fn is_thread_only(line: &Line) -> bool {
     line.event.details().attention.is_thread_only
 }

@@ -7,10 +7,12 @@ use chatty_core::session::{Fact, Line};
 use chatty_core::time::Key;
 use serde::{Deserialize, Serialize};
 
+use crate::attention::items::Items;
 use crate::conversations::state::Conversation;
 use crate::conversations::topic::RoomTopic;
 use crate::model::{ConversationId, Member, MemberList, Presence};
 use crate::saved_state::SavedConversationId;
+use crate::session::Session;
 
 /// The first byte of a record. Records of other versions are ignored, and the next connection replaces them.
 const VERSION: u8 = 1;
@@ -86,15 +88,22 @@ impl Record {
 }
 
 impl Listing {
-    pub(super) fn of(conv: ConversationId, conversation: &Conversation) -> Self {
+    pub(super) fn of(
+        conv: ConversationId,
+        conversation: &Conversation,
+        items: &Items,
+        session: &Session,
+    ) -> Self {
+        let counts = (conversation.counts.unread, conversation.counts.mentions);
+        let (unread, mentions) = items.add_to_counts(conv, counts, session);
         Self {
             id: conv.into(),
             name: conversation.name.clone(),
             join_policy: conversation.join_policy,
             rank: conversation.rank,
             read_only_reason: conversation.read_only_reason.clone(),
-            unread: conversation.counts.unread,
-            mentions: conversation.counts.mentions,
+            unread,
+            mentions,
             last: conversation.last,
         }
     }

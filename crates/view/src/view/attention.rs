@@ -52,7 +52,9 @@ impl View {
     pub(super) fn attach_attention(&mut self, outage: Option<Duration>) {
         self.attention.items.on_attached(&mut self.session);
         self.attention.summaries.invalidate(|_| true);
-        if outage.is_none_or(|outage| outage >= LONG_OUTAGE) && self.is_caught_up() {
+        // Any number of messages may lie between cached entries and the newest page.
+        let is_cached = self.conversations.active().is_some_and(|it| it.timeline.is_cached());
+        if is_cached || (outage.is_none_or(|outage| outage >= LONG_OUTAGE) && self.is_caught_up()) {
             self.navigation.open_at_first_unread();
         }
     }
@@ -106,6 +108,7 @@ impl View {
             &mut self.session,
         );
         let active = self.conversations.active_id().filter(|_| self.session.has_activity());
+        let active = active.filter(|_| !self.shows_cached_entries());
         match active.filter(|conv| self.reading.is_seen(*conv, &self.conversations)) {
             Some(conv) => self.read_screen(conv),
             None => {

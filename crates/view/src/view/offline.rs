@@ -7,11 +7,10 @@ use chatty_core::session::Line;
 use chatty_core::time::{Key, Time};
 
 use crate::conversations::state::ConversationStatus;
-use crate::conversations::timeline::{OlderEntries, RawEntry};
+use crate::conversations::timeline::{OlderEntries, RawEntry, Timeline};
 use crate::model::ConversationId;
 use crate::offline::cache::Cache;
 use crate::offline::changes::ChangeQueue;
-use crate::offline::pages::is_thread_only;
 use crate::offline::{CacheWrite, OfflineData};
 use crate::view::View;
 
@@ -75,13 +74,23 @@ impl View {
     pub(super) fn advance_offline(&mut self) {
         let Some(cache) = &mut self.cache else { return };
         self.session.send_queued_changes();
-        cache.advance(&self.follower, &self.conversations, &mut self.session);
+        cache.advance(
+            &self.attention.items,
+            &self.follower,
+            &self.conversations,
+            &mut self.session,
+        );
         if self.session.is_offline() {
             self.choose_conversation();
             self.show_cached_page();
             self.show_cached_thread();
         }
         self.drop_cached_entries();
+    }
+
+    /// Whether anything on screen may be from the cache.
+    pub(super) fn shows_cached_entries(&self) -> bool {
+        self.conversations.active().is_some_and(|it| it.timelines().any(Timeline::is_cached))
     }
 
     /// When [`Self::advance_offline`] is due.
@@ -130,8 +139,7 @@ impl View {
                 && !it.timeline.is_detached()
         });
         if is_unloaded
-            && let Some((entries, has_older)) =
-                self.cached_entries(conv, |line| !is_thread_only(line))
+            && let Some((entries, has_older)) = self.cached_entries(conv, |_| true)
             && let Some(conversation) = self.conversations.get_mut(&conv)
         {
             conversation.timeline.show_cached(entries, has_older);
@@ -161,7 +169,7 @@ impl View {
         let Some(cache) = &self.cache else { return };
         let (active, is_offline) = (self.conversations.active_id(), self.session.is_offline());
         for (conv, conversation) in self.conversations.iter_mut() {
-            if !conversation.timelines().any(|timeline| timeline.is_cached()) {
+            if !conversation.timelines().any(Timeline::is_cached) {
                 continue;
             }
             let is_removed = matches!(conversation.status, ConversationStatus::Removed(_));

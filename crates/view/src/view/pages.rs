@@ -173,6 +173,7 @@ impl View {
             Err(failure) => {
                 let can_retry = failure.is_some_and(is_temporary);
                 let above = if can_retry { OlderEntries::Unloaded } else { OlderEntries::Nothing };
+                thread.replies.drop_cached(&[]);
                 thread.replies.set_above(above);
                 let reason = failure.map(ToString::to_string).unwrap_or_default();
                 let text = format!("The thread could not be loaded: {reason}");

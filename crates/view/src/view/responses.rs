@@ -68,7 +68,8 @@ impl View {
                 if self.session.changes.is_some()
                     || !self.messages.deleted().contains(&identity) =>
             {
-                format!("Your edit {not} saved ({failure}): {text}")
+                let text = format!("Your edit {not} saved ({failure}): {text}");
+                return self.conversations.show_unsaved_text(text, &self.session);
             }
             Change::Edit(_) => format!("Your edit {not} saved: {failure}"),
             Change::Delete => format!("The message {not} deleted: {failure}"),

@@ -3,6 +3,7 @@
 
 use chatty_core::client::Ticket;
 use chatty_core::event::TEXT_BYTES_MAX;
+use chatty_core::types::message::MessageRef;
 
 use crate::composer::modes::Mode;
 use crate::conversations::entry_text;
@@ -17,6 +18,13 @@ impl View {
         let is_waiting = self.session.is_offline() && self.session.client().is_unsent(ticket);
         // An upload is cancelled instead.
         (is_waiting && entry.file.is_none()).then_some((ticket, entry))
+    }
+
+    /// The number of replies in a thread that wait for a server. Without it, nothing in the room might lead to them.
+    pub(super) fn unsent_replies(&self, root: MessageRef) -> u32 {
+        let active = self.conversations.active().filter(|_| self.session.is_offline());
+        let outgoing = active.into_iter().flat_map(|it| it.timeline.outgoing());
+        outgoing.map(|entry| u32::from(entry.reply.is_some_and(|it| it.root == root))).sum()
     }
 
     pub(super) fn start_unsent_edit(&mut self, id: EntryId) {

@@ -143,6 +143,48 @@ fn flight_mode_works_on_a_phone() {
 }
 
 #[test]
+fn threads_acknowledgements_and_the_first_unread_message_survive_flight_mode() {
+    let Some(browser) = Browser::start() else { return };
+    let cluster = TestCluster::up(1);
+    let [ann, bob] = ["ann", "bob"].map(|name| {
+        let page = browser.open(name, &cluster.web_address("s1"));
+        page.join_as_guest(name);
+        page
+    });
+    let in_thread = |text: &str| format!(".thread .text:has-text('{text}')");
+    let reply_in_thread = |page: &Page<'_>, text: &str| {
+        choose(page, "Which course", "Open thread");
+        page.click_selector(".panel .composer textarea");
+        page.send(text);
+        page.wait_for_selector(&in_thread(text));
+    };
+    bob.send("/urgent @ann Which course?");
+    bob.wait_for_text("Which course?\n");
+    reply_in_thread(&bob, "North, perhaps");
+    wait_for_storage(&ann, &["North, perhaps"], &[]);
+
+    reload_offline(&browser, "ann", &ann);
+    ann.click("Acknowledge");
+    reply_in_thread(&ann, "South it is");
+    ann.wait_for_selector(&in_thread("North, perhaps"));
+    ann.click("Close thread");
+    ann.reload();
+    ann.wait_for_text("Which course?  reaction pending\n");
+    let is_in_room = |page: &Page<'_>| ["North", "South"].map(|it| page.screen().contains(it));
+    assert_eq!(is_in_room(&ann), [false; 2]);
+
+    let backlog: String = (1..=200).map(|n| format!("Entry {n}.\n")).collect();
+    let cid = cluster.user("cid");
+    assert!(cid.run_with_input(&["send", ROOM, "--stdin"], backlog.as_bytes()).status.success());
+    browser.set_offline("ann", false);
+    ann.wait_for_text("new\ncid Entry 1.\n");
+    bob.wait_for_selector(&in_thread("South it is"));
+    bob.wait_for_selector(".thread [aria-label='✅ 1: ann']");
+    assert_eq!(is_in_room(&bob), [false; 2]);
+    assert_eq!(cid.history(ROOM).iter().filter(|text| *text == "South it is").count(), 1);
+}
+
+#[test]
 fn cache_loses_deleted_expired_and_forbidden_messages_in_rooms_that_are_not_opened() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up_with(1, &[("# check_seconds = 3600", "check_seconds = 1")]);

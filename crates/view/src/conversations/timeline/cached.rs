@@ -26,8 +26,8 @@ impl Timeline {
         self.forget(|key| cached.contains(&key));
         self.above = OlderEntries::Unloaded;
         // Newer messages would hide the notes, so `lower_notes` must find them.
-        let notes = self.positioned.keys().filter(|position| position.1 > 0);
-        for position in Vec::from_iter(notes.copied()) {
+        let notes = self.positioned.iter().filter(|(_, entry)| entry.key.is_none());
+        for position in Vec::from_iter(notes.map(|(position, _)| *position)) {
             if let Some(note) = self.take(position) {
                 self.put(EntryPosition(Key::MIN, position.1), note);
             }

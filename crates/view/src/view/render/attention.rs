@@ -80,7 +80,7 @@ impl View {
         if room.is_none() && !requires_at {
             return;
         }
-        let name = self.session.client().called();
+        let name = self.session.my_name();
         if let Some(room) = room {
             let words =
                 self.preferences.highlight_words().chain(room_names(room).map(|it| it as &str));

@@ -48,7 +48,7 @@ impl View {
         shown.link = Some(link::format(self.session.identity(conv, message)));
         shown.is_edited = entry.edit.is_some();
         shown.reactions = entry.reactions.iter().map(summary).filter(|it| it.count > 0).collect();
-        shown.reply_count = entry.replies;
+        shown.reply_count = entry.replies + self.unsent_replies(message);
         shown.can_edit = self.messages.can_edit(conv, message, &self.conversations, &self.session);
         shown.can_delete =
             self.messages.can_delete(conv, message, &self.conversations, &self.session);

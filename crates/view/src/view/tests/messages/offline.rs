@@ -241,10 +241,17 @@ fn thread_only_replies_are_shown_in_their_thread_and_do_not_displace_the_room() 
     assert!(matches!(top_up, Selection::RoomBefore { limit: 1, .. }), "{top_up:?}");
 
     let mut device = device.restart();
+    device.app.view = device.app.view.with_activity();
     assert_eq!(device.app.texts(), ["soup?"]);
     device.act_offline(Action::OpenThread(device.app.entry("soup?").id));
+    device.act_offline(Action::SetDraft("leek".into()));
+    device.act_offline(Action::SubmitInThread);
     let replies = device.app.active().thread.unwrap().replies;
-    assert_eq!(Vec::from_iter(replies.iter().map(words)), ["pea"]);
+    assert_eq!(Vec::from_iter(replies.iter().map(words)), ["pea", "leek"]);
+    assert_eq!(
+        (device.app.texts(), device.app.entry("soup?").reply_count),
+        (vec!["soup?".into()], 1)
+    );
 }
 
 #[test]
@@ -329,6 +336,9 @@ fn refused_edit_is_undone_and_its_text_is_shown() {
     device.app.updates(&line, Annotations::deleted());
     device.app.item(refused(request, Code::Unknown));
     assert_eq!(device.app.texts(), ["Your edit was not saved (no): green tea"]);
+    let timeline = &mut device.app.view.conversations.active_mut().unwrap().timeline;
+    timeline.detach_at(line.key(), Default::default());
+    assert!(device.app.texts().concat().contains("green tea"), "a jump keeps the text");
     assert!(!String::from_utf8_lossy(&device.app.view.queued_changes()).contains("green"));
 }
 
