@@ -419,7 +419,7 @@ impl Timeline {
     }
 
     /// The messages that no server has acknowledged yet.
-    pub(crate) fn outgoing(&self) -> impl Iterator<Item = &RawEntry> {
+    pub(crate) fn outgoing(&self) -> impl DoubleEndedIterator<Item = &RawEntry> {
         self.outgoing.iter().map(|(_, entry)| entry)
     }
 
@@ -534,11 +534,11 @@ impl Timeline {
         wanted: impl Fn(&RawEntry) -> bool,
     ) -> Window<'_> {
         let upto = upto.and_then(|id| self.position_by_id(id));
-        let own = self.outgoing.iter().map(|(_, entry)| entry);
+        let own = self.outgoing().rev().filter(|entry| wanted(entry));
         let mut entries: Vec<&RawEntry> = Vec::new();
         let mut newer = 0;
         match upto {
-            None => entries.extend(own.rev().take(count)),
+            None => entries.extend(own.take(count)),
             Some(upto) => {
                 let below = self.positioned.range((Bound::Excluded(upto), Bound::Unbounded));
                 newer = own.count() + below.filter(|(_, entry)| wanted(entry)).count();

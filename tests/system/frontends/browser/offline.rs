@@ -179,7 +179,7 @@ fn threads_acknowledgements_and_the_first_unread_message_survive_flight_mode() {
     browser.set_offline("ann", false);
     ann.wait_for_text("new\ncid Entry 1.\n");
     bob.wait_for_selector(&in_thread("South it is"));
-    bob.wait_for_selector(".thread [aria-label='✅ 1: ann']");
+    bob.wait_for_selector(".thread .acknowledgements:has-text('Acknowledged by ann')");
     assert_eq!(is_in_room(&bob), [false; 2]);
     assert_eq!(cid.history(ROOM).iter().filter(|text| *text == "South it is").count(), 1);
 }
