@@ -199,7 +199,10 @@ fn cache_loses_deleted_expired_and_forbidden_messages_in_rooms_that_are_not_open
     bob.send("log", "an expired text");
     bob.send("log", "a recent text");
     bob.send("den", "a private text");
-    bob.send(ROOM, "Start here, ann");
+    // The app starts in the room with the most news.
+    for text in ["Ahoy", "Wake up", "Start here, ann"] {
+        bob.send(ROOM, text);
+    }
     let page = browser.open("ann", &cluster.web_address("s1"));
     page.log_in("ann", PASSWORD);
     page.wait_for_text("▏Message lobby\n");
