@@ -206,6 +206,7 @@ const UPDATES: Numbers = &[
     ("account::notifications::Alert", 74),
     ("room::room_mentions::RoomMentionRule", 75),
     ("account::positions::ReplayEnd", 76),
+    ("admin::offline::OfflinePolicy", 80),
 ];
 
 /// The values stored on disk.

@@ -31,6 +31,7 @@ mod attention;
 mod search;
 mod typing;
 mod push;
+pub mod offline;
 pub mod commands;
 mod markup;
 pub mod emoji;

@@ -544,6 +544,8 @@ requires_at: boolean,
 silences_urgent: boolean,
 };
 
+export type PendingChange = "reaction" | "edit" | "deletion";
+
 export type PreparedFile = {
 /** Its name. Paths and unsafe characters are removed from it. */
 name: string,
@@ -841,6 +843,8 @@ time_ms: number,
 text: Array<TextSpan>,
 /** How far the user's own message has got. It is replicated only once its file is. */
 delivery: DeliveryState,
+/** The user's change to it that no server has confirmed. Its text and reactions already include it. */
+pending: PendingChange | null,
 /** Whether it mentions the user or contains one of their highlight words. */
 mentions_me: boolean,
 /** Whether it is the first unread entry. */

@@ -55,6 +55,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         is_urgent: details.attention.is_urgent(),
         attention: details.attention,
         stands_for: None,
+        has_unsaved_text: false,
     })
 }
 
@@ -112,7 +113,7 @@ impl RawEntry {
         }
     }
 
-    fn set_text(&mut self, typed: &str) {
+    pub(crate) fn set_text(&mut self, typed: &str) {
         let (manner, bare) =
             if self.file.is_some() { (Manner::Said, typed) } else { Manner::of(typed) };
         (self.kind, self.text) = (kind(manner), display_text(manner, bare));

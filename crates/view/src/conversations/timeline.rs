@@ -3,7 +3,9 @@
 //! A message is identified by its author and message ID, so it appears once even if its key
 //! changes. Outgoing messages follow all other entries until they have a key.
 
-use std::collections::{BTreeMap, VecDeque};
+mod cached;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -62,6 +64,8 @@ pub(crate) struct RawEntry {
     pub(crate) is_urgent: bool,
     /// The first message of the thread for which it is a placeholder.
     pub(crate) stands_for: Option<MessageRef>,
+    /// Whether it is a note with the only copy of something that the user wrote.
+    pub(crate) has_unsaved_text: bool,
 }
 
 /// The loaded entries of one conversation.
@@ -81,6 +85,8 @@ pub(crate) struct Timeline {
     had_replies: bool,
     /// Where the last deleted entries were, because a front end may use one as its scroll position.
     vacated: VecDeque<(EntryId, EntryPosition)>,
+    /// The keys of the entries from the cache, while it stands in for the newest page.
+    cached: Option<BTreeSet<Key>>,
 }
 
 /// What precedes the first loaded entry.
@@ -214,6 +220,20 @@ impl Timeline {
         self.outgoing.push_back((ticket, entry));
     }
 
+    /// An outgoing message and its ticket.
+    pub(crate) fn outgoing_entry(&self, id: EntryId) -> Option<(Ticket, &RawEntry)> {
+        self.outgoing
+            .iter()
+            .find(|(_, entry)| entry.id == id)
+            .map(|(ticket, entry)| (*ticket, entry))
+    }
+
+    pub(crate) fn rewrite_outgoing(&mut self, ticket: Ticket, text: &str) {
+        if let Some((_, entry)) = self.outgoing.iter_mut().find(|(own, _)| *own == ticket) {
+            entry.set_text(text);
+        }
+    }
+
     /// Removes the outgoing message with this ticket.
     pub(crate) fn take_outgoing(&mut self, ticket: Ticket) -> Option<RawEntry> {
         let at = self.outgoing.iter().position(|(own, _)| *own == ticket)?;
@@ -295,6 +315,7 @@ impl Timeline {
 
     /// Removes all entries that have a key from a server.
     pub(crate) fn clear(&mut self) {
+        self.drop_cached(&[]);
         self.forget(|_| true);
         self.vacated.clear();
         (self.above, self.below) = (OlderEntries::Unloaded, NewerEntries::Nothing);
@@ -304,7 +325,9 @@ impl Timeline {
     /// Replaces all entries with one that may lie far before them. Only the user's unsent messages stay.
     pub(crate) fn detach_at(&mut self, key: Key, entry: RawEntry) {
         self.clear();
-        let notes = self.positioned.values().filter(|note| note.state == DeliveryState::Replicated);
+        let notes = self.positioned.values();
+        let notes =
+            notes.filter(|it| it.state == DeliveryState::Replicated && !it.has_unsaved_text);
         for id in Vec::from_iter(notes.map(|note| note.id)) {
             self.remove(id);
         }
@@ -353,6 +376,7 @@ impl Timeline {
     /// they arrived since, or the server lacks them. Earlier ones may have gaps, so they are
     /// dropped and refetched.
     pub(crate) fn replace_newest(&mut self, newest: Vec<(Key, RawEntry)>, above: OlderEntries) {
+        self.drop_cached(&newest);
         if let Some((first, _)) = newest.first().filter(|_| above != OlderEntries::Nothing) {
             self.forget(|key| key < *first);
         }
@@ -395,7 +419,7 @@ impl Timeline {
     }
 
     /// The messages that no server has acknowledged yet.
-    pub(crate) fn outgoing(&self) -> impl Iterator<Item = &RawEntry> {
+    pub(crate) fn outgoing(&self) -> impl DoubleEndedIterator<Item = &RawEntry> {
         self.outgoing.iter().map(|(_, entry)| entry)
     }
 
@@ -510,11 +534,11 @@ impl Timeline {
         wanted: impl Fn(&RawEntry) -> bool,
     ) -> Window<'_> {
         let upto = upto.and_then(|id| self.position_by_id(id));
-        let own = self.outgoing.iter().map(|(_, entry)| entry);
+        let own = self.outgoing().rev().filter(|entry| wanted(entry));
         let mut entries: Vec<&RawEntry> = Vec::new();
         let mut newer = 0;
         match upto {
-            None => entries.extend(own.rev().take(count)),
+            None => entries.extend(own.take(count)),
             Some(upto) => {
                 let below = self.positioned.range((Bound::Excluded(upto), Bound::Unbounded));
                 newer = own.count() + below.filter(|(_, entry)| wanted(entry)).count();

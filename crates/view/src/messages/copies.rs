@@ -108,8 +108,7 @@ impl Messages {
         if line.identity().is_some_and(|message| self.deleted.contains(&message)) {
             return None;
         }
-        let mut entry =
-            entry_text::entry(conversations.next_entry_id(), line, session.client().account())?;
+        let mut entry = entry_text::entry(conversations.next_entry_id(), line, session.account())?;
         if entry.file.is_some() {
             files.tickets.check();
         }
@@ -303,7 +302,8 @@ fn remove_copies(
     let timeline = &conversation.timeline;
     let has_lost_position =
         timeline.below() == NewerEntries::Evicted && timeline.newest().is_none();
-    if matches!(&conversation.composer_mode, Some(Mode::Edit(edit)) if edit.message == message) {
+    if matches!(&conversation.composer_mode, Some(Mode::Edit(edit)) if edit.message == Some(message))
+    {
         conversation.end_composer_mode();
         let text = "The message that you were editing was deleted.";
         conversations.show_note(conv, EntryKind::Info, text.into(), session);

@@ -121,6 +121,9 @@ impl View {
                     conversation.timeline.remove(id);
                 }
             }
+            Action::StartEdit(id) if self.unsent(id).is_some() => self.start_unsent_edit(id),
+            Action::Edit(id, text) if self.unsent(id).is_some() => _ = self.edit_unsent(id, &text),
+            Action::DeleteMessage(id) if self.unsent(id).is_some() => self.withdraw_unsent(id),
             Action::StartEdit(id) => {
                 self.composer.start_edit(id, &self.messages, &mut self.conversations, &self.session)
             }
@@ -150,7 +153,9 @@ impl View {
                 _ = self.messages.edit_entry(id, &text, &mut self.conversations, &mut self.session)
             }
             Action::Reply(id, text) => _ = self.reply_to_entry(id, &text),
-            Action::DeleteMessage(id) => delete_entry(id, &self.conversations, &mut self.session),
+            Action::DeleteMessage(id) => {
+                delete_entry(id, &mut self.conversations, &mut self.session)
+            }
             Action::ToggleReaction(id, emoji) => {
                 react(id, &emoji, None, &mut self.conversations, &mut self.session)
             }

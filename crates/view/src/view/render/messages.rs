@@ -24,7 +24,11 @@ impl View {
         shown: &mut TimelineEntry,
     ) {
         shown.quote = entry.reply.map(|reply| self.quote(conv, reply.parent));
-        let Some(message) = entry.message() else { return };
+        let Some(message) = entry.message() else {
+            let is_unsent = self.unsent(entry.id).is_some();
+            (shown.can_edit, shown.can_delete) = (is_unsent, is_unsent);
+            return;
+        };
         let is_blocked = |user: &&(AccountId, String)| self.preferences.is_ignored(user.0);
         let summary = |reaction: &Reaction| ReactionSummary {
             emoji: reaction.emoji.clone(),
@@ -44,7 +48,7 @@ impl View {
         shown.link = Some(link::format(self.session.identity(conv, message)));
         shown.is_edited = entry.edit.is_some();
         shown.reactions = entry.reactions.iter().map(summary).filter(|it| it.count > 0).collect();
-        shown.reply_count = entry.replies;
+        shown.reply_count = entry.replies + self.unsent_replies(message);
         shown.can_edit = self.messages.can_edit(conv, message, &self.conversations, &self.session);
         shown.can_delete =
             self.messages.can_delete(conv, message, &self.conversations, &self.session);
