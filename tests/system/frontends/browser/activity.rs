@@ -172,17 +172,19 @@ fn saved_messages_and_marking_as_unread_survive_a_reload() {
     }
     ann.wait_for_text("bob And this\n");
     let later = message(".log", "Read this later");
-    for button in ["Save for later", "Mark as unread"] {
+    for button in ["Mark as unread", "Save for later"] {
         ann.hover(&later);
         ann.click_selector(&format!("{later} [aria-label='More actions']"));
         ann.click(button);
     }
     ann.send("/join deck");
     ann.wait_for_text("▏Message deck\n");
-    ann.reload();
-    ann.wait_for_text("lobby 2\n");
+    // The list comes from the server, which has both changes by then.
+    let saved = ".open-item:has-text('Read this later')";
     ann.click("Saved");
-    ann.wait_for_selector(".open-item:has-text('Read this later')");
+    ann.wait_for_selector(saved);
+    ann.reload();
+    ann.wait_for_selector(saved);
     ann.click("lobby 2 unread");
     ann.wait_for_text("bob Tea at five\nnew\nbob Read this later\n");
 }
