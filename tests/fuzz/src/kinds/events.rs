@@ -8,7 +8,8 @@ use chatty_core::event::{
 };
 use chatty_core::id::{Mid, ServerId, Slot};
 use chatty_core::types::annotation::{Annotation, AnnotationKind};
-use chatty_core::types::message::{Extras, MessageDetails};
+use chatty_core::types::flag::Flag;
+use chatty_core::types::message::{Extras, MessageDetails, MessageRef};
 
 use super::{Kind, LOG, RANKS, account, attachment, count, event, event_of, every, text, vector};
 
@@ -94,6 +95,11 @@ pub(super) fn with_file(seq: u64) -> Event {
 pub(super) fn annotation(seq: u64, kind: AnnotationKind) -> Event {
     let annotation = Annotation { author: account(), peer: None, access: Vec::new(), kind };
     let change = annotation.to_change(text("ann"), Mid::at(9, 6));
+    Event { kind: Change::KIND, body: change.encode(), ..event(seq) }
+}
+
+pub(super) fn flag(seq: u64) -> Event {
+    let change = Flag::Seen.to_change(MessageRef::new(account(), Mid::at(9, 6)));
     Event { kind: Change::KIND, body: change.encode(), ..event(seq) }
 }
 

@@ -17,7 +17,7 @@ use super::{Kind, LOG, account, count, event_of, events, named, text};
 use crate::input::Input;
 use crate::rows::next_row;
 
-named!(DecodedRow, found, FOUND = Events Position Keys Register Lost Annotations Head Disk Slot File Sum Health Time Run Unknown);
+named!(DecodedRow, found, FOUND = Events Position Keys Register Lost Annotations Activity Head Disk Slot File Sum Health Time Run Unknown);
 named!(RegisterKey, register,
     REGISTERS = Room Topic Member Role Nick Mark Direct Log Keep Floor Feature);
 
@@ -92,7 +92,7 @@ fn write(db: &Path) {
     }
 }
 
-/// One event of each kind, a topic that supersedes another, a reaction, and a file.
+/// One event of each kind, a topic that supersedes another, a reaction, a file, and a flag.
 fn entries() -> Vec<Entry> {
     let topic = Topic { nick: text("ann"), text: text("coffee") };
     let bodies = events::bodies().into_iter().chain([topic.into()]);
@@ -100,6 +100,7 @@ fn entries() -> Vec<Entry> {
     events.push(events::change(events.len() as u64 + 1, Merge::Last));
     events.push(events::annotation(events.len() as u64 + 1, events::reaction()));
     events.push(events::with_file(events.len() as u64 + 1));
+    events.push(events::flag(events.len() as u64 + 1));
     let placed = |event: Event| {
         let event = match event.body() {
             Some(Body::Direct(_) | Body::Mark(_)) => {
