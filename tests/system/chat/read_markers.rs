@@ -23,6 +23,7 @@ fn script_output_does_not_mark_messages_read_but_session_does() {
     // The session opens where the user is mentioned, then switches to the lobby.
     let session = Terminal::start(&bob.on("s3"));
     session.wait_for_text("call me");
+    session.wait_for_unread("ann", ""); // reading starts once the conversation has loaded
     session.press("M-1");
     session.wait_for_text("Message lobby");
     session.wait_for_unread("ann", "");
