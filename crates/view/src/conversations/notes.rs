@@ -54,6 +54,10 @@ impl Conversations {
         text: String,
         session: &Session,
     ) {
+        // The answer to a link can arrive before the first conversation is chosen.
+        if self.active.is_none() && !self.listed.contains_key(&conv) {
+            return self.show_in_active(kind, text, session);
+        }
         let entry = entry_text::note(self.next_entry_id(), kind, text, session.clock_ms());
         if let Some(conversation) = self.listed.get_mut(&conv) {
             conversation.timeline.note(entry);

@@ -167,8 +167,11 @@ pub(crate) fn watch(context: &mut RequestContext<'_>) {
     _ = begin_using(chat, node, *now);
     let watcher = chat.activity.watchers.entry(account).or_default();
     watcher.sessions.insert(*id);
-    watcher.new.insert(*id);
-    chat.activity.mark_stale(account, None);
+    // Its front end waits for this before it opens a conversation, so it goes ahead of the round.
+    if watcher.new.insert(*id) {
+        chat.activity.due.push_front((account, None));
+        start_reads(chat, node);
+    }
     context.done();
 }
 
@@ -267,7 +270,11 @@ pub(crate) fn on_read(chat: &mut Chat, node: &mut Node, now: Now, token: ReadTok
         }
         (Rows::Activity(found), None) => send_updates(chat, node, now, account, room, &found),
         (Rows::Failed(error), _) => {
-            node.log(Severity::Error, format!("could not read a user's Activity: {error}"))
+            node.log(Severity::Error, format!("could not read a user's Activity: {error}"));
+            let waiting =
+                chat.activity.watchers.get_mut(&account).map(|it| std::mem::take(&mut it.new));
+            let nothing = ActivityUpdate::new(true, Vec::new());
+            chat.send_update(node, waiting.into_iter().flatten().collect(), &nothing);
         }
         _ => {}
     }

@@ -266,9 +266,7 @@ const USES: &[Row] = &[
     ("activity", |it| it.lists(ActivityFilter::All)),
     ("saved", |it| it.lists(ActivityFilter::Saved)),
     ("unread items", |it| {
-        it.call(it.user, &WatchActivity {});
-        it.world.pass_ms(300);
-        it.query(it.user, &ListPins { room: club() })
+        it.query(it.user, &WatchActivity {})
             .is_some_and(|update: ActivityUpdate| !update.rooms.is_empty())
     }),
     ("threads", |it| it.call(it.user, &GetThreads::new(club(), vec![it.message.into()]))),
