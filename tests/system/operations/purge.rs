@@ -51,17 +51,16 @@ fn deleted_mention_in_a_thread_leaves_activity_and_every_file() {
     bob.ok(&["join", ROOM]);
     let (root, marker) = (send(&bob, ROOM, "any news?"), Marker::random());
     let secret = format!("@bob {}", marker.as_str());
-    ann.ok(&["send", ROOM, &secret, "--urgent", "--reply-to", &root, "--thread-only"]);
+    let sent = ann.ok(&["send", ROOM, &secret, "--urgent", "--reply-to", &root, "--thread-only"]);
     marker.wait_until_stored(&cluster);
-    let listed = bob.ok(&["activity", "--json", "--mark-read"]);
-    let item: serde_json::Value =
-        serde_json::from_str(listed.lines().next().expect("an item")).expect("JSON");
-    assert_eq!(item["text"], secret.as_str());
-    ann.ok(&["delete-message", ROOM, item["mid"].as_str().expect("an ID")]);
+    // It is listed as urgent, and as the newest reply of bob's thread.
+    assert_eq!(texts(&bob.ok(&["activity", "--mark-read"])), [secret.as_str(); 2]);
+    ann.ok(&["delete-message", ROOM, sent[0]["mid"].as_str().expect("an ID")]);
     assert_all_purged(&cluster);
+    marker.assert_erased(&cluster);
     for server in ["s1", "s2", "s3"] {
-        assert_eq!(marker.find_in(cluster.server(server).home()), []);
-        assert_eq!(cluster.user("bob").on(server).ok(&["activity", "--json"]), "");
+        let items = cluster.user("bob").on(server).ok(&["activity"]);
+        assert!(items.is_empty(), "{items:?}");
     }
 }
 
