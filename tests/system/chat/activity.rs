@@ -108,9 +108,9 @@ fn activity_follows_edits_deletions_and_lost_access() {
     ann.ok(&["delete-message", ROOM, &secret]);
     ann.ok(&["kick", "den", "bob"]);
     wait_for_activity(&bob, &["unread mention: @bob tea"]);
-    // Anyone can read a public room, but only its members have something unread in it.
+    // Anyone can read a public room, and bob has not seen the mention.
     ann.ok(&["ban", ROOM, "bob"]);
-    wait_for_activity(&bob, &["mention: @bob tea"]);
+    wait_for_activity(&bob, &["unread mention: @bob tea"]);
     ann.ok(&["room", ROOM, "--private"]);
     wait_for_activity(&bob, &[]);
 }

@@ -41,6 +41,12 @@ fn first_use(chat: &Chat) -> Option<Key> {
     chat.rooms.written_by(&RegisterKey::Feature(ACTIVITY_USED, RoomId::cluster(), 0))
 }
 
+/// Whether the cluster has begun to use Activity. Until then, the mentions that older servers stored are not indexed, so
+/// rooms count all mentions.
+pub(crate) fn has_begun(chat: &Chat) -> bool {
+    first_use(chat).is_some()
+}
+
 /// Prepares to use Activity. The first time, it writes a marker that keeps older servers away from the cluster and its
 /// data, and starts indexing the messages that they stored. Returns the marker's key then.
 pub(crate) fn begin_using(
@@ -48,7 +54,7 @@ pub(crate) fn begin_using(
     node: &mut Node,
     now: Now,
 ) -> Result<Option<Key>, Refusal> {
-    if first_use(chat).is_some() {
+    if has_begun(chat) {
         return Ok(None);
     }
     let marker = FeatureKey::new(ACTIVITY_USED, RoomId::cluster(), 0);

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::recent::RecentFlags;
-use super::{all_read, begin_using, first_use, query, unmark, write_flags};
+use super::{all_read, begin_using, has_begun, query, unmark, write_flags};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::RequestContext;
@@ -19,7 +19,7 @@ use crate::chat::register_kinds as kinds;
 use crate::chat::sessions::request::search::may_read;
 use crate::io::{Output, Severity};
 use crate::node::Node;
-use crate::store::activity::{Detail, EVERYONE, FoundActivity};
+use crate::store::activity::{ActivityKind, Detail, EVERYONE, FoundActivity};
 use crate::store::{Batch, Committed, Rows};
 use crate::types::event::{Change, Floor, Identity, Join};
 use crate::types::id::{AccountId, Mid, ReadToken, RoomId, SessionId};
@@ -178,7 +178,7 @@ pub(crate) fn watch(context: &mut RequestContext<'_>) {
 /// Clears the items up to these entries, which a client that knows nothing of Activity has displayed.
 pub(crate) fn clear_upto(context: &mut RequestContext<'_>, shown: &[(RoomId, Key)]) {
     let (account, RequestContext { chat, node, .. }) = (context.account(), context);
-    if first_use(chat).is_none() {
+    if !has_begun(chat) {
         return;
     }
     let within = chat.withheld.shown(node.broadcast.durable());
@@ -228,6 +228,9 @@ pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: 
             (_, kinds::ERASED_ACCOUNT | kinds::OWNER) => activity.changed_for_all(None),
             (_, kinds::ACTIVITY_USED) => {
                 activity.changed_for_all(None);
+                for room in Vec::from_iter(chat.rooms.sums().map(|(room, _)| room)) {
+                    chat.changed(now, room);
+                }
                 // Compaction indexes the older messages.
                 chat.erase_when_replicated(now, event.id(entry.log));
             }
@@ -318,6 +321,11 @@ fn send_updates(
     found: &FoundActivity,
 ) {
     let (now_ms, mut rooms) = (node.clock.client_time_ms(now), by_room(found));
+    if !has_begun(chat) {
+        rooms
+            .values_mut()
+            .for_each(|it| it.unread.retain(|item| item.kind != ActivityKind::Mention));
+    }
     rooms.retain(|room, _| may_read(chat, now_ms, account, *room) || bug!(ActivityWithoutAccess));
     let Some(watcher) = chat.activity.watchers.get_mut(&account) else { return };
     let is_emptied = |held: &RoomId, _: &mut u64| {

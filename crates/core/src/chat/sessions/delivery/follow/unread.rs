@@ -7,10 +7,10 @@
 
 use std::sync::Arc;
 
-use crate::chat::Chat;
 use crate::chat::features::account::settings::Settings;
 use crate::chat::features::timeline::conversations::{Conversation, ConversationKind, ReadUpto};
 use crate::chat::history_cache::{Reader, Unread};
+use crate::chat::{Chat, activity};
 use crate::store::register::Membership;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
@@ -115,7 +115,8 @@ impl Chat {
             None => {
                 let name = self.rooms.name(room)?.to_string();
                 // Activity counts mentions by name.
-                let has_activity = self.activity.is_watching(account, id);
+                let has_activity =
+                    self.activity.is_watching(account, id) && activity::has_begun(self);
                 let mentions = if has_activity { unread.highlights } else { unread.mentions };
                 (self.room_for(now_ms, account, room, name), mentions)
             }
