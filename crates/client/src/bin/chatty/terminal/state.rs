@@ -16,7 +16,7 @@ use super::input::selection::SelectionAction;
 use super::input::switcher::{self, SwitcherRow};
 use super::widgets::help::Help;
 
-/// How far ahead the servers are told the time zone's offsets: two years.
+/// How far ahead the time zone's offsets are sent to the servers: two years.
 const OFFSETS_AHEAD_MS: u64 = 2 * 366 * 86_400_000;
 
 /// The terminal's own state, as needed for drawing.

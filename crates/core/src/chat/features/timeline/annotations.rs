@@ -199,7 +199,7 @@ impl FeatureHandler for React {
         let (room, account) = (self.message.room, context.account());
         let is_check_mark = bare(&self.emoji) == ACKNOWLEDGEMENT;
         let permitted = context.authorize_conversation(room, Permission::React);
-        // Whoever can read an urgent message that is for them can acknowledge it.
+        // A recipient who can read an urgent message can acknowledge it.
         if permitted.is_err()
             && !(is_check_mark && self.add && context.authorize(room, Permission::Read).is_ok())
         {

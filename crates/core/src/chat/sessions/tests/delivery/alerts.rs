@@ -41,7 +41,7 @@ fn subscribe(team: &mut Team, user: User) {
     team.succeeds(user, &SubscribePush::new(subscription));
 }
 
-/// Bob watches his Activity and has subscribed.
+/// Bob watches their Activity and has subscribed.
 fn watching(servers: u8) -> Team {
     let mut world = with_disk(Limits::default(), servers.into());
     (2..=servers).for_each(|n| world.link(n));
