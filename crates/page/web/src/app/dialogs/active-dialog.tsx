@@ -3,7 +3,8 @@
 import type { ComponentChildren } from "preact";
 import type { Action, EntryId, Request, Snapshot } from "../../types";
 import { AccountDialog, type PasswordIntent } from "./account";
-import { UserCard, RoomCard } from "./user-and-room-cards";
+import { RoomCard } from "./room-card";
+import { UserCard } from "./user-card";
 import { QuickSwitcher } from "./quick-switcher";
 import { ProfileMenu } from "./profile-menu";
 import { BrowseRoomsDialog } from "./browse-rooms";

@@ -7,7 +7,7 @@ import { localSettings } from "../local-settings";
 import { askToNotify, canNotify, isNotifyingEnabled } from "../notifications";
 import { supportsPush, syncPush } from "../push";
 import { isIos, needsHomeScreen } from "../util/home-screen";
-import { Switch } from "./user-and-room-cards";
+import { Switch } from "../components/card";
 
 interface Props {
   session: ChatSession;

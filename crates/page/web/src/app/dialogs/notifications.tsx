@@ -5,7 +5,7 @@ import type { AttentionAction, DoNotDisturb, NotificationSettings } from "../../
 import { Dialog } from "../components/dialog";
 import { dayNumber, formatShortDay, formatTime } from "../util/time-format";
 import { localTimeZone } from "../util/time-zone";
-import { Switch } from "./user-and-room-cards";
+import { Switch } from "../components/card";
 
 const MINUTE = 60_000;
 /** In minutes after midnight. */

@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { PushState } from "../../types";
 import { playSound } from "../notifications";
 import { NotificationSetting } from "./notification-setting";
-import { type CardProps, Switch, closeAndSend } from "./user-and-room-cards";
+import { type CardProps, Switch, closeAndSend } from "../components/card";
 import { type Theme, localSettings } from "../local-settings";
 import { Dialog } from "../components/dialog";
 import type { DialogName } from "../routing/route";

@@ -6,7 +6,7 @@ import type { RestrictionKind, RoomRestrictions } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { Dialog } from "../components/dialog";
 import { Field, RequestForm } from "../components/request-form";
-import { Switch } from "../dialogs/user-and-room-cards";
+import { Switch } from "../components/card";
 
 /** A kind of restriction that has values. */
 interface Kind {
