@@ -20,6 +20,7 @@ import { brotliCompressSync, gzipSync } from "node:zlib";
 import { build } from "esbuild";
 
 import { emojiData } from "./emoji-data.js";
+import { messages } from "./locales.js";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const root = resolve(here, "../../..");
@@ -77,24 +78,41 @@ const common = {
   minify: true,
   legalComments: "none",
   write: false,
+  // The hashes of chunks depend on the paths of their sources.
+  preserveSymlinks: true,
 };
 
 /** Builds one HTML page with its script and style sheet. */
 async function build_page(name, machine, emoji) {
   const main = `src/${name === "index" ? "app" : name}/main.tsx`;
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     ...common,
     entryPoints: [main],
-    outdir: to,
+    outdir: here,
+    splitting: true,
+    metafile: true,
+    entryNames: `${name}-[hash]`,
+    chunkNames: "part-[name]-[hash]",
     jsx: "automatic",
     jsxImportSource: "preact",
-    define: { MACHINE: JSON.stringify(machine), EMOJI: JSON.stringify(emoji) },
+    define: {
+      MACHINE: JSON.stringify(machine),
+      EMOJI: JSON.stringify(emoji),
+      ENGLISH: JSON.stringify(messages("en")),
+    },
   });
-  const outputs = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]));
-  const { "main.css": style, "main.js": script } = outputs;
+  const [script, { cssBundle, imports }] = Object.entries(metafile.outputs).find(
+    ([, output]) => output.entryPoint === main,
+  );
+  // The page's style sheet includes the styles of its chunks.
+  for (const { path, contents } of outputFiles)
+    if (path.endsWith(".js") || basename(path) === cssBundle) write(basename(path), contents);
   const tags = [
-    `<script type="module" src="${write(hashed(`${name}.js`, script), script)}"></script>`,
-    `<link rel="stylesheet" href="${write(hashed(`${name}.css`, style), style)}" />`,
+    `<script type="module" src="/${script}"></script>`,
+    ...imports
+      .filter(({ kind }) => kind === "import-statement")
+      .map(({ path }) => `<link rel="modulepreload" href="/${path}" />`),
+    `<link rel="stylesheet" href="/${cssBundle}" />`,
   ];
   if (name === "index") {
     tags.unshift(`<link rel="preload" href="${machine}" as="fetch" type="application/wasm" crossorigin />`);

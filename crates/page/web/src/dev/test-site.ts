@@ -10,6 +10,7 @@ import { build } from "esbuild";
 import { type BrowserContextOptions, type Page, type ViewportSize, chromium } from "playwright-core";
 import { inject } from "vitest";
 import { emojiData } from "../../emoji-data.js";
+import { messages } from "../../locales.js";
 import { WAIT_MS } from "./timeouts";
 
 const WEB = fileURLToPath(new URL("../..", import.meta.url));
@@ -55,12 +56,13 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
   const built = await build({
     entryPoints: { [script]: join(WEB, entry) },
     bundle: true,
+    splitting: true,
     write: false,
     outdir: "/",
     format: "esm",
     jsx: "automatic",
     jsxImportSource: "preact",
-    define: { EMOJI: JSON.stringify(EMOJI) },
+    define: { EMOJI: JSON.stringify(EMOJI), ENGLISH: JSON.stringify(messages("en")) },
   });
   const files = new Map<string, Uint8Array | string>(
     built.outputFiles.map((file) => [file.path, file.contents]),

@@ -24,7 +24,7 @@ const TIMEOUT_MS = 1000;
 /** Each route's HTML file. These names have no hash, and are the same in every build. */
 const PAGES: Record<string, string> = { "/": "/index.html", "/live": "/live.html" };
 /** Matches file names that contain a content hash. */
-const HASHED = /\/\w+-[0-9a-f]{8}\.\w+/g;
+const HASHED = /\/[\w-]+-[0-9a-fA-Z]{8}\.\w+/g;
 /** The header that lists the servers a page may connect to. */
 const POLICY = "content-security-policy";
 

@@ -1,26 +1,30 @@
 // Formats times in the device's time zone, and durations like the terminal client does.
 
+import { locale, perLocale, t } from "../../i18n";
+
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-const minute = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" });
-const day = new Intl.DateTimeFormat("en-GB", { weekday: "long", day: "numeric", month: "long" });
-const dayAndYear = new Intl.DateTimeFormat("en-GB", {
+const formatter = (options: Intl.DateTimeFormatOptions) =>
+  perLocale((locale) => new Intl.DateTimeFormat(locale, options));
+const minute = formatter({ hour: "2-digit", minute: "2-digit" });
+const day = formatter({ weekday: "long", day: "numeric", month: "long" });
+const dayAndYear = formatter({
   weekday: "long",
   day: "numeric",
   month: "long",
   year: "numeric",
 });
-const shortDay = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
-const shortDayAndYear = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium" });
-const whole = new Intl.DateTimeFormat("en-GB", { dateStyle: "full", timeStyle: "medium" });
+const shortDay = formatter({ day: "numeric", month: "short" });
+const shortDayAndYear = formatter({ dateStyle: "medium" });
+const whole = formatter({ dateStyle: "full", timeStyle: "medium" });
 
 /** Clamps the time, because a server's clock may be outside the range of `Date`. */
 const date = (ms: number) => new Date(Math.min(ms, 8.64e15));
 
 /** `16:02`. */
-export const formatTime = (ms: number) => minute.format(date(ms));
+export const formatTime = (ms: number) => minute().format(date(ms));
 
 /** The local date as a number, such as 20261218. */
 export function dayNumber(ms: number): number {
@@ -31,13 +35,15 @@ export function dayNumber(ms: number): number {
 /** `Friday, 18 December`, with the year if it isn't the current one. */
 export function formatDay(ms: number, now: number): string {
   const isThisYear = !now || date(ms).getFullYear() === date(now).getFullYear();
-  return (isThisYear ? day : dayAndYear).format(date(ms)).replace(/^(\w+) /, "$1, ");
+  const text = (isThisYear ? day : dayAndYear)().format(date(ms));
+  // Browsers disagree about the comma in English.
+  return locale().startsWith("en") ? text.replace(/^(\w+) /, "$1, ") : text;
 }
 
 /** `today` or `18 Dec`, with the year if it isn't the current one. */
 export function formatShortDay(ms: number, now: number): string {
-  if (dayNumber(ms) === dayNumber(now)) return "today";
-  return (date(ms).getFullYear() === date(now).getFullYear() ? shortDay : shortDayAndYear).format(date(ms));
+  if (dayNumber(ms) === dayNumber(now)) return t("time-today");
+  return (date(ms).getFullYear() === date(now).getFullYear() ? shortDay : shortDayAndYear)().format(date(ms));
 }
 
 /** `16:02` for today, or else `18 Dec`. */
@@ -45,16 +51,16 @@ export const formatTimeOrDay = (ms: number, now: number) =>
   dayNumber(ms) === dayNumber(now) ? formatTime(ms) : formatShortDay(ms, now);
 
 /** The full date and time, for tooltips. */
-export const formatDateTime = (ms: number) => whole.format(date(ms));
+export const formatDateTime = (ms: number) => whole().format(date(ms));
 
 /** For `<time datetime>`. */
 export const formatIso = (ms: number) => date(ms).toISOString();
 
 /** A duration in its largest unit: `12 s`, `20 min`, `3 h`, `5 days`. */
 export function formatDuration(ms: number): string {
-  const whole = (unit: number) => String(Math.floor(ms / unit));
-  if (ms < MINUTE) return `${whole(1000)} s`;
-  if (ms < HOUR) return `${whole(MINUTE)} min`;
-  if (ms < DAY) return `${whole(HOUR)} h`;
-  return whole(DAY) === "1" ? "1 day" : `${whole(DAY)} days`;
+  const whole = (unit: number) => ({ count: Math.floor(ms / unit) });
+  if (ms < MINUTE) return t("time-seconds", whole(1000));
+  if (ms < HOUR) return t("time-minutes", whole(MINUTE));
+  if (ms < DAY) return t("time-hours", whole(HOUR));
+  return t("time-days", whole(DAY));
 }

@@ -1,0 +1,5 @@
+// Texts, numbers and lists in the user's language. See `docs/translations.md`.
+
+export { formatList, formatNumber, formatSize, perLocale } from "./format";
+export { locale, t } from "./messages";
+export { tx } from "./sentence";
