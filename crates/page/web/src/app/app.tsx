@@ -1,12 +1,13 @@
 // The root component: sidebar, conversation, side panel and the open dialog. It renders the session's snapshot and
 // holds only view state.
 
-import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
-import type { Action, ActiveConversation, ActivityFilter, Request, Snapshot } from "../types";
-import { router } from "./routing/router";
-import { useRouting } from "./routing/use-routing";
+import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef } from "preact/hooks";
+import type { Action, ActiveConversation } from "../types";
+import { t } from "../i18n";
+import { NavigationContext } from "./navigation";
+import { useLayout } from "./routing/use-layout";
 import { Composer, withThreadDraft } from "./composer/composer";
-import { openingOf, showMentionCount } from "./notifications";
+import { showMentionCount } from "./notifications";
 import { useNotifications } from "./use-notifications";
 import { MemberPanel } from "./layout/member-list";
 import { ConversationHeader } from "./layout/conversation-header";
@@ -19,24 +20,20 @@ import {
   useTick,
 } from "./util/hooks";
 import type { Shortcut } from "./input/shortcuts";
-import { Sidebar } from "./layout/sidebar";
+import { Sidebar, inSidebarOrder } from "./layout/sidebar";
 import { Timeline } from "./timeline/timeline";
 import { totalMentions } from "./util/unread-counts";
-import { NotificationBanner, ConnectionBanner, SitesNote } from "./layout/banners";
-import { HealthBanner } from "./layout/health-banner";
-import { type DialogState, ActiveDialog } from "./dialogs/active-dialog";
+import { ActivePanel } from "./layout/active-panel";
+import { Places, Tabs } from "./layout/places";
+import { Banners } from "./layout/banners";
+import { ActiveDialog } from "./dialogs/active-dialog";
 import { localSettings } from "./local-settings";
 import { MessageWindow } from "./timeline/message-window";
-import { PasswordReminder } from "./auth/password-reminder";
 import { TypingIndicator } from "./composer/composer-bars";
 import { editedEntry, isInThread } from "./messages/message-actions";
 import { focusLastVisible } from "./messages/message-focus";
 import { useMessageActions } from "./messages/use-message-actions";
-import { UrgentBanner } from "./messages/urgency";
-import { ActivityPanel } from "./activity/activity-panel";
-import { describePause } from "./dialogs/notifications";
 import { ShownEntries } from "./timeline/shown-entries";
-import { SearchPanel } from "./search/search-panel";
 import { ThreadPanel } from "./thread/thread-panel";
 import { clickedMessage } from "./util/links";
 import { FileLayer } from "./files/file-layer";
@@ -62,41 +59,15 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   /** The composer that replaces the thread's own while one of its messages is edited. */
   const threadEditor = useRef<Composer>(null);
   const threadComposer = useRef<Composer>(null);
-  const searchField = useRef<HTMLInputElement>(null);
-  /** Whether the search is shown. While it is hidden, the session keeps its results. */
-  const [isSearching, setSearching] = useState(false);
-  const [requestedDialog, setOpen] = useState<DialogState | null>(null);
-  const hasSidebar = useMedia("(min-width: 641px)");
-  const isWide = useMedia("(min-width: 1001px)");
   const hasKeys = useMedia("(hover: hover)");
 
   const snapshot = messageWindow.update(timeline.current?.anchor() ?? null);
   // After a reload, show the stored nickname until a server reports the current one.
   snapshot.me ||= localSettings.name;
-  const { active: conversation, conversations: list, me, connection: connectionState, activity } = snapshot;
+  const { active: conversation, me, connection: connectionState, activity } = snapshot;
   const mentions = totalMentions(snapshot);
-  const hasThread = Boolean(conversation?.thread);
-  // The search takes the thread's place until it is closed.
-  if (conversation && isSearching) conversation.thread = null;
-  const thread = conversation?.thread ?? null;
-  // Activity returns when a search or a thread that was opened over it is closed.
-  const activityPanel = isSearching || thread ? null : (activity?.panel ?? null);
-  const hasPanel = isSearching || thread !== null || activityPanel !== null;
-  const hasMemberPanel = isWide && !hasPanel;
-  const isRoom = conversation !== null && "room" in conversation.id;
-  // A drawer is hidden while there is space for its content.
-  const isHidden = ({ kind }: DialogState) =>
-    kind === "members"
-      ? hasMemberPanel || !isRoom
-      : hasSidebar && (kind === "conversations" || kind === "home");
-  const open = requestedDialog && !isHidden(requestedDialog) ? requestedDialog : null;
-  const isCovered = hasPanel && !isWide;
-  const hasDrawer = open?.kind === "conversations" || open?.kind === "home";
-  const isEditingInThread =
-    conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
-  const selected = open && open.kind !== "viewer" && "entry" in open ? open.entry : null;
   const files = useMemo(() => new Files(session), [session]);
-  const outage = useOutage(connectionState);
+  const outageMs = useOutage(connectionState);
   useTick(connectionState === "connected" ? 60_000 : 1000, draw);
 
   const act = useCallback(
@@ -115,22 +86,17 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const focusComposer = () => {
     if (hasKeys) composer.current?.focus();
   };
-  /** Closes a search or Activity that would hide the conversation. */
-  const uncover = () => {
-    if (!isCovered) return;
-    setSearching(false);
-    if (activity?.panel) act({ attention: "close_activity" });
-  };
-  const go = (to: Action) => {
-    setOpen(null);
-    act(to);
-    uncover();
-    afterRender(focusComposer);
-  };
-  const send = (request: Request) => {
-    act({ request });
-    timeline.current?.toEnd();
-  };
+  const scrollToEnd = () => timeline.current?.toEnd();
+  const layout = useLayout({ session, snapshot, act, redraw: draw, focusComposer, scrollToEnd });
+  const { navigation, panels, dialog: open, hasSidebar, hasMemberPanel, isHome, isCovered } = layout;
+  const { go, uncover, openPanel, closePanel, openDialog: setOpen } = navigation;
+  const panel = panels.shown;
+  // Another panel takes the thread's place until it is closed.
+  if (conversation && panel?.kind !== "thread") conversation.thread = null;
+  const thread = conversation?.thread ?? null;
+  const isEditingInThread =
+    conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
+  const selected = open && open.kind !== "viewer" && "entry" in open ? open.entry : null;
   const openUserCard = ({ account, nick }: { account: string; nick: string }, beside: Element) =>
     setOpen({ kind: "person", beside: beside.getBoundingClientRect(), account, nick });
   const { actions, toast } = useMessageActions({
@@ -140,38 +106,11 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     openDialog: setOpen,
     focusComposer: focusField,
     onThreadOpened: () => {
-      setSearching(false);
+      panels.revealThread();
       if (hasKeys) afterRender(() => threadComposer.current?.focus());
     },
   });
 
-  const openSearch = () => {
-    setSearching(true);
-    afterRender(() => {
-      if (hasKeys || !snapshot.search) searchField.current?.focus();
-      searchField.current?.select();
-    });
-  };
-  /** Closes a search or a thread that would hide Activity. */
-  const revealActivity = () => {
-    setSearching(false);
-    if (isEditingInThread) act("cancel_composer_mode");
-    if (hasThread) act("close_thread");
-  };
-  const openActivity = (filter: ActivityFilter) => {
-    if (!activity) return;
-    setOpen(null);
-    revealActivity();
-    act({ attention: { open_activity: filter } });
-    afterRender(() => document.querySelector<HTMLElement>(".activity")?.focus());
-  };
-  const closePanel = () => {
-    router.dismissPanel();
-    if (isEditingInThread) act("cancel_composer_mode");
-    act(isSearching ? "close_search" : thread ? "close_thread" : { attention: "close_activity" });
-    setSearching(false);
-    afterRender(focusComposer);
-  };
   const followLink = (event: MouseEvent) => {
     const link = clickedMessage(event, (origin) => session.hasOrigin(origin));
     if (link === null) return;
@@ -196,48 +135,27 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   useEffect(() => {
     if (isNewOwner && isOwner && chatName === null) setOpen({ kind: "chat_name" });
   }, [isNewOwner, isOwner]);
-  const { hasOffer, urgent, hideUrgent } = useNotifications(session, snapshot, go);
-  // A slash command can start a search, or open a thread or Activity, too.
-  useLayoutEffect(() => {
-    if (snapshot.search) setSearching(true);
-  }, [snapshot.search?.query]);
-  useLayoutEffect(() => {
-    if (hasThread) setSearching(false);
-  }, [hasThread]);
-  useLayoutEffect(() => {
-    if (activity?.panel) revealActivity();
-  }, [activity?.panel?.filter]);
+  const notifications = useNotifications(session, snapshot, go);
   const wasEditingInThread = useRef(false);
   useLayoutEffect(() => {
     if (wasEditingInThread.current && !isEditingInThread && hasKeys) threadComposer.current?.focus();
     wasEditingInThread.current = isEditingInThread;
   }, [isEditingInThread]);
-  useRouting({
-    session,
-    snapshot,
-    dialog: open,
-    isSearching,
-    hasSidebar,
-    act,
-    setDialog: setOpen,
-    setSearching,
-    redraw: draw,
-    onSwitched: () => afterRender(focusComposer),
-  });
-  useShortcuts((shortcut) => runShortcut(shortcut, snapshot));
+  useShortcuts(runShortcut);
 
-  function runShortcut(shortcut: Shortcut, { conversations: list }: Snapshot) {
+  function runShortcut(shortcut: Shortcut) {
     if (shortcut === "jump") setOpen({ kind: "switcher" });
     else if (shortcut === "next_unread") act("next_unread");
     else if (shortcut === "first_unread") timeline.current?.toFirstUnread();
     else if (shortcut === "newest") timeline.current?.toNewest();
-    else if (shortcut === "search") openSearch();
-    else if (shortcut === "activity") openActivity("all");
+    else if (shortcut === "search") openPanel({ kind: "search" });
+    else if (shortcut === "activity") openPanel({ kind: "activity" });
     else if (shortcut === "select_message") selectMessage();
     else if (shortcut === "escape") escape();
     else if (shortcut === "write") focusField(isCovered || isEditingInThread);
     else if ("scroll" in shortcut) timeline.current?.scroll(shortcut.scroll);
     else {
+      const list = inSidebarOrder(snapshot.conversations);
       const to =
         "nth" in shortcut ? shortcut.nth - 1 : list.findIndex((entry) => entry.is_active) + shortcut.by;
       const conversationId = list[to]?.id;
@@ -261,7 +179,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     else if (isEditingInThread) threadEditor.current?.cancelMode();
     else if (isInPanel && thread?.composer_mode) threadComposer.current?.cancelMode();
     else if (!isInPanel && conversation?.composer_mode) composer.current?.cancelMode();
-    else if (hasPanel) closePanel();
+    else if (panel) closePanel();
     else timeline.current?.toNewest();
   }
 
@@ -276,29 +194,15 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       isInThread={handle === threadComposer}
       canBeUrgent={activity !== null && handle === composer}
       redraw={draw}
-      onSent={() => (handle === threadComposer ? draw() : timeline.current?.toEnd())}
+      onSent={() => (handle === threadComposer ? draw() : scrollToEnd())}
       onKeys={() => setOpen({ kind: "shortcuts" })}
       onAttach={(source) => files.pick(source, handle === threadComposer)}
       onPassword={(intent) => setOpen({ kind: "account", intent })}
       onEmptyEdit={(entry) => setOpen({ kind: "delete_message", entry, beside: new DOMRect() })}
     />
   );
-  const rooms = (
-    <Sidebar
-      snapshot={snapshot}
-      go={(conversationId) => go({ open: conversationId })}
-      filter={activityPanel?.filter ?? null}
-      openActivity={openActivity}
-      markAllRead={() => act({ attention: "mark_everything_read" })}
-      openNotifications={() => setOpen({ kind: "notifications" })}
-      jump={() => setOpen({ kind: "switcher" })}
-      browse={() => setOpen({ kind: "browse" })}
-      invite={() => setOpen({ kind: "invite" })}
-      rename={() => setOpen({ kind: "chat_name" })}
-      me={(beside) => setOpen({ kind: "profile", beside: beside.getBoundingClientRect() })}
-    />
-  );
-  const memberList = isRoom && (
+  const banners = <Banners {...{ session, snapshot, notifications, outageMs }} redraw={draw} />;
+  const memberList = conversation !== null && "room" in conversation.id && (
     <MemberPanel
       memberList={conversation.members}
       me={me}
@@ -309,37 +213,21 @@ export function App({ session, leave, isNewOwner = false }: Props) {
 
   const app = (
     <div class="app" onClick={followLink}>
-      {hasSidebar && rooms}
+      {hasSidebar && (
+        <Sidebar snapshot={snapshot}>
+          <Places activity={activity} shown={panel?.kind} />
+        </Sidebar>
+      )}
+      {isHome && (
+        <div class="home" role="main" aria-label={t("shell-home")} tabIndex={-1}>
+          <h1 class="visually-hidden">{t("shell-home")}</h1>
+          {banners}
+          <Sidebar snapshot={snapshot} />
+        </div>
+      )}
       <main inert={isCovered}>
-        {conversation && (
-          <ConversationHeader
-            conversation={conversation}
-            isMuted={list.some((entry) => entry.is_active && entry.is_muted)}
-            list={list}
-            mentions={mentions}
-            pause={activity && describePause(activity.notifications, snapshot.clock_ms)}
-            openNotifications={() => setOpen({ kind: "notifications" })}
-            openSidebar={() => setOpen({ kind: "conversations" })}
-            openMembers={hasMemberPanel ? null : () => setOpen({ kind: "members" })}
-            openSearch={openSearch}
-            openRoom={(beside) => setOpen({ kind: "room", beside: beside.getBoundingClientRect() })}
-            pins={() => send("list_pins")}
-          />
-        )}
-        <ConnectionBanner connectionState={connectionState} sinceMs={outage} />
-        <SitesNote away={snapshot.sites_away} />
-        <HealthBanner problems={snapshot.problems} />
-        {snapshot.offers_password && !(connectionState !== "connected" && "closed" in connectionState) && (
-          <PasswordReminder isOwner={isOwner} onAccept={() => setOpen({ kind: "account" })} />
-        )}
-        {urgent && <UrgentBanner message={urgent} open={() => go(openingOf(urgent))} dismiss={hideUrgent} />}
-        {hasOffer && (
-          <NotificationBanner
-            session={session}
-            explain={() => setOpen({ kind: "home_screen" })}
-            onDone={draw}
-          />
-        )}
+        {conversation && <ConversationHeader {...{ conversation, snapshot, hasMemberPanel }} />}
+        {!isHome && banners}
         {conversation && (
           <Timeline
             handle={timeline}
@@ -351,7 +239,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             redraw={draw}
             actions={actions}
             selected={selected}
-            isCovered={isCovered || hasDrawer}
+            isCovered={isCovered}
           />
         )}
         {conversation && (
@@ -360,40 +248,18 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             <TypingIndicator names={conversation.typing} />
           </div>
         )}
-        {!conversation && <p class="waiting">Loading…</p>}
+        {!conversation && <p class="waiting">{t("shell-loading")}</p>}
       </main>
       {hasMemberPanel && memberList && (
-        <aside aria-label={`Members of ${conversation.name}`}>{memberList}</aside>
+        <aside aria-label={t("shell-members-of", { name: conversation.name })}>{memberList}</aside>
       )}
-      {isSearching && (
-        <SearchPanel
-          field={searchField}
-          snapshot={snapshot}
-          act={act}
-          isCovering={isCovered}
-          onClose={closePanel}
-        />
-      )}
-      {activity && activityPanel && (
-        <ActivityPanel
-          panel={activityPanel}
-          unread={activity.unread}
-          now={snapshot.clock_ms}
-          act={(attention) => act({ attention })}
-          open={(id) => {
-            act({ attention: { open_item: id } });
-            uncover();
-          }}
-          isCovering={isCovered}
-          onClose={closePanel}
-        />
-      )}
+      {panel && <ActivePanel {...{ panel, session, snapshot }} isCovering={isCovered} />}
       {conversation && thread && (
         <ThreadPanel
           {...{ conversation, thread, selected, actions, shown }}
           now={snapshot.clock_ms}
           hasActivity={activity !== null}
-          isCovered={hasDrawer}
+          isCovered={false}
           isCovering={isCovered}
           onClose={closePanel}
         >
@@ -404,24 +270,24 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           </div>
         </ThreadPanel>
       )}
+      {!hasSidebar && <Tabs activity={activity} shown={panel?.kind} isHome={isHome} />}
       {conversation && (
         <FileLayer
           {...{ files, conversation, act }}
           viewed={open?.kind === "viewer" ? open.entry : null}
           setViewed={(entry) => setOpen(entry === null ? null : { kind: "viewer", entry })}
-          onSent={() => timeline.current?.toEnd()}
+          onSent={scrollToEnd}
         />
       )}
       <p class="toast" role="status">
         {toast}
       </p>
-      {open && (
-        <ActiveDialog
-          {...{ open, snapshot, session, leave, list: rooms, memberList, act, go, send, setOpen }}
-          messageActions={actions}
-        />
-      )}
+      {open && <ActiveDialog {...{ open, snapshot, session, leave, memberList }} messageActions={actions} />}
     </div>
   );
-  return <FilesContext.Provider value={files}>{app}</FilesContext.Provider>;
+  return (
+    <NavigationContext.Provider value={navigation}>
+      <FilesContext.Provider value={files}>{app}</FilesContext.Provider>
+    </NavigationContext.Provider>
+  );
 }

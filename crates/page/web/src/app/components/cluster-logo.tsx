@@ -1,5 +1,5 @@
 // The logo, which doubles as the cluster's status: one dot per server, filled if it is up, hollow if it is down, and
-// ringed if the user is connected to it.
+// ringed if the user is connected to it. `ConnectionDialog` says the same in words.
 
 import type { ServerStatus } from "../../types";
 
@@ -8,17 +8,6 @@ const DOTS = 9;
 
 const placeholders = (is_up: boolean): ServerStatus[] =>
   ["s1", "s2", "s3"].map((name) => ({ name, is_up, is_current: false }));
-
-/** A text alternative for the dots. */
-export function describeServers(servers: ServerStatus[]): string {
-  if (!servers.some((server) => server.is_up)) return "not connected to any server";
-  const gone = servers.filter((server) => !server.is_up).map((server) => server.name);
-  const mine = servers.find((server) => server.is_current);
-  const up = gone.length
-    ? `${gone.join(", ")} ${gone.length > 1 ? "are" : "is"} down`
-    : `all ${String(servers.length)} servers are up`;
-  return mine ? `${up}; connected to ${mine.name}` : up;
-}
 
 /** Without `servers` it is the logo. An empty list means that no server has answered yet. */
 export function ClusterLogo({ servers }: { servers?: ServerStatus[] }) {
@@ -29,17 +18,11 @@ export function ClusterLogo({ servers }: { servers?: ServerStatus[] }) {
     return { server, x: 20 + 12.7 * Math.sin(angle), y: 20 - 12.7 * Math.cos(angle) };
   });
   const path = dots.map(({ x, y }, at) => `${at ? "L" : "M"}${x.toFixed(1)} ${y.toFixed(1)}`).join("");
-  const words = servers ? describeServers(servers) : "";
   return (
-    <svg
-      class="logo"
-      viewBox="0 0 40 40"
-      {...(words ? { role: "img", "aria-label": words } : { "aria-hidden": "true" })}
-    >
-      {words && <title>{words}</title>}
+    <svg class="logo" viewBox="0 0 40 40" aria-hidden="true">
       <path d={`${path}z`} />
       {dots.map(({ server, x, y }) => (
-        <g key={server.name}>
+        <g key={server.name} data-server={server.name}>
           <circle class={server.is_up ? "up" : "down"} cx={x} cy={y} r={size} />
           {server.is_current && <circle class="current" cx={x} cy={y} r={size + 3.2} />}
         </g>

@@ -1,7 +1,9 @@
 // Renders the dialog that is currently open. Only one is open at a time.
 
 import type { ComponentChildren } from "preact";
-import type { Action, EntryId, Request, Snapshot } from "../../types";
+import type { EntryId, Snapshot } from "../../types";
+import { t } from "../../i18n";
+import { useNavigation } from "../navigation";
 import { AccountDialog, type PasswordIntent } from "./account";
 import { RoomCard } from "./room-card";
 import { UserCard } from "./user-card";
@@ -9,6 +11,7 @@ import { QuickSwitcher } from "./quick-switcher";
 import { ProfileMenu } from "./profile-menu";
 import { BrowseRoomsDialog } from "./browse-rooms";
 import { ChatNameDialog } from "./chat-name";
+import { ConnectionDialog } from "./connection";
 import { HomeScreenDialog } from "./home-screen";
 import { InviteDialog } from "./invite";
 import { NewGroupDialog } from "./new-group";
@@ -36,8 +39,7 @@ export type DialogState =
       [Name in DialogName]: { kind: Name } & (Name extends keyof Prefill ? Prefill[Name] : unknown);
     }[DialogName]
   | { kind: "chat_name" }
-  /** A phone's list of conversations, reached by Back. */
-  | { kind: "home" }
+  | { kind: "add_to_room"; account: string; nick: string }
   /** `FileLayer` renders this one. */
   | { kind: "viewer"; entry: EntryId }
   | { kind: "profile"; beside: DOMRect }
@@ -51,18 +53,13 @@ interface Props {
   session: ChatSession;
   /** Logs out and deletes the account's data from this browser. */
   leave: () => void;
-  list: ComponentChildren;
   memberList: ComponentChildren;
-  act: (act: Action) => void;
-  /** Closes the dialog and performs an action that switches conversations. */
-  go: (act: Action) => void;
   messageActions: MessageActions;
-  send: (request: Request) => void;
-  setOpen: (open: DialogState | null) => void;
 }
 
 export function ActiveDialog(props: Props) {
-  const { open, snapshot, session, leave, list, memberList, act, go, send, setOpen } = props;
+  const { open, snapshot, session, leave, memberList } = props;
+  const { act, go, send, openDialog: setOpen } = useNavigation();
   const { active: conversation, me, clock_ms: now, activity } = snapshot;
   const hasActivity = activity !== null;
   const onClose = () => setOpen(null);
@@ -101,17 +98,16 @@ export function ActiveDialog(props: Props) {
     return <InviteDialog {...{ session, snapshot, onClose }} toRoom={open.kind === "invite_to_room"} />;
   if (open.kind === "chat_name")
     return <ChatNameDialog {...{ session, onClose }} name={snapshot.chat.name} />;
-  if (open.kind === "conversations" || open.kind === "home") {
-    return (
-      <Dialog name="Conversations" variant="drawer" isHome={open.kind === "home"} onClose={onClose}>
-        {list}
-      </Dialog>
-    );
-  }
+  if (open.kind === "connection") return <ConnectionDialog {...{ snapshot, onClose }} />;
+  if (open.kind === "add_to_room") return null;
   if (!conversation || open.kind === "viewer") return null;
   if (open.kind === "members") {
     return (
-      <Dialog name={`Members of ${conversation.name}`} variant="drawer right" onClose={onClose}>
+      <Dialog
+        name={t("shell-members-of", { name: conversation.name })}
+        variant="drawer right"
+        onClose={onClose}
+      >
         {memberList}
       </Dialog>
     );

@@ -1,7 +1,13 @@
-// Banners above the timeline: connection problems, and a one-time offer to enable notifications.
+// Banners above the timeline: connection problems, reminders, and a one-time offer to enable notifications.
 
-import type { ConnectionState, SiteAway } from "../../types";
-import { askToNotify } from "../notifications";
+import { t } from "../../i18n";
+import type { ConnectionState, SiteAway, Snapshot } from "../../types";
+import { PasswordReminder } from "../auth/password-reminder";
+import { UrgentBanner } from "../messages/urgency";
+import { useNavigation } from "../navigation";
+import type { useNotifications } from "../use-notifications";
+import { HealthBanner } from "./health-banner";
+import { askToNotify, openingOf } from "../notifications";
 import type { ChatSession } from "../chat-session";
 import { localSettings } from "../local-settings";
 import { syncPush } from "../push";
@@ -11,7 +17,41 @@ import { formatDateTime, formatDuration } from "../util/time-format";
 /** How long an outage lasts before the banner appears. Most failovers are faster. */
 const BANNER_DELAY_MS = 2000;
 
-export function ConnectionBanner({
+interface Props {
+  session: ChatSession;
+  snapshot: Snapshot;
+  notifications: ReturnType<typeof useNotifications>;
+  /** How long the session has been disconnected. */
+  outageMs: number;
+  redraw: () => void;
+}
+
+export function Banners({ session, snapshot, notifications, outageMs, redraw }: Props) {
+  const { go, openDialog } = useNavigation();
+  const { hasOffer, urgent, hideUrgent } = notifications;
+  const { connection } = snapshot;
+  const isClosed = connection !== "connected" && "closed" in connection;
+  return (
+    <>
+      <ConnectionBanner connectionState={connection} sinceMs={outageMs} />
+      <SitesNote away={snapshot.sites_away} />
+      <HealthBanner problems={snapshot.problems} />
+      {snapshot.offers_password && !isClosed && (
+        <PasswordReminder isOwner={snapshot.chat.is_owner} onAccept={() => openDialog({ kind: "account" })} />
+      )}
+      {urgent && <UrgentBanner message={urgent} open={() => go(openingOf(urgent))} dismiss={hideUrgent} />}
+      {hasOffer && (
+        <NotificationBanner
+          session={session}
+          explain={() => openDialog({ kind: "home_screen" })}
+          onDone={redraw}
+        />
+      )}
+    </>
+  );
+}
+
+function ConnectionBanner({
   connectionState,
   sinceMs,
 }: {
@@ -23,16 +63,12 @@ export function ConnectionBanner({
     return (
       <div class="banner" role="alert">
         <p>
-          {connectionState.closed ? (
-            <>
-              Disconnected: <bdi>{connectionState.closed}</bdi>
-            </>
-          ) : (
-            "You disconnected."
-          )}
+          {connectionState.closed
+            ? t("shell-disconnected-because", { reason: connectionState.closed })
+            : t("shell-disconnected")}
         </p>
         <button class="primary" onClick={() => location.reload()}>
-          Reconnect
+          {t("shell-reconnect")}
         </button>
       </div>
     );
@@ -42,10 +78,10 @@ export function ConnectionBanner({
   return (
     <div class="banner offline" role="status">
       <details>
-        <summary>You're offline. Changes will be sent later.</summary>
+        <summary>{t("shell-offline")}</summary>
         {/* Screen readers should not announce every tick. */}
         <div aria-live="off">
-          <small>Reconnecting… No server has responded for {formatDuration(sinceMs)}.</small>
+          <small>{t("shell-reconnecting", { duration: formatDuration(sinceMs) })}</small>
           {errors.map((error) => (
             <small key={error}>
               <bdi>{error}</bdi>
@@ -58,12 +94,15 @@ export function ConnectionBanner({
 }
 
 /** Being away is normal for a site, so this is not a warning. */
-export function SitesNote({ away }: { away: SiteAway[] }) {
+function SitesNote({ away }: { away: SiteAway[] }) {
   if (away.length === 0) return null;
-  const sites = away.map(({ name, since_ms }) => `${name} since ${formatDateTime(since_ms)}`);
   return (
     <div class="banner" role="status">
-      <small>No connection to {sites.join(", or to ")}. Messages will be exchanged when it returns.</small>
+      <div>
+        {away.map(({ name, since_ms }) => (
+          <small key={name}>{t("shell-site-away", { site: name, time: formatDateTime(since_ms) })}</small>
+        ))}
+      </div>
     </div>
   );
 }
@@ -76,7 +115,7 @@ interface NotificationBannerProps {
 }
 
 /** Shown when its purpose is clear, such as after the first mention or direct message. */
-export function NotificationBanner({ session, explain, onDone }: NotificationBannerProps) {
+function NotificationBanner({ session, explain, onDone }: NotificationBannerProps) {
   const enable = async () => {
     await askToNotify().finally(onDone);
     await syncPush(session);
@@ -85,16 +124,16 @@ export function NotificationBanner({ session, explain, onDone }: NotificationBan
     <div class="banner" role="status">
       {needsHomeScreen() ? (
         <>
-          <p>To get notifications, add chatty to your Home Screen.</p>
+          <p>{t("shell-notify-home-screen")}</p>
           <button class="primary" onClick={explain}>
-            Show me how
+            {t("shell-notify-how")}
           </button>
         </>
       ) : (
         <>
-          <p>Do you want notifications for mentions and direct messages?</p>
+          <p>{t("shell-notify-offer")}</p>
           <button class="primary" onClick={() => void enable()}>
-            Enable notifications
+            {t("shell-notify-enable")}
           </button>
         </>
       )}
@@ -105,7 +144,7 @@ export function NotificationBanner({ session, explain, onDone }: NotificationBan
           onDone();
         }}
       >
-        No thanks
+        {t("shell-no-thanks")}
       </button>
     </div>
   );

@@ -1,98 +1,86 @@
-// The header with the conversation's name and topic. It has buttons for the sidebar and the members if those are hidden.
+// The header with the conversation's name and topic, and buttons for its panels and its menu.
 
-import type { ActiveConversation, ConversationSummary } from "../../types";
+import { t } from "../../i18n";
+import type { ActiveConversation, Snapshot } from "../../types";
 import { Icon, IconButton } from "../components/icon";
-import { PrivateIcon } from "./sidebar";
-import { formatCount } from "../util/unread-counts";
+import { describePause } from "../dialogs/notifications";
+import { useNavigation } from "../navigation";
+import { formatCount, totalMentions } from "../util/unread-counts";
+import { PrivateIcon } from "./conversation-row";
 
 interface Props {
   conversation: ActiveConversation;
-  isMuted: boolean;
-  list: ConversationSummary[];
-  /** The number of unread mentions, direct messages and items of Activity. */
-  mentions: number;
-  /** Why notifications are paused, if they are. */
-  pause: string | null;
-  openNotifications: () => void;
-  openSidebar: () => void;
-  /** Null if the members are already shown. */
-  openMembers: (() => void) | null;
-  openSearch: () => void;
-  openRoom: (beside: Element) => void;
-  pins: () => void;
+  snapshot: Snapshot;
+  /** Whether the members are already on screen. */
+  hasMemberPanel: boolean;
 }
 
-export function ConversationHeader({
-  conversation,
-  isMuted,
-  list,
-  mentions,
-  pause,
-  openNotifications,
-  openSidebar,
-  openMembers,
-  openSearch,
-  openRoom,
-  pins,
-}: Props) {
-  const isRoom = "room" in conversation.id;
+export function ConversationHeader({ conversation, snapshot, hasMemberPanel }: Props) {
+  const { openDialog, openPanel } = useNavigation();
+  const { name, topic, members } = conversation;
+  const { activity, conversations } = snapshot;
+  const pause = activity && describePause(activity.notifications, snapshot.clock_ms);
   return (
     <header class="conversation-header">
-      <SidebarButton list={list} mentions={mentions} onClick={openSidebar} />
+      <HomeButton snapshot={snapshot} />
       <h1>
-        <bdi>{conversation.name}</bdi>
+        <bdi>{name}</bdi>
       </h1>
       {conversation.is_private && <PrivateIcon />}
-      {isMuted && <small>muted</small>}
-      <p title={conversation.topic}>
-        <bdi>{conversation.topic}</bdi>
+      {conversations.some((entry) => entry.is_active && entry.is_muted) && <small>{t("shell-muted")}</small>}
+      <p title={topic} translate={false}>
+        <bdi>{topic}</bdi>
       </p>
-      {conversation.pins > 0 && (
-        <button class="link pins" onClick={pins}>
-          {conversation.pins} {conversation.pins === 1 ? "pin" : "pins"}
-        </button>
-      )}
       {pause && (
         <span class="paused">
-          <IconButton icon="moon" label={pause} opensDialog onClick={openNotifications} />
+          <IconButton
+            icon="moon"
+            label={pause}
+            opensDialog
+            onClick={() => openDialog({ kind: "notifications" })}
+          />
         </span>
       )}
-      <button class="open-search" onClick={openSearch} aria-label="Search">
+      <button
+        class="open-search"
+        onClick={() => openPanel({ kind: "search" })}
+        aria-label={t("shell-search")}
+      >
         <Icon name="search" />
-        <span>Search</span>
+        <span>{t("shell-search")}</span>
       </button>
-      {isRoom && openMembers && (
+      <IconButton icon="pin" label={t("shell-pins-and-files")} onClick={() => openPanel({ kind: "pins" })} />
+      {"room" in conversation.id && !hasMemberPanel && (
         <IconButton
           icon="people"
-          label={`Members, ${String(conversation.members.online)} online`}
+          label={t("shell-members-online", { count: members.online })}
           opensDialog
-          onClick={openMembers}
+          onClick={() => openDialog({ kind: "members" })}
         />
       )}
-      <IconButton icon="more" label={`About ${conversation.name}`} opensDialog onClick={openRoom} />
+      <IconButton
+        icon="more"
+        label={t("shell-about", { name })}
+        opensDialog
+        onClick={(button) => openDialog({ kind: "room", beside: button.getBoundingClientRect() })}
+      />
     </header>
   );
 }
 
-/** Opens the sidebar on a phone. Its badge counts mentions, or else shows a dot for anything new. */
-function SidebarButton({
-  list,
-  mentions,
-  onClick,
-}: Pick<Props, "list" | "mentions"> & { onClick: () => void }) {
-  const unreadLabel = [
-    mentions > 0 && `${formatCount(mentions)} ${mentions === 1 ? "mention" : "mentions"}`,
-    list.some((entry) => entry.unread > 0) && "unread messages",
-    list.some((entry) => entry.is_new) && "a new room",
-  ].find(Boolean);
+/** Returns to a phone's list of conversations. Its badge counts mentions, or else shows a dot for anything new. */
+function HomeButton({ snapshot }: { snapshot: Snapshot }) {
+  const { openHome } = useNavigation();
+  const count = totalMentions(snapshot);
+  const news = [
+    count > 0 && t("shell-back-mentions", { count, shown: formatCount(count) }),
+    snapshot.conversations.some((entry) => entry.unread > 0) && t("shell-back-unread"),
+    snapshot.conversations.some((entry) => entry.is_new) && t("shell-back-new-room"),
+  ].find((label) => label !== false);
   return (
-    <button
-      class="open-sidebar"
-      onClick={onClick}
-      aria-label={`Conversations${unreadLabel ? `, ${unreadLabel}` : ""}`}
-    >
-      <Icon name="menu" />
-      {mentions > 0 ? <b class="mention-count">{formatCount(mentions)}</b> : unreadLabel && <i class="dot" />}
+    <button class="open-sidebar" onClick={openHome} aria-label={news ?? t("shell-conversations")}>
+      <Icon name="back" />
+      {count > 0 ? <b class="mention-count">{formatCount(count)}</b> : news && <i class="dot" />}
     </button>
   );
 }

@@ -1,20 +1,16 @@
 // The owner's banner about problems with the servers. It stays until they are solved, and opens to say what to do.
 
+import { t } from "../../i18n";
 import type { ServerProblem } from "../../types";
 
 export function HealthBanner({ problems }: { problems: ServerProblem[] }) {
-  const [first] = problems;
-  if (!first) return null;
-  const others = problems.length - 1;
+  if (problems.length === 0) return null;
   return (
     <div class="banner warning health" role="status">
       <details>
         <summary>
-          <strong>The servers need attention.</strong>{" "}
-          <span>
-            {first.summary}
-            {others > 0 && ` (${String(others)} more)`}
-          </span>
+          <strong>{t("shell-health")}</strong>{" "}
+          <span>{t("shell-health-count", { count: problems.length })}</span>
         </summary>
         <ul>
           {problems.map(({ summary, action }) => (
@@ -24,7 +20,7 @@ export function HealthBanner({ problems }: { problems: ServerProblem[] }) {
             </li>
           ))}
         </ul>
-        <small>Only you see this, as the owner.</small>
+        <small>{t("shell-health-private")}</small>
       </details>
     </div>
   );

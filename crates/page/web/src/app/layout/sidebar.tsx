@@ -1,200 +1,167 @@
-// The sidebar: Activity, rooms and direct messages, with their unread counts.
+// The sidebar: Activity, Saved and People, the user's conversations, and their profile. It is a phone's home page.
 
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { ActivityFilter, ConversationId, ConversationSummary, Snapshot } from "../../types";
+import { t } from "../../i18n";
+import type { ConversationSummary, Snapshot } from "../../types";
+import { conversationKey } from "../chat-session";
+import { Avatar } from "../components/avatar";
+import { ClusterLogo } from "../components/cluster-logo";
 import { Confirm } from "../components/confirm";
 import { Icon, IconButton } from "../components/icon";
 import { describePause } from "../dialogs/notifications";
-import { labelOf } from "../input/shortcuts";
-import { Avatar } from "../components/avatar";
-import { ClusterLogo } from "../components/cluster-logo";
-import { formatCount } from "../util/unread-counts";
 import { useRovingFocus } from "../input/roving-focus";
-import { conversationKey } from "../chat-session";
+import { labelOf } from "../input/shortcuts";
+import { useNavigation } from "../navigation";
+import { ConversationRow } from "./conversation-row";
 
-interface Props {
-  snapshot: Snapshot;
-  go: (conversationId: ConversationId) => void;
-  /** What the Activity panel lists, if it is on screen. */
-  filter: ActivityFilter | null;
-  openActivity: (filter: ActivityFilter) => void;
-  markAllRead: () => void;
-  openNotifications: () => void;
-  jump: () => void;
-  browse: () => void;
-  invite: () => void;
-  /** Lets the owner name the chat. */
-  rename: () => void;
-  /** Opens the profile menu. */
-  me: (beside: Element) => void;
+const SECTIONS = ["favourites", "rooms", "direct"] as const;
+type Section = (typeof SECTIONS)[number];
+
+function sectionOf(entry: ConversationSummary): Section {
+  return "person" in entry.id ? "direct" : "rooms";
 }
 
-export function Sidebar(props: Props) {
-  const { snapshot, go, filter, openActivity, jump, browse, invite, rename, me } = props;
-  const { conversations: list, servers, chat, activity } = snapshot;
+/** The conversations from top to bottom, which is also the order of their keyboard shortcuts. */
+export const inSidebarOrder = (list: ConversationSummary[]): ConversationSummary[] =>
+  SECTIONS.flatMap((section) => list.filter((entry) => sectionOf(entry) === section));
+
+/** `children` go above the conversations. */
+export function Sidebar({ snapshot, children }: { snapshot: Snapshot; children?: ComponentChildren }) {
+  const { openDialog } = useNavigation();
+  const { servers, chat, activity } = snapshot;
   const pause = activity && describePause(activity.notifications, snapshot.clock_ms);
-  const hasUnread =
-    activity !== null && (activity.unread > 0 || list.some((entry) => entry.unread + entry.mentions > 0));
-  const name = <b dir="auto">{chat.name ?? "chatty"}</b>;
-  const conversation = list.find((entry) => entry.is_active);
-  const roving = useRovingFocus(
-    list.map((entry) => conversationKey(entry.id)),
-    conversation && conversationKey(conversation.id),
-  );
-  const mine = servers.find((server) => server.is_current);
-  const part = (kind: "room" | "person", heading: string, action: string, onAction: () => void) => (
-    <section>
-      <h2 id={`list-${kind}`}>{heading}</h2>
-      <ul aria-labelledby={`list-${kind}`}>
-        {list.map(
-          (entry, at) =>
-            kind in entry.id && (
-              <li key={conversationKey(entry.id)}>
-                <Row entry={entry} nth={at + 1} go={go} row={roving.row(conversationKey(entry.id))} />
-              </li>
-            ),
-        )}
-      </ul>
-      <button class="action" onClick={onAction} aria-haspopup="dialog">
-        <Icon name="plus" />
-        {action}
-      </button>
-    </section>
+  const name = (
+    <b>
+      <bdi>{chat.name ?? "chatty"}</bdi>
+    </b>
   );
   return (
-    <nav class="sidebar" aria-label="Conversations">
+    <nav class="sidebar" aria-label={t("shell-conversations")}>
       <header>
-        <ClusterLogo servers={servers} />
+        <button
+          class="open-connection"
+          aria-label={t("shell-connection")}
+          title={t("shell-connection")}
+          aria-haspopup="dialog"
+          onClick={() => openDialog({ kind: "connection" })}
+        >
+          <ClusterLogo servers={servers} />
+        </button>
         {chat.is_owner ? (
-          <button onClick={rename} aria-haspopup="dialog" title="Rename the chat">
+          <button
+            onClick={() => openDialog({ kind: "chat_name" })}
+            aria-haspopup="dialog"
+            title={t("shell-rename-chat")}
+          >
             {name}
             <Icon name="edit" />
-            <span class="visually-hidden"> Rename the chat</span>
+            <span class="visually-hidden"> {t("shell-rename-chat")}</span>
           </button>
         ) : (
           name
         )}
-        {mine && <small>{mine.name}</small>}
       </header>
-      <button class="jump" onClick={jump}>
-        Jump to… <kbd>{labelOf("Ctrl K")}</kbd>
+      <button class="jump" onClick={() => openDialog({ kind: "switcher" })}>
+        {t("shell-jump")} <kbd>{labelOf("Ctrl K")}</kbd>
       </button>
-      {activity && (
-        <ul class="places">
-          <li>
-            <button
-              class={activity.unread > 0 ? "unread" : undefined}
-              aria-expanded={filter !== null && filter !== "saved"}
-              onClick={() => openActivity("all")}
-            >
-              <Icon name="bell" />
-              <bdi>Activity</bdi>
-              {activity.unread > 0 && <Count count={activity.unread} what="unread" kind="mention-count" />}
-            </button>
-          </li>
-          <li>
-            <button aria-expanded={filter === "saved"} onClick={() => openActivity("saved")}>
-              <Icon name="bookmark" />
-              <bdi>Saved</bdi>
-            </button>
-          </li>
-        </ul>
-      )}
-      <div class="rooms" onKeyDown={roving.onKeyDown}>
-        {hasUnread && <MarkAllRead onConfirm={props.markAllRead} />}
-        {part("room", "Rooms", "Browse or create", browse)}
-        {part("person", "Direct messages", "Invite people", invite)}
-      </div>
+      {children}
+      <Conversations snapshot={snapshot} />
       {pause && (
-        <button class="paused" onClick={props.openNotifications} aria-haspopup="dialog">
+        <button class="paused" onClick={() => openDialog({ kind: "notifications" })} aria-haspopup="dialog">
           <Icon name="moon" />
           {pause}
         </button>
       )}
-      <button class="me" onClick={(event) => me(event.currentTarget)} aria-haspopup="dialog">
-        <Avatar nick={snapshot.me} />
-        <bdi>{snapshot.me}</bdi>
-        <span class="visually-hidden"> profile and settings</span>
-      </button>
+      <OwnProfile nick={snapshot.me} />
     </nav>
   );
 }
 
-function MarkAllRead({ onConfirm }: { onConfirm: () => void }) {
+function Conversations({ snapshot: { conversations, activity } }: { snapshot: Snapshot }) {
+  const { openDialog } = useNavigation();
+  const list = inSidebarOrder(conversations);
+  const active = list.find((entry) => entry.is_active);
+  const roving = useRovingFocus(
+    list.map((entry) => conversationKey(entry.id)),
+    active && conversationKey(active.id),
+  );
+  const hasUnread =
+    activity !== null && (activity.unread > 0 || list.some((entry) => entry.unread + entry.mentions > 0));
+  const part = (section: Section, heading: string, buttons?: ComponentChildren) => (
+    <section>
+      <div class="section-heading">
+        <h2 id={`list-${section}`}>{heading}</h2>
+        {buttons}
+      </div>
+      <ul aria-labelledby={`list-${section}`}>
+        {list.map(
+          (entry, at) =>
+            sectionOf(entry) === section && (
+              <li key={conversationKey(entry.id)}>
+                <ConversationRow entry={entry} nth={at + 1} row={roving.row(conversationKey(entry.id))} />
+              </li>
+            ),
+        )}
+      </ul>
+    </section>
+  );
+  const plus = (label: string, kind: "browse" | "group") => (
+    <IconButton icon="plus" label={label} opensDialog onClick={() => openDialog({ kind })} />
+  );
+  return (
+    <div class="rooms" onKeyDown={roving.onKeyDown}>
+      {list.some((entry) => sectionOf(entry) === "favourites") && part("favourites", t("shell-favourites"))}
+      {part(
+        "rooms",
+        t("shell-rooms"),
+        <>
+          {hasUnread && <MarkAllRead />}
+          {plus(t("shell-browse"), "browse")}
+        </>,
+      )}
+      {part("direct", t("shell-direct-messages"), plus(t("shell-new-message"), "group"))}
+      <button class="action" onClick={() => openDialog({ kind: "invite" })} aria-haspopup="dialog">
+        <Icon name="add_person" />
+        {t("shell-invite")}
+      </button>
+    </div>
+  );
+}
+
+function MarkAllRead() {
+  const { act } = useNavigation();
   const [isAsking, setAsking] = useState(false);
   return (
     <>
-      <IconButton icon="check" label="Mark everything as read" opensDialog onClick={() => setAsking(true)} />
+      <IconButton icon="check" label={t("shell-read-all")} opensDialog onClick={() => setAsking(true)} />
       {isAsking && (
         <Confirm
-          title="Mark everything as read?"
-          action="Mark all as read"
-          onConfirm={onConfirm}
+          title={t("shell-read-all-question")}
+          action={t("shell-read-all-confirm")}
+          onConfirm={() => act({ attention: "mark_everything_read" })}
           onClose={() => setAsking(false)}
         >
-          This includes all conversations, threads and Activity, on all your devices.
+          {t("shell-read-all-effect")}
         </Confirm>
       )}
     </>
   );
 }
 
-interface RowProps {
-  entry: ConversationSummary;
-  nth: number;
-  go: (conversationId: ConversationId) => void;
-  row: Record<string, unknown>;
-}
-
-function Row({ entry, nth, go, row }: RowProps) {
-  const { mentions, unread } = entry;
-  const kind = mentions || unread || entry.is_new ? "unread" : entry.is_muted ? "muted" : "";
+function OwnProfile({ nick }: { nick: string }) {
+  const { openDialog } = useNavigation();
   return (
     <button
-      class={kind}
-      aria-current={entry.is_active ? "page" : undefined}
-      onClick={() => go(entry.id)}
-      {...row}
+      class="me"
+      aria-haspopup="dialog"
+      onClick={(event) =>
+        openDialog({ kind: "profile", beside: event.currentTarget.getBoundingClientRect() })
+      }
     >
-      {nth < 10 && (
-        <kbd class="shortcut-number" aria-hidden="true">
-          {nth}
-        </kbd>
-      )}
-      <bdi>{entry.name}</bdi>
-      {entry.is_private && <PrivateIcon />}
-      {entry.has_draft && !entry.is_active && (
-        <span class="draft" title="Draft">
-          <span aria-hidden="true">…</span>
-          <span class="visually-hidden">draft</span>
-        </span>
-      )}
-      {mentions > 0 ? (
-        <Count count={mentions} what={mentions === 1 ? "mention" : "mentions"} kind="mention-count" />
-      ) : unread > 0 ? (
-        <Count count={unread} what="unread" kind="subtle" />
-      ) : (
-        entry.is_new && <b class="added">New</b>
-      )}
+      <Avatar nick={nick} />
+      <bdi>{nick}</bdi>
+      <span class="visually-hidden"> {t("shell-own-profile")}</span>
     </button>
-  );
-}
-
-function Count({ count, what, kind }: { count: number; what: string; kind: string }) {
-  return (
-    <b class={kind}>
-      {formatCount(count)}
-      <span class="visually-hidden"> {what}</span>
-    </b>
-  );
-}
-
-/** The lock icon of a private room. */
-export function PrivateIcon() {
-  return (
-    <svg class="private" viewBox="0 0 16 16" role="img" aria-label="private">
-      <title>private</title>
-      <path d="M5 7V5a3 3 0 0 1 6 0v2M3.5 7h9v6.5h-9z" />
-    </svg>
   );
 }

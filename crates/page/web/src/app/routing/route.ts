@@ -8,7 +8,7 @@ const DIALOGS = [
   "account",
   "admin",
   "browse",
-  "conversations",
+  "connection",
   "group",
   "home_screen",
   "invite",
@@ -23,19 +23,20 @@ const DIALOGS = [
   "webhooks",
 ] as const;
 
-/** The side panels. To add one, name it here and open it in `useRouting`. */
-const PANELS = ["activity", "saved", "search", "thread"] as const;
+/** The side panels. To add one, name it here and render it in `ActivePanel`. */
+const PANELS = ["activity", "people", "pins", "profile", "saved", "search", "thread"] as const;
 
 export type DialogName = (typeof DIALOGS)[number];
+export type PanelName = (typeof PANELS)[number];
 
 export interface Panel {
-  kind: (typeof PANELS)[number];
-  /** The filter of Activity, the search query, or the link of the thread's first message. Empty if there is none. */
+  kind: PanelName;
+  /** What it shows, such as a filter, a query, an account or the link of a thread's first message. May be empty. */
   value: string;
 }
 
 export interface Route {
-  /** Absent for a phone's list of conversations. */
+  /** Absent for a phone's list of conversations, and for the panels that were opened from it. */
   conversation?: ConversationId | undefined;
   panel?: Panel | undefined;
   dialog?: DialogName | undefined;

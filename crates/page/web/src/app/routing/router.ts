@@ -88,9 +88,9 @@ class Router {
     };
   }
 
-  /** Reports that the user is closing the panel, so that Back doesn't reopen it. */
-  dismissPanel(): void {
-    if (this.#recorded?.route.panel) this.#shouldReplace = true;
+  /** Reports that the user is closing a panel or a phone's conversation, so that Back doesn't reopen it. */
+  dismiss(): void {
+    this.#shouldReplace = true;
   }
 
   /** Removes the fragment from the address and from the history. */

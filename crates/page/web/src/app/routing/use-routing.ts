@@ -2,15 +2,15 @@
 // shown. Only Back, Forward and a reload work the other way round.
 
 import { useLayoutEffect, useRef } from "preact/hooks";
-import type { Action, Snapshot, Thread, TimelineEntry } from "../../types";
-import { filterNamed } from "../activity/activity-panel";
+import type { Action, Snapshot, TimelineEntry } from "../../types";
 import { type ChatSession, conversationKey } from "../chat-session";
 import type { DialogState } from "../dialogs/active-dialog";
 import { isMedia } from "../files/viewer";
-import { editedEntry, isInThread, threadEntries } from "../messages/message-actions";
+import { threadEntries } from "../messages/message-actions";
 import { searchActions } from "../search/search-query";
 import { type Panel, type Route, dialogNamed } from "./route";
 import { router } from "./router";
+import type { Panels } from "./use-panels";
 
 /** How far back a thread's first message is looked for before the timeline jumps to it. */
 const THREAD_ROOT_ENTRIES = 500;
@@ -20,11 +20,13 @@ interface AppState {
   session: ChatSession;
   snapshot: Snapshot;
   dialog: DialogState | null;
-  isSearching: boolean;
+  panels: Panels;
+  /** Whether a phone's list of conversations is shown, or is below the panel. */
+  hasHome: boolean;
   hasSidebar: boolean;
   act: (action: Action) => void;
   setDialog: (dialog: DialogState | null) => void;
-  setSearching: (isSearching: boolean) => void;
+  setHome: (hasHome: boolean) => void;
   redraw: () => void;
   /** Called when a route has switched conversations. */
   onSwitched: () => void;
@@ -63,28 +65,18 @@ export function useRouting(state: AppState): void {
 const entriesOf = (active: Snapshot["active"]): TimelineEntry[] =>
   active ? [...active.entries, ...threadEntries(active)] : [];
 
-/** A link that leads to the thread. A reply's will do if the first message is gone. */
-const linkOf = ({ root, replies }: Thread) => root?.link ?? replies[0]?.link ?? "";
-
-function routeOf({ snapshot: { active, search, activity }, dialog, isSearching }: AppState): Route {
-  if (dialog?.kind === "home") return {};
-  let panel: Panel | undefined;
-  if (isSearching) panel = { kind: "search", value: search?.query ?? "" };
-  else if (active?.thread) panel = { kind: "thread", value: linkOf(active.thread) };
-  else if (activity?.panel?.filter === "saved") panel = { kind: "saved", value: "" };
-  else if (activity?.panel) panel = { kind: "activity", value: activity.panel.filter };
+function routeOf({ snapshot: { active }, dialog, panels, hasHome }: AppState): Route {
   const viewer =
     dialog?.kind === "viewer" ? entriesOf(active).find(({ id }) => id === dialog.entry) : undefined;
   return {
-    conversation: active?.id,
-    panel,
+    conversation: hasHome ? undefined : active?.id,
+    panel: panels.shown,
     dialog: dialogNamed(dialog?.kind),
     viewer: viewer?.link ?? undefined,
   };
 }
 
 function* restore({ conversation, panel, dialog, viewer }: Route, app: () => AppState): Steps {
-  if (app().dialog?.kind === "home") app().setDialog(null);
   while (!app().snapshot.active) yield;
   if (conversation) {
     const key = conversationKey(conversation);
@@ -96,6 +88,7 @@ function* restore({ conversation, panel, dialog, viewer }: Route, app: () => App
       yield;
     }
   }
+  app().setHome(!conversation && !app().hasSidebar);
   // These send requests when they open, so they wait for the first response from a server.
   while ((panel ?? dialog ?? viewer) && app().snapshot.clock_ms === 0) yield;
   yield* restorePanel(panel, app);
@@ -104,37 +97,30 @@ function* restore({ conversation, panel, dialog, viewer }: Route, app: () => App
     // The file's ticket arrives after its message.
     while (!entriesOf(app().snapshot.active).some((entry) => entry.id === id && isMedia(entry))) yield;
     app().setDialog({ kind: "viewer", entry: id });
-  } else if (dialog) {
-    if (app().dialog?.kind !== dialog) app().setDialog({ kind: dialog });
-  } else if (!conversation && !panel && !app().hasSidebar) app().setDialog({ kind: "home" });
+  } else if (dialog && app().dialog?.kind !== dialog) app().setDialog({ kind: dialog });
   app().redraw();
   yield;
 }
 
 function* restorePanel(panel: Panel | undefined, app: () => AppState): Steps {
-  const { session, snapshot, act, isSearching, setSearching } = app();
-  setSearching(panel?.kind === "search");
+  const { session, snapshot, act, panels } = app();
+  const isShown = () =>
+    app().panels.shown?.kind === panel?.kind && app().panels.shown?.value === panel?.value;
+  if (isShown()) return;
   if (panel?.kind === "search") {
     if (panel.value !== (snapshot.search?.query ?? "")) searchActions(panel.value).forEach(act);
-    return;
-  }
-  if (isSearching) {
-    act("close_search");
-    yield;
-  }
-  const { active } = app().snapshot;
-  if (active?.thread) {
-    if (panel?.kind === "thread" && panel.value === linkOf(active.thread)) return;
-    if (isInThread(active, editedEntry(active))) act("cancel_composer_mode");
-    act("close_thread");
-  }
-  if (panel?.kind === "activity" || panel?.kind === "saved") {
-    while (!app().snapshot.activity) yield;
-    act({ attention: { open_activity: panel.kind === "saved" ? "saved" : filterNamed(panel.value) } });
+  } else if (panels.shown?.kind === "search") act("close_search");
+  if (panel && panel.kind !== "thread") {
+    while ((panel.kind === "activity" || panel.kind === "saved") && !app().snapshot.activity) yield;
+    app().panels.open(panel);
     yield;
     return;
   }
-  if (!panel && snapshot.activity?.panel) act({ attention: "close_activity" });
+  panels.revealThread();
+  yield;
+  if (isShown()) return;
+  app().panels.closeThread();
+  if (!panel) app().panels.closeActivity();
   if (!panel?.value) return;
   const recent = session.show({ count: THREAD_ROOT_ENTRIES, last: null });
   const root = yield* loadMessage(panel.value, app, recent);

@@ -1,0 +1,27 @@
+// The details behind the logo: which servers are running, and which one the user is connected to.
+
+import { t } from "../../i18n";
+import type { ServerStatus, Snapshot } from "../../types";
+import { Dialog } from "../components/dialog";
+
+function statusOf(server: ServerStatus): string {
+  if (server.is_current) return t("shell-server-current");
+  return server.is_up ? t("shell-server-up") : t("shell-server-down");
+}
+
+export function ConnectionDialog({ snapshot, onClose }: { snapshot: Snapshot; onClose: () => void }) {
+  return (
+    <Dialog name={t("shell-connection")} variant="centered" onClose={onClose}>
+      <h2>{t("shell-connection")}</h2>
+      <p>{snapshot.connection === "connected" ? t("shell-connected") : t("shell-not-connected")}</p>
+      <ul class="rows">
+        {snapshot.servers.map((server) => (
+          <li key={server.name}>
+            <bdi>{server.name}</bdi>
+            <small class={server.is_up ? undefined : "warning"}>{statusOf(server)}</small>
+          </li>
+        ))}
+      </ul>
+    </Dialog>
+  );
+}

@@ -1,0 +1,46 @@
+// Renders the side panel that is shown. `App` renders a thread itself, because it shares the conversation's composers.
+
+import { useRef } from "preact/hooks";
+import type { Snapshot } from "../../types";
+import { ActivityPanel } from "../activity/activity-panel";
+import type { ChatSession } from "../chat-session";
+import { useNavigation } from "../navigation";
+import type { Panel } from "../routing/route";
+import { SearchPanel } from "../search/search-panel";
+
+interface Props {
+  panel: Panel;
+  session: ChatSession;
+  snapshot: Snapshot;
+  isCovering: boolean;
+}
+
+export function ActivePanel({ panel, snapshot, isCovering }: Props) {
+  const { act, uncover, closePanel } = useNavigation();
+  const searchField = useRef<HTMLInputElement>(null);
+  const frame = { isCovering, onClose: closePanel };
+  const { activity, clock_ms: now } = snapshot;
+  switch (panel.kind) {
+    case "search":
+      return <SearchPanel {...frame} field={searchField} snapshot={snapshot} act={act} />;
+    case "activity":
+    case "saved":
+      return (
+        activity?.panel && (
+          <ActivityPanel
+            {...frame}
+            panel={activity.panel}
+            unread={activity.unread}
+            now={now}
+            act={(attention) => act({ attention })}
+            open={(id) => {
+              act({ attention: { open_item: id } });
+              uncover();
+            }}
+          />
+        )
+      );
+    default:
+      return null;
+  }
+}

@@ -1,0 +1,132 @@
+// What is on screen around the conversation, and the navigation that changes it.
+
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { Action, Snapshot } from "../../types";
+import { type ChatSession, conversationKey } from "../chat-session";
+import type { DialogState } from "../dialogs/active-dialog";
+import type { Navigation } from "../navigation";
+import { useAfterRender, useMedia } from "../util/hooks";
+import { router } from "./router";
+import { type Panels, usePanels } from "./use-panels";
+import { useRouting } from "./use-routing";
+
+interface Options {
+  session: ChatSession;
+  snapshot: Snapshot;
+  act: (action: Action) => void;
+  redraw: () => void;
+  focusComposer: () => void;
+  scrollToEnd: () => void;
+}
+
+export interface Layout {
+  navigation: Navigation;
+  panels: Panels;
+  dialog: DialogState | null;
+  /** False on a phone, which has tabs instead. */
+  hasSidebar: boolean;
+  hasMemberPanel: boolean;
+  /** Whether a phone shows its list of conversations. */
+  isHome: boolean;
+  /** Whether that list or a panel hides the conversation. */
+  isCovered: boolean;
+}
+
+export function useLayout({ session, snapshot, act, redraw, focusComposer, scrollToEnd }: Options): Layout {
+  const afterRender = useAfterRender();
+  const hasSidebar = useMedia("(min-width: 641px)");
+  const isWide = useMedia("(min-width: 1001px)");
+  const panels = usePanels(snapshot, act);
+  const [requestedDialog, setDialog] = useState<DialogState | null>(null);
+  const [wantsHome, setHome] = useState(false);
+  const { active } = snapshot;
+  const hasHome = wantsHome && !hasSidebar;
+  const hasMemberPanel = isWide && !panels.shown;
+  const needsMemberDrawer = !hasMemberPanel && active !== null && "room" in active.id;
+  const dialog = requestedDialog?.kind === "members" && !needsMemberDrawer ? null : requestedDialog;
+
+  const latest = useRef({ panels, isWide, focusComposer });
+  latest.current = { panels, isWide, focusComposer };
+  const navigation = useMemo((): Navigation => {
+    const refocus = () => afterRender(() => latest.current.focusComposer());
+    const uncover = () => {
+      setHome(false);
+      if (latest.current.isWide) return;
+      latest.current.panels.revealThread();
+      latest.current.panels.closeActivity();
+    };
+    return {
+      act,
+      uncover,
+      openDialog: setDialog,
+      go(action) {
+        setDialog(null);
+        act(action);
+        uncover();
+        refocus();
+      },
+      send(request) {
+        act({ request });
+        uncover();
+        scrollToEnd();
+      },
+      openPanel({ kind, value = "" }) {
+        setDialog(null);
+        latest.current.panels.open({ kind, value });
+        afterRender(() => focusPanel(kind === "search"));
+      },
+      closePanel() {
+        router.dismiss();
+        latest.current.panels.close();
+        refocus();
+      },
+      openHome() {
+        router.dismiss();
+        uncover();
+        latest.current.panels.closeThread();
+        setHome(true);
+        afterRender(() => document.querySelector<HTMLElement>(".home")?.focus());
+      },
+    };
+  }, [act]);
+
+  // Creating a room or following a link opens a conversation, too.
+  useLayoutEffect(() => setHome(false), [active && conversationKey(active.id)]);
+  const onSwitched = () => afterRender(focusComposer);
+  useRouting({
+    session,
+    snapshot,
+    dialog,
+    panels,
+    hasSidebar,
+    hasHome,
+    act,
+    setDialog,
+    setHome,
+    redraw,
+    onSwitched,
+  });
+  const isCovered = panels.shown ? !isWide : hasHome;
+  return {
+    navigation,
+    panels,
+    dialog,
+    hasSidebar,
+    hasMemberPanel,
+    isHome: hasHome && !panels.shown,
+    isCovered,
+  };
+}
+
+/** Focuses the panel's search field, unless an on-screen keyboard would hide its list, or else its content. */
+function focusPanel(needsQuery: boolean): void {
+  const field = document.querySelector<HTMLInputElement>(".panel :is([role=search] input, [type=search])");
+  const body = document.querySelector<HTMLElement>(".panel-body");
+  if (field && (matchMedia("(hover: hover)").matches || (needsQuery && !field.value))) {
+    field.focus();
+    field.select();
+  } else if (body) {
+    if (!body.hasAttribute("tabindex")) body.tabIndex = -1;
+    body.focus();
+  }
+}

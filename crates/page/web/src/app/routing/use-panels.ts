@@ -1,0 +1,80 @@
+// Decides which side panel is shown. Panels are layered, and closing one reveals the next: a profile is on top, then a
+// search, People or pins, then the thread, and Activity at the bottom. The session holds the last two.
+
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { Action, Snapshot, Thread } from "../../types";
+import { filterNamed } from "../activity/activity-panel";
+import { editedEntry, isInThread } from "../messages/message-actions";
+import type { Panel } from "./route";
+
+export interface Panels {
+  shown: Panel | undefined;
+  /** Opens any panel but a thread, which the session opens. */
+  open: (panel: Panel) => void;
+  /** Closes the panel that is shown. */
+  close: () => void;
+  /** Removes the panels above the thread. The session keeps the results of a search. */
+  revealThread: () => void;
+  closeThread: () => void;
+  closeActivity: () => void;
+}
+
+/** A link that leads to the thread. A reply's will do if the first message is gone. */
+const linkOf = ({ root, replies }: Thread): string => root?.link ?? replies[0]?.link ?? "";
+
+function topmost(overlay: Panel | undefined, { active, search, activity }: Snapshot): Panel | undefined {
+  if (overlay) return overlay.kind === "search" ? { kind: "search", value: search?.query ?? "" } : overlay;
+  if (active?.thread) return { kind: "thread", value: linkOf(active.thread) };
+  const filter = activity?.panel?.filter;
+  return filter === "saved" ? { kind: "saved", value: "" } : filter && { kind: "activity", value: filter };
+}
+
+export function usePanels(snapshot: Snapshot, act: (action: Action) => void): Panels {
+  /** The panels above the thread, the topmost last. */
+  const [overlays, setOverlays] = useState<Panel[]>([]);
+  const { active, search, activity } = snapshot;
+  const shown = topmost(overlays.at(-1), snapshot);
+  const hasThread = Boolean(active?.thread);
+  const isEditingInThread = active !== null && hasThread && isInThread(active, editedEntry(active));
+
+  const revealThread = () => setOverlays([]);
+  const closeThread = () => {
+    if (isEditingInThread) act("cancel_composer_mode");
+    if (hasThread) act("close_thread");
+  };
+  const closeActivity = () => {
+    if (activity?.panel) act({ attention: "close_activity" });
+  };
+  const revealActivity = () => {
+    revealThread();
+    closeThread();
+  };
+  const open = (panel: Panel) => {
+    const { kind, value } = panel;
+    if (kind === "activity" || kind === "saved") {
+      if (!activity) return;
+      revealActivity();
+      act({ attention: { open_activity: kind === "saved" ? "saved" : filterNamed(value) } });
+    } else if (kind === "profile") setOverlays([...overlays.filter((below) => below.kind !== kind), panel]);
+    else setOverlays([panel]);
+  };
+  const close = () => {
+    if (shown?.kind === "search") act("close_search");
+    if (overlays.length > 0) setOverlays(overlays.slice(0, -1));
+    else if (hasThread) closeThread();
+    else closeActivity();
+  };
+
+  // A slash command can start a search, or open a thread or Activity, too.
+  useLayoutEffect(() => {
+    if (search) open({ kind: "search", value: search.query });
+  }, [search?.query]);
+  useLayoutEffect(() => {
+    if (hasThread) revealThread();
+  }, [hasThread]);
+  useLayoutEffect(() => {
+    if (activity?.panel) revealActivity();
+  }, [activity?.panel?.filter]);
+
+  return { shown, open, close, revealThread, closeThread, closeActivity };
+}
