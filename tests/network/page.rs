@@ -58,7 +58,7 @@ answers() { # DEED, and a TEXT as it stands in JSON: waits for that
   done
 }
 shows() { answers '["look",0]' "$1"; }
-is_at() { answers '["runs",0,"document.querySelector(\".sidebar header small\")?.textContent"]' "s$1"; }
+is_at() { answers '["runs",0,"document.querySelector(\".logo g:has(.current)\")?.dataset.server"]' "s$1"; }
 says() { does "[\"types\",0,\"$1\"]" && does '["presses",0,"Enter"]'; }
 since() { echo $(((${EPOCHREALTIME/./} - $1) / 1000)); }
 "#;

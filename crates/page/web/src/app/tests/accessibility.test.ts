@@ -58,9 +58,17 @@ test("screen readers announce incoming messages, but not the history of a newly 
 
 test("the conversation list is one Tab stop, and the arrow keys move within it", async () => {
   const page = await chatty.open();
-  const focused = () => page.evaluate(() => document.activeElement?.textContent);
+  const focused = () =>
+    page.evaluate(() => document.activeElement?.ariaLabel ?? document.activeElement?.textContent);
   await page.getByRole("button", { name: "Jump to" }).focus();
-  for (const next of ["Activity", "Saved", "", "1deck"]) {
+  for (const next of [
+    "Activity",
+    "Saved",
+    "People",
+    "Mark everything as read",
+    "Browse or create",
+    "1deck",
+  ]) {
     await page.keyboard.press("Tab");
     expect(await focused()).toBe(next);
   }
@@ -70,7 +78,7 @@ test("the conversation list is one Tab stop, and the arrow keys move within it",
   await receive(page, "soup!");
   await rendered(page);
   expect(await focused()).toContain("watch-plan");
-  for (const next of ["Browse or create", "Invite people", "bbosun profile and settings"]) {
+  for (const next of ["New message", "Invite people", "bbosun profile and settings"]) {
     await page.keyboard.press("Tab");
     expect(await focused()).toBe(next);
   }
@@ -118,7 +126,7 @@ test("at 400% zoom, rooms and suggestions are reachable and long names wrap", as
   await composer(page).fill("/");
   expect((await page.locator(".suggestions").boundingBox())?.y).toBeGreaterThan(0);
   await page.getByRole("button", { name: /^Conversations/ }).click();
-  expect((await page.locator("dialog .rooms").boundingBox())?.height).toBeGreaterThan(100);
+  expect((await page.locator(".home .rooms").boundingBox())?.height).toBeGreaterThan(100);
 });
 
 test("the login screen scrolls in a short window", async () => {

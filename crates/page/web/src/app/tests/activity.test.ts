@@ -84,7 +84,8 @@ test("on a phone Activity fills the screen and hides the conversation, and Back 
   await expect.poll(() => reported(page)).toEqual([]);
   await button(page, /^Activity/).tap();
   const panel = page.getByRole("main", { name: "Activity" });
-  expect(await panel.boundingBox()).toEqual({ x: 0, y: 0, ...PHONE.viewport });
+  const tabs = await page.locator(".tabs").boundingBox();
+  expect(await panel.boundingBox()).toEqual({ x: 0, y: 0, width: PHONE.viewport.width, height: tabs?.y });
   expect(await reported(page)).toEqual([]);
   await item(page, "question 380").tap();
   await page.locator(".log .target", { hasText: "question 380" }).waitFor();

@@ -15,7 +15,7 @@ test.each(["Jump to", "About deck", "bosun profile and settings"])(
   },
 );
 
-test.each(["Conversations", "About deck"])("Back closes %s and stays in the app", async (name) => {
+test.each(["Members", "About deck"])("Back closes %s and stays in the app", async (name) => {
   const page = await chatty.open("/", PHONE);
   await page.getByRole("button", { name }).tap();
   await page.getByRole("dialog").waitFor();

@@ -21,7 +21,9 @@ test("the banner follows the problems, says what to do and leaves room to chat",
     })),
   );
   const banner = page.locator(".health");
-  await banner.getByText("s2 is <b>unreachable</b>. (19 more)").tap();
+  expect(await banner.innerText()).not.toContain("s2");
+  await banner.getByText("Show 20 problems").tap();
+  await banner.getByText("s2 is <b>unreachable</b>.").waitFor();
   expect(await banner.locator("code").first().innerText()).toBe("chatty-server remove s2");
   const box = await composer(page).boundingBox();
   expect(box && box.y + box.height).toBeLessThanOrEqual(PHONE.viewport.height);

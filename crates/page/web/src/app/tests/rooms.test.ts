@@ -68,12 +68,12 @@ test("on a phone Back leads from a conversation to the list, and from there out 
   const page = await chatty.open("/", PHONE);
   for (const name of ["galley", "deck"]) {
     await page.goBack();
-    await page.getByRole("dialog", { name: "Conversations" }).getByRole("button", { name }).tap();
+    await page.getByRole("main", { name: "Home" }).getByRole("button", { name }).tap();
     await rendered(page);
     expect(await heading(page)).toBe(name);
   }
   await page.goBack();
-  await page.getByRole("dialog").waitFor();
+  await page.getByRole("main", { name: "Home" }).waitFor();
   await page.goBack();
   expect(page.url()).toBe("about:blank");
 });

@@ -15,7 +15,7 @@ const expectShown = (page: Page, ...names: string[]): Promise<void> =>
   expect
     .poll(() =>
       page
-        .locator("main h1, .panel, dialog")
+        .locator("main h1, .home, .panel, dialog")
         .evaluateAll((all) => all.map((one) => one.ariaLabel ?? one.textContent)),
     )
     .toEqual(names);
@@ -102,16 +102,28 @@ test("Back closes only the topmost dialog, and reopens none", async () => {
   await go(page, -1, "galley");
 });
 
-test("on a phone Back passes the drawer that opened a room, and ends at the list", async () => {
+test("on a phone Back leads from a room to the list that opened it", async () => {
   const page = await chatty.open("/", PHONE);
   await button(page, /^Conversations/).tap();
-  await go(page, -1, "deck");
-  await go(page, 1, "deck", "Conversations");
   await button(page, /^galley/).tap();
-  await go(page, -1, "deck");
-  await go(page, -1, "deck", "Conversations");
-  await go(page, 1, "deck");
+  await go(page, -1, "Home", "galley");
   await go(page, 1, "galley");
+});
+
+test("a phone's tabs return with Back and a reload, and their dialogs close first", async () => {
+  const page = await chatty.open("/", PHONE);
+  await button(page, /^Conversations/).tap();
+  await button(page, "Browse or create").tap();
+  await go(page, -1, "Home", "deck");
+  await button(page, /^Activity/).tap();
+  await button(page, "Saved").tap();
+  await page.reload();
+  await expectShown(page, "deck", "Saved");
+  await go(page, -1, "deck", "Activity");
+  await button(page, "Home").tap();
+  await expectShown(page, "Home", "deck");
+  await page.evaluate(() => history.back());
+  await page.waitForURL("about:blank");
 });
 
 test("a route waits for its conversation to be listed", async () => {

@@ -17,7 +17,7 @@ vi.stubGlobal("document", { hidden: true });
 
 test("before any server has answered, the dots are hollow, unlike those of the logo", () => {
   const rendered = (mark: unknown) => JSON.stringify(mark, ["props", "children", "class", "aria-label"]);
-  expect(rendered(ClusterLogo({ servers: [] }))).toContain("not connected to any server");
+  expect(rendered(ClusterLogo({ servers: [] }))).toContain('"down"');
   expect(rendered(ClusterLogo({ servers: [] }))).not.toContain('"up"');
   expect(rendered(ClusterLogo({}))).toContain('"up"');
 });
