@@ -8,6 +8,7 @@
 //! text, in which everything that must not count as markup is replaced byte for byte.
 
 mod mask;
+mod table;
 
 use std::ops::Range;
 
@@ -29,16 +30,33 @@ const LEAD: &str = "x ";
 /// A parsed text that has markup. Code, bare URLs and names are still part of its [`TextSpan::Text`] leaves, because
 /// the names to highlight change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Markup(Vec<TextSpan>);
+pub(crate) struct Markup {
+    spans: Vec<TextSpan>,
+    /// The same with tables, if it has a table or code in a named language.
+    rich: Option<Vec<TextSpan>>,
+}
+
+/// Which tables to recognize.
+#[derive(Clone, Copy)]
+pub(crate) enum Tables {
+    None,
+    Markdown,
+    /// Also those without a row of dashes, which webhooks and imports make of Slack's table blocks.
+    Flattened,
+}
 
 impl Markup {
     /// Parses a text. `None` if it has no markup.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(typed: &str, tables: Tables) -> Option<Self> {
         let is_numbered = |line: &str| line.starts_with(|c: char| c.is_ascii_digit());
-        if !text.contains(['*', '_', '~', '[', '>', '-']) && !text.lines().any(is_numbered) {
+        let may_be_rich = typed.contains('\n') && typed.contains(['|', '`']);
+        if !may_be_rich
+            && !typed.contains(['*', '_', '~', '[', '>', '-'])
+            && !typed.lines().any(is_numbered)
+        {
             return None;
         }
-        let text = text::plain(text);
+        let text = text::plain(typed);
         let mask = mask::of(&text);
         let mut lines = Vec::new();
         let mut start = 0;
@@ -46,19 +64,35 @@ impl Markup {
             lines.push(Line { text: text.get(start..start + mask.len())?, mask });
             start += mask.len() + 1;
         }
-        let spans = blocks(&lines, 0);
-        spans.iter().any(|span| !matches!(span, TextSpan::Text(_))).then_some(Self(spans))
+        let spans = blocks(&lines, 0, Tables::None);
+        let rich = may_be_rich.then(|| blocks(&lines, 0, tables)).filter(|rich| {
+            *rich != spans || mask::code_blocks(&text).any(|(tag, _)| !tag.is_empty())
+        });
+        if spans.iter().any(|span| !matches!(span, TextSpan::Text(_))) {
+            return Some(Self { spans, rich });
+        }
+        rich.is_some().then(|| Self { spans: vec![TextSpan::Text(typed.to_owned())], rich })
+    }
+
+    /// Whether [`Self::spans`] leaves out any markup.
+    pub(crate) fn has_styles(&self) -> bool {
+        !matches!(self.spans[..], [TextSpan::Text(_)])
     }
 
     /// The spans to show, with these names highlighted.
     pub(crate) fn spans(&self, names: &MentionMatcher) -> Vec<TextSpan> {
-        finish(&self.0, names, false)
+        finish(&self.spans, names, Leaves::Plain)
+    }
+
+    /// The same with its tables and the languages of its code, if it has any.
+    pub(crate) fn rich_spans(&self, names: &MentionMatcher) -> Option<Vec<TextSpan>> {
+        Some(finish(self.rich.as_ref()?, names, Leaves::WithLanguages))
     }
 }
 
 /// A text without its markup.
 pub(crate) fn plain(text: &str) -> String {
-    plain_of(text, Markup::parse(text).as_ref())
+    plain_of(text, Markup::parse(text, Tables::None).as_ref())
 }
 
 /// Like [`plain`], for a text that is already parsed.
@@ -70,30 +104,56 @@ pub(crate) fn plain_of(text: &str, markup: Option<&Markup>) -> String {
     })
 }
 
-/// Finds the code, URLs and names in a tree's leaves.
-fn finish(spans: &[TextSpan], names: &MentionMatcher, is_label: bool) -> Vec<TextSpan> {
-    let inner = |spans: &Vec<TextSpan>| finish(spans, names, is_label);
-    let leaf = |span| match span {
-        Span::Link(text) if is_label => TextSpan::Text(text),
+/// What to find in a tree's leaves.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Leaves {
+    Plain,
+    WithoutLinks,
+    WithLanguages,
+}
+
+/// The code, URLs and names in a text.
+fn leaf_spans(text: &str, names: &MentionMatcher, leaves: Leaves) -> Vec<TextSpan> {
+    let mut blocks = (leaves == Leaves::WithLanguages).then(|| mask::code_blocks(text));
+    let convert = |span| match span {
+        Span::Link(text) if leaves == Leaves::WithoutLinks => TextSpan::Text(text),
+        Span::Block(code) => match blocks.as_mut().and_then(Iterator::next) {
+            // A first line that names no known language is part of the code.
+            Some((tag, rest)) if !tag.is_empty() && rest.starts_with(&code) => {
+                TextSpan::SourceCode { language: tag.to_ascii_lowercase(), code }
+            }
+            _ => TextSpan::CodeBlock(code),
+        },
         span => span.into(),
     };
+    text::spans(text, names).into_iter().map(convert).collect()
+}
+
+/// Finds the code, URLs and names in a tree's leaves.
+fn finish(spans: &[TextSpan], names: &MentionMatcher, leaves: Leaves) -> Vec<TextSpan> {
+    let inner = |spans: &Vec<TextSpan>| finish(spans, names, leaves);
     let mut finished = Vec::new();
     for span in spans {
         finished.push(match span {
             TextSpan::Text(text) => {
-                finished.extend(text::spans(text, names).into_iter().map(leaf));
+                finished.extend(leaf_spans(text, names, leaves));
                 continue;
             }
             TextSpan::Bold(spans) => TextSpan::Bold(inner(spans)),
             TextSpan::Italic(spans) => TextSpan::Italic(inner(spans)),
             TextSpan::Strikethrough(spans) => TextSpan::Strikethrough(inner(spans)),
             TextSpan::BlockQuote(spans) => TextSpan::BlockQuote(inner(spans)),
-            TextSpan::LabelledLink { label, url } => {
-                TextSpan::LabelledLink { label: finish(label, names, true), url: url.clone() }
-            }
+            TextSpan::LabelledLink { label, url } => TextSpan::LabelledLink {
+                label: finish(label, names, Leaves::WithoutLinks),
+                url: url.clone(),
+            },
             TextSpan::List { start, items } => {
                 TextSpan::List { start: *start, items: items.iter().map(inner).collect() }
             }
+            TextSpan::Table { columns, rows } => TextSpan::Table {
+                columns: columns.clone(),
+                rows: rows.iter().map(|row| row.iter().map(inner).collect()).collect(),
+            },
             other => other.clone(),
         });
     }
@@ -144,11 +204,13 @@ impl Line<'_> {
     }
 }
 
-fn blocks(lines: &[Line<'_>], depth: usize) -> Vec<TextSpan> {
+fn blocks(lines: &[Line<'_>], depth: usize, tables: Tables) -> Vec<TextSpan> {
     let mut spans = Vec::new();
     let (mut paragraph, mut at) = (0, 0);
     while at < lines.len() && depth < BLOCK_DEPTH_MAX {
-        match quote(&lines[at..], depth).or_else(|| list(&lines[at..], depth)) {
+        let rest = &lines[at..];
+        let block = quote(rest, depth, tables).or_else(|| list(rest, depth, tables));
+        match block.or_else(|| table::parse(rest, tables)) {
             Some((block, length)) => {
                 spans.extend(inline(&lines[paragraph..at]));
                 spans.push(block);
@@ -163,14 +225,14 @@ fn blocks(lines: &[Line<'_>], depth: usize) -> Vec<TextSpan> {
 }
 
 /// The quote that starts these lines, and how many it takes.
-fn quote(lines: &[Line<'_>], depth: usize) -> Option<(TextSpan, usize)> {
+fn quote(lines: &[Line<'_>], depth: usize, tables: Tables) -> Option<(TextSpan, usize)> {
     lines.first()?.unquoted().filter(|first| !first.text.trim().is_empty())?;
     let quoted: Vec<Line<'_>> = lines.iter().map_while(|line| line.unquoted()).collect();
-    Some((TextSpan::BlockQuote(blocks(&quoted, depth + 1)), quoted.len()))
+    Some((TextSpan::BlockQuote(blocks(&quoted, depth + 1, tables)), quoted.len()))
 }
 
 /// The list that starts these lines, and how many it takes. It ends where the numbers skip, so none is changed.
-fn list(lines: &[Line<'_>], depth: usize) -> Option<(TextSpan, usize)> {
+fn list(lines: &[Line<'_>], depth: usize, tables: Tables) -> Option<(TextSpan, usize)> {
     let (start, _) = lines.first()?.item()?;
     let (mut items, mut at, mut next) = (Vec::new(), 0, start);
     while let Some(first) = lines.get(at)
@@ -178,7 +240,7 @@ fn list(lines: &[Line<'_>], depth: usize) -> Option<(TextSpan, usize)> {
     {
         let mut item = vec![first.skip(width)];
         item.extend(lines[at + 1..].iter().map_while(|line| line.unindented(width)));
-        items.push(blocks(&item, depth + 1));
+        items.push(blocks(&item, depth + 1, tables));
         at += item.len();
         next = next.map(|number| number + 1);
     }

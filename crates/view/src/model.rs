@@ -42,7 +42,9 @@ pub use conversation::{
 };
 pub use credential::{CredentialList, CredentialSummary, NewCredential};
 pub use directory::{Directory, DirectoryRoom};
-pub use entry::{DeliveryState, EntryId, EntryKind, PendingChange, TextSpan, TimelineEntry};
+pub use entry::{
+    Alignment, DeliveryState, EntryId, EntryKind, PendingChange, TextSpan, TimelineEntry,
+};
 pub use file::{
     FileMessage, FileStatus, FileSummary, PreparedFile, Upload, UploadCheck, UploadId, UploadReport,
 };

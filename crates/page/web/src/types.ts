@@ -240,6 +240,8 @@ panel: ActivityPanel | null,
 notifications: NotificationSettings,
 };
 
+export type Alignment = "start" | "center" | "end";
+
 export type AttentionAction = { "shown": Array<EntryId> }
   | { "open_activity": ActivityFilter } | "load_more_activity" | "close_activity"
   | { "open_item": string }
@@ -790,7 +792,17 @@ url: string, } }
 /** The number of the first item. Absent for bullets. */
 start: number | null,
 /** The items, without their bullets or numbers. */
-items: Array<Array<TextSpan>>, } };
+items: Array<Array<TextSpan>>, } }
+  | { "source_code": {
+/** The name after the fence, in lower case. */
+language: string,
+/** The code. */
+code: string, } }
+  | { "table": {
+/** How each column is aligned. */
+columns: Array<Alignment>,
+/** The cells of the header and of each row. A row may lack its last cells. */
+rows: Array<Array<Array<TextSpan>>>, } };
 
 export type Thread = {
 /** The first message, if `root_status` is [`MessageStatus::Loaded`]. */
@@ -841,6 +853,9 @@ author: Author | null,
 time_ms: number,
 /** Its current text, formatted. For a message with a file this is the caption, which may be empty. */
 text: Array<TextSpan>,
+/** The same with [tables](TextSpan::Table) and [languages](TextSpan::SourceCode), if it has any, for front ends
+ * that can draw them. */
+rich_text: Array<TextSpan> | null,
 /** How far the user's own message has got. It is replicated only once its file is. */
 delivery: DeliveryState,
 /** The user's change to it that no server has confirmed. Its text and reactions already include it. */

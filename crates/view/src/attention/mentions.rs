@@ -109,6 +109,11 @@ pub(crate) fn retain_highlights(spans: &mut Vec<TextSpan>, stays: &dyn Fn(&str) 
             | TextSpan::LabelledLink { label: inner, .. } => {
                 has_highlight |= retain_highlights(inner, stays);
             }
+            TextSpan::Table { rows, .. } => {
+                for cell in rows.iter_mut().flatten() {
+                    has_highlight |= retain_highlights(cell, stays);
+                }
+            }
             TextSpan::List { items, .. } => {
                 items.iter_mut().for_each(|item| has_highlight |= retain_highlights(item, stays));
             }

@@ -11,8 +11,8 @@ use chatty_core::types::message_style::Manner;
 
 use crate::attention::sending::SendOptions;
 use crate::conversations::timeline::RawEntry;
-use crate::markup::{self, Markup};
-use crate::model::{DeliveryState, EntryId, EntryKind, author_label};
+use crate::markup::{self, Markup, Tables};
+use crate::model::{DeliveryState, EntryId, EntryKind, author_label, author_tag};
 
 /// The maximum length of a preview, in characters.
 const PREVIEW_CHARS_MAX: usize = 200;
@@ -43,7 +43,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         mid: line.identity().map(|identity| identity.mid),
         key: Some(line.key()),
         time_ms: event.wall_ms,
-        markup: (kind != EntryKind::Event).then(|| parse(&text)).flatten(),
+        markup: (kind != EntryKind::Event).then(|| parse(&text, Some(event.actor))).flatten(),
         text,
         file: details.file.map(Arc::from),
         state: DeliveryState::Replicated,
@@ -59,8 +59,9 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
     })
 }
 
-fn parse(text: &str) -> Option<Arc<Markup>> {
-    Markup::parse(text).map(Arc::new)
+fn parse(text: &str, author: Option<AccountId>) -> Option<Arc<Markup>> {
+    let tables = author.and_then(author_tag).map_or(Tables::Markdown, |_| Tables::Flattened);
+    Markup::parse(text, tables).map(Arc::new)
 }
 
 impl RawEntry {
@@ -117,7 +118,7 @@ impl RawEntry {
         let (manner, bare) =
             if self.file.is_some() { (Manner::Said, typed) } else { Manner::of(typed) };
         (self.kind, self.text) = (kind(manner), display_text(manner, bare));
-        self.markup = parse(&self.text);
+        self.markup = parse(&self.text, self.who.as_ref().map(|(account, _)| *account));
     }
 }
 

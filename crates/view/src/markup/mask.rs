@@ -56,6 +56,14 @@ fn is_delimiter(run: &str, before: Option<char>, after: Option<char>) -> bool {
     }
 }
 
+/// Each code block of a sanitized text: what follows its opening fence, and its other lines.
+pub(super) fn code_blocks(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    code_and_urls(text).into_iter().filter_map(|range| {
+        let (tag, rest) = text.get(range)?.trim_matches('`').split_once('\n')?;
+        Some((tag.trim(), rest))
+    })
+}
+
 /// Where [`spans`] finds code, with its backticks, and URLs.
 fn code_and_urls(text: &str) -> Vec<Range<usize>> {
     let (mut ranges, mut at) = (Vec::new(), 0);

@@ -13,6 +13,13 @@ fn notation(spans: &[TextSpan]) -> String {
         TextSpan::Mention(text) | TextSpan::Highlight(text) => format!("N{{{text}}}"),
         TextSpan::Code(text) => format!("C{{{text}}}"),
         TextSpan::CodeBlock(text) => format!("P{{{text}}}"),
+        TextSpan::SourceCode { language, code } => format!("P.{language}{{{code}}}"),
+        TextSpan::Table { columns, rows } => {
+            let row = |row: &Vec<Vec<TextSpan>>| {
+                Vec::from_iter(row.iter().map(|cell| notation(cell))).join(",")
+            };
+            format!("T{columns:?}{{{}}}", Vec::from_iter(rows.iter().map(row)).join(";"))
+        }
         TextSpan::Bold(inner) => format!("B{{{}}}", notation(inner)),
         TextSpan::Italic(inner) => format!("I{{{}}}", notation(inner)),
         TextSpan::Strikethrough(inner) => format!("S{{{}}}", notation(inner)),
@@ -27,7 +34,12 @@ fn notation(spans: &[TextSpan]) -> String {
 }
 
 fn formatted(text: &str) -> Option<Vec<TextSpan>> {
-    Markup::parse(text).map(|markup| markup.spans(&MentionMatcher::new("ann", [], [])))
+    Markup::parse(text, Tables::Markdown)
+        .map(|markup| markup.spans(&MentionMatcher::new("ann", [], [])))
+}
+
+fn rich(text: &str, tables: Tables) -> Option<Vec<TextSpan>> {
+    Markup::parse(text, tables)?.rich_spans(&MentionMatcher::new("ann", [], []))
 }
 
 fn depth(spans: &[TextSpan]) -> usize {
@@ -90,6 +102,36 @@ fn plain_text_keeps_targets_and_structure() {
 }
 
 #[test]
+fn rich_text_has_tables_and_languages() {
+    for (text, expected) in [
+        ("x\n| a | b |\n|:-:|--:|\n| *c* | ann |\ny", "xT[Center, End]{a,b;I{c},N{ann}}y"),
+        ("a|b\n-|-\n`c|d`|e\\|f\n||g|\n|h|", "T[Start, Start]{a,b;C{c|d},e|f;,g;h}"),
+        ("> |a|\n> |-|\n> |b|c|", "Q{T[Start]{a}|b|c|}"),
+        ("```\na\n```\n`b` ```Rust\nc\n```", "P{a}C{b} P.rust{c}"),
+        ("```soup\nsoup\n```", "P{soup\nsoup}"),
+    ] {
+        assert_eq!(notation(&rich(text, Tables::Markdown).expect(text)), expected);
+    }
+    let wide = format!("{}\n{}", "|a".repeat(40), "|-".repeat(40));
+    for text in ["a | b\nc | d", "a|b\n-|-|-", "a\n---", "```\na|b\n-|-\n```", &wide] {
+        assert_eq!(rich(text, Tables::Markdown), None, "{text}");
+    }
+}
+
+#[test]
+fn tables_of_webhooks_need_no_dashes() {
+    let spans = rich("Tests\n | failed\nlogin | 3\nchat |", Tables::Flattened).unwrap();
+    assert_eq!(notation(&spans), "TestsT[Start, Start]{,failed;login,3;chat,}");
+    assert_eq!(rich("a | b\nc || d\ne|f", Tables::Flattened), None);
+}
+
+#[test]
+fn ordinary_text_has_neither_tables_nor_languages() {
+    let text = "| a | *b* |\n|---|---|\n```sh\nls\n```";
+    assert_eq!(notation(&formatted(text).unwrap()), "| a | I{b} |\n|---|---|P{ls}");
+}
+
+#[test]
 fn nesting_is_bounded() {
     let emphasis = format!("{}b{}", "*a _a ".repeat(500), " a_ a*".repeat(500));
     let spans = formatted(&format!("{}{emphasis}", "> - ".repeat(1000))).unwrap();
@@ -103,6 +145,14 @@ proptest! {
         failure_persistence: None,
         ..ProptestConfig::default()
     })]
+
+    #[test]
+    fn no_table_loses_letters(rows in "[|\n\\\\`*aé :-]{0,40}") {
+        let text = format!("a|é\n-|-\n{rows}");
+        let shown = TextSpan::plain_text(&rich(&text, Tables::Flattened).unwrap());
+        let letters = |text: &str| String::from_iter(text.chars().filter(|c| c.is_alphabetic()));
+        prop_assert_eq!(letters(&shown), letters(&text));
+    }
 
     #[test]
     fn no_text_loses_letters(parts in prop::collection::vec(prop::sample::select(&[

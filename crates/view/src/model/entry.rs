@@ -28,6 +28,9 @@ pub struct TimelineEntry {
     pub time_ms: u64,
     /// Its current text, formatted. For a message with a file this is the caption, which may be empty.
     pub text: Vec<TextSpan>,
+    /// The same with [tables](TextSpan::Table) and [languages](TextSpan::SourceCode), if it has any, for front ends
+    /// that can draw them.
+    pub rich_text: Option<Vec<TextSpan>>,
     /// How far the user's own message has got. It is replicated only once its file is.
     pub delivery: DeliveryState,
     /// The user's change to it that no server has confirmed. Its text and reactions already include it.
@@ -151,9 +154,9 @@ pub enum PendingChange {
 
 /// A part of a formatted text. Front ends display it and never interpret it as markup.
 ///
-/// Code blocks, quotes and lists are blocks: each starts and ends a line, and no span holds those line breaks. All
-/// other line breaks are in [`Self::Text`]. Blocks occur only at the top and inside other blocks, and spans nest at most
-/// 8 deep.
+/// Code blocks, quotes, lists and tables are blocks: each starts and ends a line, and no span holds those line breaks.
+/// All other line breaks are in [`Self::Text`]. Blocks occur only at the top and inside other blocks, and spans nest at
+/// most 8 deep.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -193,12 +196,47 @@ pub enum TextSpan {
         /// The items, without their bullets or numbers.
         items: Vec<Vec<TextSpan>>,
     },
+    /// A code block whose fence names a language. Only in [`TimelineEntry::rich_text`].
+    SourceCode {
+        /// The name after the fence, in lower case.
+        language: String,
+        /// The code.
+        code: String,
+    },
+    /// A table. Only in [`TimelineEntry::rich_text`].
+    Table {
+        /// How each column is aligned.
+        columns: Vec<Alignment>,
+        /// The cells of the header and of each row. A row may lack its last cells.
+        rows: Vec<Vec<Vec<TextSpan>>>,
+    },
+}
+
+/// Where the text stands in a table's column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Alignment {
+    /// Where a line starts.
+    Start,
+    /// In the middle.
+    Center,
+    /// Where a line ends.
+    End,
 }
 
 impl TextSpan {
     /// Whether it starts and ends a line.
     pub const fn is_block(&self) -> bool {
-        matches!(self, Self::CodeBlock(_) | Self::BlockQuote(_) | Self::List { .. })
+        matches!(
+            self,
+            Self::CodeBlock(_)
+                | Self::BlockQuote(_)
+                | Self::List { .. }
+                | Self::SourceCode { .. }
+                | Self::Table { .. }
+        )
     }
 
     /// The text of these spans without styles. Quotes and lists keep their marks, and a link's target follows its
@@ -227,6 +265,13 @@ impl TextSpan {
             Self::LabelledLink { label, url } => format!("{} ({url})", Self::plain_text(label)),
             Self::BlockQuote(inner) => {
                 format!("> {}", Self::plain_text(inner).replace('\n', "\n> "))
+            }
+            Self::SourceCode { code, .. } => code.clone(),
+            Self::Table { rows, .. } => {
+                let row = |row: &Vec<Vec<Self>>| {
+                    Vec::from_iter(row.iter().map(|cell| Self::plain_text(cell))).join(" | ")
+                };
+                Vec::from_iter(rows.iter().map(row)).join("\n")
             }
             Self::List { start, items } => {
                 let item = |(index, item): (u64, &Vec<Self>)| {

@@ -171,7 +171,7 @@ impl View {
         let is_me = author.as_ref().is_some_and(|author| author.is_me);
         let mentions_me = !is_me && (entry.mentions_me || mentions_me(&typed));
         let (text, unformatted) = match &entry.markup {
-            Some(markup) => (markup.spans(matcher), Some(typed)),
+            Some(markup) => (markup.spans(matcher), markup.has_styles().then_some(typed)),
             None => (typed.into_iter().map(Into::into).collect(), None),
         };
         let mut shown = TimelineEntry {
@@ -181,6 +181,7 @@ impl View {
             time_ms: entry.time_ms,
             mentions_me,
             text,
+            rich_text: entry.markup.as_ref().and_then(|markup| markup.rich_spans(matcher)),
             unformatted,
             pending,
             file: self.files.render(conv, entry, &self.session),

@@ -78,6 +78,7 @@ export function entry(
     author: nick ? author(nick) : null,
     time_ms: NOW - minutesAgo * MINUTE,
     text: spans,
+    rich_text: null,
     delivery: "replicated",
     mentions_me: nick !== "bosun" && spans.some((span) => "highlight" in span),
     is_first_unread: false,

@@ -86,6 +86,7 @@ impl View {
                 self.preferences.highlight_words().chain(room_names(room).map(|it| it as &str));
             let people = room.members.people.iter().map(|person| person.nick.as_str());
             let names = MentionMatcher::new(name, words, people);
+            shown.rich_text = entry.markup.as_ref().and_then(|markup| markup.rich_spans(&names));
             shown.text = match &entry.markup {
                 Some(markup) => markup.spans(&names),
                 None => spans(&entry.text, &names).into_iter().map(Into::into).collect(),
@@ -97,6 +98,9 @@ impl View {
             let is_name = !requires_at && (!is_room || name.eq_ignore_ascii_case(word));
             word.starts_with('@') || is_name || self.preferences.has_highlight(word)
         };
+        if let Some(rich) = &mut shown.rich_text {
+            retain_highlights(rich, &stays);
+        }
         let has_highlight = retain_highlights(&mut shown.text, &stays);
         let is_mine = shown.author.as_ref().is_some_and(|author| author.is_me);
         shown.mentions_me = !is_mine && (has_highlight || (entry.mentions_me && !requires_at));
