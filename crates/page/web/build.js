@@ -20,7 +20,7 @@ import { brotliCompressSync, gzipSync } from "node:zlib";
 import { build } from "esbuild";
 
 import { emojiData } from "./emoji-data.js";
-import { messages } from "./locales.js";
+import { languages, messages } from "./locales.js";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const root = resolve(here, "../../..");
@@ -82,8 +82,19 @@ const common = {
   preserveSymlinks: true,
 };
 
-/** Builds one HTML page with its script and style sheet. */
-async function build_page(name, machine, emoji) {
+/** Turns constants into esbuild's `define` option. */
+const defined = (constants) =>
+  Object.fromEntries(Object.entries(constants).map(([name, value]) => [name, JSON.stringify(value)]));
+
+/** The English messages whose IDs start like this. */
+const english = (prefix) =>
+  messages("en")
+    .split(/^(?=[a-z])/m)
+    .filter((entry) => entry.startsWith(prefix))
+    .join("");
+
+/** Builds one HTML page with its scripts and style sheet. Returns the paths of the chunks for syntax colouring. */
+async function build_page(name, constants) {
   const main = `src/${name === "index" ? "app" : name}/main.tsx`;
   const { outputFiles, metafile } = await build({
     ...common,
@@ -95,11 +106,7 @@ async function build_page(name, machine, emoji) {
     chunkNames: "part-[name]-[hash]",
     jsx: "automatic",
     jsxImportSource: "preact",
-    define: {
-      MACHINE: JSON.stringify(machine),
-      EMOJI: JSON.stringify(emoji),
-      ENGLISH: JSON.stringify(messages("en")),
-    },
+    define: defined(constants),
   });
   const [script, { cssBundle, imports }] = Object.entries(metafile.outputs).find(
     ([, output]) => output.entryPoint === main,
@@ -115,40 +122,51 @@ async function build_page(name, machine, emoji) {
     `<link rel="stylesheet" href="/${cssBundle}" />`,
   ];
   if (name === "index") {
-    tags.unshift(`<link rel="preload" href="${machine}" as="fetch" type="application/wasm" crossorigin />`);
+    tags.unshift(
+      `<link rel="preload" href="${constants.MACHINE}" as="fetch" type="application/wasm" crossorigin />`,
+    );
   }
   const html = readFileSync(join(here, `static/${name}.html`), "utf8");
   write(`${name}.html`, html.replace("<!-- files -->", tags.join("\n    ")));
+  return Object.entries(metafile.outputs)
+    .filter(([, { inputs }]) => Object.keys(inputs).some((path) => path.includes("/highlight.js/")))
+    .map(([file]) => `/${file}`);
 }
 
 /**
- * Builds the service worker with its cache lists: the app's files except the PNG icons, the files of `/live`, and the
- * emoji data.
+ * Builds the service worker with its cache lists: the app's files except the PNG icons, the files of `/live`, and those
+ * that are only downloaded on demand.
  */
-async function build_worker(emoji) {
+async function build_worker(on_demand) {
   const files = readdirSync(to)
     .filter((file) => !file.endsWith(".png"))
     .sort();
   const all = createHash("sha256");
   for (const file of files) all.update(file).update(readFileSync(join(to, file)));
   const paths = files.map((file) => `/${file}`);
+  const integrity = (path) =>
+    `sha256-${createHash("sha256")
+      .update(readFileSync(join(to, path)))
+      .digest("base64")}`;
   const is_of_live = (path) => path.startsWith("/live");
   const { outputFiles } = await build({
     ...common,
     entryPoints: ["src/service-worker/worker.ts"],
     format: "iife",
-    define: {
-      BUILD: JSON.stringify(all.digest("hex").slice(0, 8)),
-      FILES: JSON.stringify(paths.filter((path) => !is_of_live(path) && path !== emoji)),
-      LIVE: JSON.stringify(paths.filter(is_of_live)),
-      EMOJI: JSON.stringify(emoji),
-    },
+    define: defined({
+      BUILD: all.digest("hex").slice(0, 8),
+      FILES: paths.filter((path) => !is_of_live(path) && !on_demand.includes(path)),
+      LIVE: paths.filter(is_of_live),
+      ON_DEMAND: Object.fromEntries(on_demand.map((path) => [path, integrity(path)])),
+      ENGLISH: english("push-"),
+    }),
   });
   write("worker.js", outputFiles[0].contents);
 }
 
 /** Writes brotli and gzip versions of each compressible file, and prints their sizes. */
 function compress() {
+  const page = readFileSync(join(to, "index.html"), "utf8");
   const sizes = { br: 0, gz: 0 };
   for (const file of readdirSync(to)) {
     let [br, gz] = [readFileSync(join(to, file)), readFileSync(join(to, file))];
@@ -159,7 +177,7 @@ function compress() {
     }
     console.log(`${String(br.length).padStart(8)} ${String(gz.length).padStart(8)}  ${file}`);
     // The app starts without these.
-    if (["live", "emoji"].some((name) => file.startsWith(name))) continue;
+    if (file !== "index.html" && !page.includes(file)) continue;
     sizes.br += br.length;
     sizes.gz += gz.length;
   }
@@ -182,7 +200,15 @@ cpSync(join(here, "static"), to, { recursive: true });
 const name = write(hashed("machine.wasm", code), code);
 const emoji_json = emojiData();
 const emoji = write(hashed("emoji.json", emoji_json), emoji_json);
-await build_page("index", name, emoji);
-await build_page("live", name, emoji);
-await build_worker(emoji);
+const translations = {};
+for (const code of languages().filter((code) => code !== "en"))
+  translations[code] = write(hashed(`locale-${code}.txt`, messages(code)), messages(code));
+const colouring = await build_page("index", {
+  MACHINE: name,
+  EMOJI: emoji,
+  ENGLISH: messages("en"),
+  LANGUAGES: translations,
+});
+await build_page("live", { ENGLISH: english("time-") });
+await build_worker([emoji, ...Object.values(translations), ...colouring]);
 compress();

@@ -1,5 +1,7 @@
 // Per-browser settings in `localStorage`. Chat data is stored by the session, in `session/storage.ts`.
 
+import { t } from "../i18n";
+
 export type Theme = "system" | "light" | "dark";
 
 /** The fallback if storage is blocked. Settings then last until the tab is closed. */
@@ -35,12 +37,13 @@ export function browserName(agent: string): string {
   const system = find([
     [/Android/, "Android"],
     [/iPhone|iPad/, "iOS"],
-    [/Mac/, "a Mac"],
+    [/Mac/, t("device-mac")],
     [/Windows/, "Windows"],
-    [/CrOS/, "a Chromebook"],
+    [/CrOS/, t("device-chromebook")],
     [/Linux/, "Linux"],
   ]);
-  return `${browser ?? "a browser"}${system ? ` on ${system}` : ""}`;
+  const name = browser ?? t("device-unknown-browser");
+  return system ? t("device-name", { browser: name, system }) : name;
 }
 
 /** Calls back when the user logs out in another tab, unless someone has logged in since. */
@@ -77,6 +80,20 @@ export const localSettings = {
   },
   set passwordSnoozedAt(ms: number) {
     write("password_snoozed_at", String(ms));
+  },
+  /** The full name that a newcomer typed, until their profile has it. */
+  get pendingFullName() {
+    return read("pending_full_name");
+  },
+  set pendingFullName(name: string) {
+    write("pending_full_name", name);
+  },
+  /** A language's code, or empty to follow the browser. */
+  get language() {
+    return read("language");
+  },
+  set language(language: string) {
+    write("language", language);
   },
   get theme(): Theme {
     const theme = read("theme");

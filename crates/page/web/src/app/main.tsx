@@ -1,13 +1,16 @@
 // The app's entry point. A returning user goes straight to the chat; a new one sees the login screen.
 
 import "./app.css";
-import { render } from "preact";
+import { t } from "../i18n";
 import { register_service_worker } from "../service-worker/register";
 import { type SignIn, Session } from "../session/session";
 import type { ConnectionState } from "../types";
 import { App } from "./app";
 import { guardComposition } from "./input/ime-guard";
-import { LoginScreen, NameTaken } from "./auth/login-screen";
+import { LoginScreen } from "./auth/login-screen";
+import { type Credentials, NameTaken } from "./auth/sign-in-form";
+import { startLanguage } from "./language";
+import { redraw, showScreen } from "./screen";
 import { areGuestsDisallowed } from "./auth/guest-policy";
 import { InvitationScreen } from "./auth/invitation-screen";
 import { type Link, isInvitation, linkOf } from "./util/links";
@@ -66,14 +69,15 @@ async function open(): Promise<void> {
 }
 
 /** Joins as a guest, or logs in if there is a password. */
-async function signIn(signInOptions: SignIn): Promise<void> {
+async function signIn({ fullName = "", ...signInOptions }: Credentials): Promise<void> {
+  localSettings.pendingFullName = fullName;
   const session = await begin(signInOptions);
   const isDecided = () =>
     connectionOf(session) === "connected" || closeReasonOf(connectionOf(session)) !== null;
   await until(session, isDecided, TIMEOUT_MS);
   const reason = closeReasonOf(connectionOf(session));
   if (reason !== null) throw isNameTaken ? new NameTaken(reason) : new Error(reason);
-  enter(session, signInOptions.name ?? "");
+  enter(session, signInOptions.name);
 }
 
 /** Shows the chat to a user who has just joined or logged in. */
@@ -94,14 +98,14 @@ function showReset({ secret, name }: ResetLink): void {
     };
     const waiting = setInterval(() => {
       const state = connectionOf(session);
-      if (state !== "connected" && "connecting" in state)
-        report(`Still trying. ${state.connecting.errors.join("; ")}`);
+      if (state !== "connected" && "connecting" in state) report(t("app-still-trying"));
     }, TIMEOUT_MS);
     await until(session, () => failure() !== null || connectionOf(session) === "connected");
     clearInterval(waiting);
     const reason = failure();
     if (reason !== null) throw new Error(reason);
     resetLink = null;
+    localSettings.pendingFullName = "";
     takeLink();
     enter(session, name ?? "");
   };
@@ -109,7 +113,7 @@ function showReset({ secret, name }: ResetLink): void {
     takeLink();
     location.reload();
   };
-  render(<ResetScreen {...{ name, reset, cancel }} current={localSettings.name} />, document.body);
+  showScreen(() => <ResetScreen {...{ name, reset, cancel }} current={localSettings.name} />);
 }
 
 const connectionOf = (session: ChatSession): ConnectionState =>
@@ -134,7 +138,7 @@ function show(session: Session): void {
 
 function renderApp(session: Session, link: Link | null): void {
   const isNewOwner = link !== null && "own" in link;
-  render(<App session={session} leave={() => void leave(session)} isNewOwner={isNewOwner} />, document.body);
+  showScreen(() => <App session={session} leave={() => void leave(session)} isNewOwner={isNewOwner} />);
 }
 
 /** Logs out and deletes the account's data from this browser. */
@@ -142,9 +146,10 @@ async function leave(session: Session): Promise<void> {
   await endPush(session);
   await session.forget();
   localSettings.name = "";
+  localSettings.pendingFullName = "";
   localSettings.passwordSnoozedAt = 0;
   // This also clears the route.
-  render(null, document.body);
+  showScreen(() => null);
   location.reload();
 }
 
@@ -153,24 +158,20 @@ async function showLogin(reason = ""): Promise<void> {
   isInviteOnly ??= await areGuestsDisallowed();
   const { hash } = location;
   const link = linkOf(hash);
+  const form = {
+    isInviteOnly,
+    reason,
+    signIn,
+    name: localSettings.name,
+    fullName: localSettings.name && localSettings.pendingFullName,
+  };
   // The key resets the form when the link changes.
-  if (isInvitation(link)) {
-    render(
-      <InvitationScreen key={hash} {...{ link, isInviteOnly, reason, signIn }} name={localSettings.name} />,
-      document.body,
-    );
-    return;
-  }
-  render(
-    <LoginScreen
-      key={hash}
-      link={link}
-      isInviteOnly={isInviteOnly}
-      name={localSettings.name}
-      reason={reason}
-      signIn={signIn}
-    />,
-    document.body,
+  showScreen(() =>
+    isInvitation(link) ? (
+      <InvitationScreen key={hash} link={link} {...form} />
+    ) : (
+      <LoginScreen key={hash} link={link} {...form} />
+    ),
   );
 }
 
@@ -215,14 +216,20 @@ function until(session: ChatSession, predicate: () => boolean, ms?: number): Pro
 
 function fail(error: unknown): void {
   const reason = error instanceof Error ? error.message : String(error);
-  render(<p class="waiting">The app couldn't start: {reason}</p>, document.body);
+  showScreen(() => <p class="waiting">{t("app-start-failed", { reason })}</p>);
 }
 
 guardComposition();
 register_service_worker();
-if (resetLink) showReset(resetLink);
-else if (localSettings.name) open().catch(fail);
-else void showLogin(localSettings.logoutReason);
+void startLanguage((isChosen) => {
+  redraw();
+  // The session has already put some texts into words.
+  if (isChosen && !isAtLogin && !resetLink) void currentSession?.reloadIfSafe();
+}).then(() => {
+  if (resetLink) showReset(resetLink);
+  else if (localSettings.name) open().catch(fail);
+  else void showLogin(localSettings.logoutReason);
+});
 onLogout(() => {
   if (currentSession && !isAtLogin) void leave(currentSession);
 });

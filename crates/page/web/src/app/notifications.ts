@@ -1,5 +1,6 @@
 // Notifications for mentions and direct messages: tab title, favicon, system notification and sound.
 
+import { t } from "../i18n";
 import {
   type MessageNotification,
   as_urgent,
@@ -62,8 +63,9 @@ export function notify(message: ChatNotification, go: (action: Action) => void):
   last = now;
   if (localSettings.hasSound) playSound();
   if (!shouldNotify) return;
-  const sender = "room" in conversation ? `${message.author} in ${message.name}` : message.author;
-  const title = isUrgent ? `Urgent: ${sender}` : sender;
+  const sender =
+    "room" in conversation ? t("push-title", { author: message.author, room: message.name }) : message.author;
+  const title = isUrgent ? t("push-urgent", { title: sender }) : sender;
   const target =
     message.link === null
       ? { link: "room" in conversation ? linkTo(message.name) : linkToPerson(conversation.person) }

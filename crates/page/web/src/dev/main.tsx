@@ -2,7 +2,8 @@
 // `?files=` names a server for files.
 
 import "../app/app.css";
-import { render } from "preact";
+import { startLanguage } from "../app/language";
+import { redraw, showScreen } from "../app/screen";
 import { App } from "../app/app";
 import { guardComposition } from "../app/input/ime-guard";
 import { LoginScreen } from "../app/auth/login-screen";
@@ -22,33 +23,33 @@ fake.fileOrigins = parameters.getAll("files");
 Object.assign(window, { fake });
 
 const open = () => {
-  render(<App session={fake} leave={() => location.reload()} />, document.body);
+  showScreen(() => <App session={fake} leave={() => location.reload()} />);
   return Promise.resolve();
 };
 
+await startLanguage(redraw);
 switch (parameters.get("scene")) {
   case "login":
-    render(<LoginScreen link={{ room: "deck" }} signIn={open} />, document.body);
+    showScreen(() => <LoginScreen link={{ room: "deck" }} signIn={open} />);
     break;
   case "welcome":
-    render(<LoginScreen link={null} signIn={open} />, document.body);
+    showScreen(() => <LoginScreen link={null} signIn={open} />);
     break;
   case "invite_only":
-    render(<LoginScreen link={linkOf(location.hash)} isInviteOnly signIn={open} />, document.body);
+    showScreen(() => <LoginScreen link={linkOf(location.hash)} isInviteOnly signIn={open} />);
     break;
   case "invitation":
-    render(<InvitationScreen link={{ join: "secret" }} isInviteOnly signIn={open} />, document.body);
+    showScreen(() => <InvitationScreen link={{ join: "secret" }} isInviteOnly signIn={open} />);
     break;
   case "locked":
-    render(
+    showScreen(() => (
       <LoginScreen
         link={null}
         name="bosun"
         reason="This device was logged out. Log in with your password."
         signIn={() => Promise.reject(new Error("wrong name or password"))}
-      />,
-      document.body,
-    );
+      />
+    ));
     break;
   case "owner":
     fake.own();

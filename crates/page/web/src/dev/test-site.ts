@@ -10,7 +10,7 @@ import { build } from "esbuild";
 import { type BrowserContextOptions, type Page, type ViewportSize, chromium } from "playwright-core";
 import { inject } from "vitest";
 import { emojiData } from "../../emoji-data.js";
-import { messages } from "../../locales.js";
+import { languages, messages } from "../../locales.js";
 import { WAIT_MS } from "./timeouts";
 
 const WEB = fileURLToPath(new URL("../..", import.meta.url));
@@ -53,6 +53,9 @@ export interface Site {
 /** Bundles `entry` as the script of `html`, and serves it on loopback. */
 export async function site(entry = "src/dev/main.tsx", html = "index.html"): Promise<Site> {
   const script = html.replace(".html", "").replace("index", "app");
+  const translated = languages()
+    .filter((code) => code !== "en")
+    .map((code) => [code, `/locale-${code}.txt`] as const);
   const built = await build({
     entryPoints: { [script]: join(WEB, entry) },
     bundle: true,
@@ -62,11 +65,16 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
     format: "esm",
     jsx: "automatic",
     jsxImportSource: "preact",
-    define: { EMOJI: JSON.stringify(EMOJI), ENGLISH: JSON.stringify(messages("en")) },
+    define: {
+      EMOJI: JSON.stringify(EMOJI),
+      LANGUAGES: JSON.stringify(Object.fromEntries(translated)),
+      ENGLISH: JSON.stringify(messages("en")),
+    },
   });
   const files = new Map<string, Uint8Array | string>(
     built.outputFiles.map((file) => [file.path, file.contents]),
   );
+  for (const [code, path] of translated) files.set(path, messages(code));
   const tags = `<link rel="stylesheet" href="/${script}.css" /><script type="module" src="/${script}.js"></script>`;
   files.set("/", (await readFile(join(WEB, "static", html), "utf8")).replace("<!-- files -->", tags));
   const responses = new Map<string, (query: string) => string | null>();

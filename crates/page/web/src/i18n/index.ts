@@ -1,5 +1,6 @@
 // Texts, numbers and lists in the user's language. See `docs/translations.md`.
 
+export { type CodedText, translate } from "./coded-text";
 export { formatList, formatNumber, formatSize, perLocale } from "./format";
 export { locale, t } from "./messages";
 export { tx } from "./sentence";

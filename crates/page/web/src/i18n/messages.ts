@@ -1,6 +1,7 @@
 // Looks up Fluent messages in the current language, and then in English.
 
 import { FluentBundle, FluentResource } from "@fluent/bundle";
+import type { Translation } from "./stored-translation";
 
 /** The English messages, defined by `build.js`. */
 declare const ENGLISH: string;
@@ -10,23 +11,68 @@ export type Arguments = Record<string, string | number>;
 /** English has a 24-hour clock and the day before the month, like the terminal client. */
 const ENGLISH_LOCALE = "en-GB";
 
-function bundleOf(locale: string, source: string): FluentBundle {
-  // Isolation marks would end up in copied text.
-  const bundle = new FluentBundle(locale, { useIsolating: false });
-  bundle.addResource(new FluentResource(source));
-  return bundle;
+/** English with every letter accented, so that text which bypasses translation stands out. */
+export const PSEUDO_LOCALE = "en-XA";
+const PLAIN = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+const ACCENTED = "áƀçðéƒĝĥíĵķļɱñóþǫŕšţúṽŵẋýžÁƁÇÐÉƑĜĤÍĴĶĻṀÑÓÞǪŔŠŢÚṼŴẊÝŽ";
+export const accent = (text: string): string =>
+  text.replace(/[a-z]/gi, (letter) => ACCENTED.charAt(PLAIN.indexOf(letter)));
+
+/** One language's messages. Each is parsed on first use, because a start needs few of them. */
+class Catalog {
+  readonly #bundle: FluentBundle;
+  readonly #source: string;
+
+  constructor(
+    readonly locale: string,
+    source: string,
+    transform = (text: string) => text,
+  ) {
+    // Isolation marks would end up in copied text.
+    this.#bundle = new FluentBundle(locale, { useIsolating: false, transform });
+    this.#source = `\n${source}`;
+  }
+
+  format(id: string, args?: Arguments): string | undefined {
+    if (!this.#bundle.hasMessage(id)) this.#parse(id);
+    const pattern = this.#bundle.getMessage(id)?.value;
+    if (!pattern) return undefined;
+    const errors: Error[] = [];
+    const text = this.#bundle.formatPattern(pattern, args, errors);
+    return errors.length === 0 ? text : undefined;
+  }
+
+  #parse(id: string): void {
+    const start = this.#source.indexOf(`\n${id} =`);
+    if (start < 0) return;
+    const [entry = ""] = this.#source.slice(start + 1).split(/\n(?=[a-z])/, 1);
+    this.#bundle.addResource(new FluentResource(entry));
+    for (const [, referenced = ""] of entry.matchAll(/\{ *([a-z][\w-]*) *\}/g))
+      if (!this.#bundle.hasMessage(referenced)) this.#parse(referenced);
+  }
 }
 
-const english = bundleOf(ENGLISH_LOCALE, ENGLISH);
+const english = new Catalog(ENGLISH_LOCALE, ENGLISH);
+let current = english;
+
+/** Null stands for English. */
+export function setTranslation(translation: Pick<Translation, "locale" | "source"> | null): void {
+  if (translation === null) current = english;
+  // Greek dates and lists have no ASCII letters either, and Greek has the plural forms of English.
+  else if (translation.locale === PSEUDO_LOCALE) current = new Catalog("el", ENGLISH, accent);
+  else current = new Catalog(translation.locale, translation.source);
+}
 
 /** The locale to pass to `Intl`. */
-export const locale = (): string => ENGLISH_LOCALE;
+export const locale = (): string => current.locale;
+
+/** Undefined if the message or one of its arguments is missing. */
+export const lookUp = (id: string, args?: Arguments): string | undefined =>
+  current.format(id, args) ?? english.format(id, args);
 
 /** The message with this ID. Don't call it at module level, where the language isn't loaded yet. */
 export function t(id: string, args?: Arguments): string {
-  const pattern = english.getMessage(id)?.value;
-  const errors: Error[] = [];
-  const text = pattern ? english.formatPattern(pattern, args, errors) : id;
-  if (!pattern || errors.length > 0) console.error(`the message ${id} or one of its arguments is missing`);
-  return text;
+  const text = lookUp(id, args);
+  if (text === undefined) console.error(`the message ${id} or one of its arguments is missing`);
+  return text ?? id;
 }

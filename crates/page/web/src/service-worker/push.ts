@@ -1,5 +1,7 @@
 /** The service worker's handlers for Web Push and for clicks on notifications. */
 
+import { setTranslation, t } from "../i18n/messages.js";
+import { readTranslation } from "../i18n/stored-translation.js";
 import { type NotificationData, as_urgent, show_notification, store_target } from "./notification-data.js";
 
 declare const self: ServiceWorkerGlobalScope;
@@ -31,6 +33,7 @@ function show_generic(body: string): Promise<void> {
 
 /** Shows a pushed message, or a generic notification if the payload is unreadable. */
 export async function show_push(push: PushMessageData | null): Promise<void> {
+  setTranslation(await readTranslation());
   try {
     const payload = push?.json() as Payload | { test: string };
     if ("test" in payload) {
@@ -48,10 +51,11 @@ export async function show_push(push: PushMessageData | null): Promise<void> {
     const silent = (await tabs()).some((tab) => tab.focused);
     // No icon: the browser would wait for its download, and this origin's server may be down.
     const options = { body, tag, data, silent };
-    if (urgent) await show_notification(self.registration, `Urgent: ${title}`, as_urgent(options, round));
+    if (urgent)
+      await show_notification(self.registration, t("push-urgent", { title }), as_urgent(options, round));
     else await show_notification(self.registration, title, options);
   } catch {
-    await show_generic("You have a new message.");
+    await show_generic(t("push-new-message"));
   }
 }
 
@@ -74,7 +78,7 @@ export async function open_target({ go, message, link }: NotificationData): Prom
 /** Handles the end of a subscription. Only a tab has a session with which to send a new one to the servers. */
 export async function renew_subscription(): Promise<void> {
   const [tab] = await tabs();
+  setTranslation(await readTranslation());
   if (tab) tab.postMessage("renew_push");
-  else if (Notification.permission === "granted")
-    await show_generic("Open chatty to keep receiving notifications.");
+  else if (Notification.permission === "granted") await show_generic(t("push-renew"));
 }

@@ -7,6 +7,7 @@
  */
 
 import type { NotificationData } from "./notification-data.js";
+import { fetch_anywhere } from "./other-servers.js";
 import { open_target, renew_subscription, show_push } from "./push.js";
 
 /** The build's ID and files, defined by `build.js`. */
@@ -14,8 +15,8 @@ declare const BUILD: string;
 declare const FILES: string[];
 /** The files that only `/live` needs. They are cached on first use. */
 declare const LIVE: string[];
-/** The emoji data, which is also cached on first use. */
-declare const EMOJI: string;
+/** Emoji data, languages and syntax colouring, which are also cached on first use, with their integrity hashes. */
+declare const ON_DEMAND: Record<string, string>;
 declare const self: ServiceWorkerGlobalScope;
 
 const NAME = "page ";
@@ -68,7 +69,7 @@ self.addEventListener("fetch", (event) => {
   if (request.method !== "GET" || origin !== self.location.origin) return;
   const page = PAGES[pathname];
   if (request.mode === "navigate" && page !== undefined) event.respondWith(serve_page(event, page));
-  else if (pathname === EMOJI) event.respondWith(serve_on_demand(event));
+  else if (pathname in ON_DEMAND) event.respondWith(serve_on_demand(event, pathname));
   else if (FILES.includes(pathname) || pathname.match(HASHED)) event.respondWith(serve_file(request));
 });
 
@@ -112,13 +113,15 @@ async function serve_file(request: Request): Promise<Response> {
 }
 
 /** Serves a file that is not installed with the others, and caches it. */
-async function serve_on_demand(event: FetchEvent): Promise<Response> {
+async function serve_on_demand(event: FetchEvent, path: string): Promise<Response> {
   const cache = await caches.open(NAME + BUILD);
   const cached = await cache.match(event.request);
   if (cached !== undefined) return cached;
-  const response = await serve_file(event.request);
+  const policy = (await cache.match("/index.html"))?.headers.get(POLICY) ?? "";
+  const response =
+    (await caches.match(event.request)) ?? (await fetch_anywhere(path, ON_DEMAND[path] ?? "", policy));
   // The file is still served if caching fails.
-  if (response.ok) event.waitUntil(cache.put(event.request, response.clone()).catch(() => undefined));
+  event.waitUntil(cache.put(event.request, response.clone()).catch(() => undefined));
   return response;
 }
 

@@ -6,6 +6,8 @@
  * that browsers impose on WebSockets, but not on requests, after repeated failures.
  */
 
+import { t } from "../i18n";
+
 /** Receives connection events. `conn` is the connection's ID. */
 export interface ConnectionListener {
   connected(conn: number, page: string): void;
@@ -88,7 +90,7 @@ export class Connections {
     const probe = () =>
       this.#network.fetch(`${page}/ready`, { cache: "no-store", credentials: "omit", signal });
     const fail = () => {
-      throw new Error("the server is unreachable");
+      throw new Error(t("browser-unreachable"));
     };
     const response = await probe().catch(async () => {
       const offline = this.#network.offline(signal);
@@ -99,7 +101,7 @@ export class Connections {
     });
     // Read the body to its end, or the browser won't release the connection.
     await response.text();
-    if (!response.ok) throw new Error("the server is not accepting connections");
+    if (!response.ok) throw new Error(t("browser-not-ready"));
   }
 
   async #wait_in_queue(): Promise<() => void> {
@@ -136,7 +138,7 @@ export class Connections {
     socket.onclose = ({ reason }) => {
       next();
       if (is_current()) {
-        this.#lose(conn, reason || (was_open ? "the connection was closed" : "the server is unreachable"));
+        this.#lose(conn, reason || (was_open ? t("browser-closed") : t("browser-unreachable")));
       }
     };
   }

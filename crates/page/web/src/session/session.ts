@@ -141,6 +141,15 @@ export class Session {
     await uploads.transact("readwrite", (files) => files.clear(), "default");
   }
 
+  /** Reloads the app, unless that would lose the account or the app couldn't open again. */
+  async reloadIfSafe(): Promise<void> {
+    if (this.#store === undefined) return;
+    const is_cached = await this.#env.allow_origins([]);
+    if (!is_cached && (await this.#fetch_pages(this.#env.origin)).length === 0) return;
+    this.#save();
+    this.#env.reload();
+  }
+
   /** Performs a user action. */
   act(act: Action): void {
     this.#drive((machine, now) => {

@@ -8,6 +8,7 @@
  * reactions. Version 0.2.0 knows only the first, and leaves the second for a newer app.
  */
 
+import { t } from "../i18n";
 import { OfflineCache } from "./cache.js";
 import { Database } from "./database.js";
 import { acquire_lock } from "./locks.js";
@@ -267,8 +268,8 @@ export class SessionStore {
       .transact("readwrite", (store) => delete_outbox(store, String(this.#slot)))
       // If this fails too, the database is closed and the old outbox remains.
       .catch(() => undefined);
-    const reason = error instanceof Error ? error.message : "browser storage is unavailable";
-    this.#listener.save_failed(`Unsent messages will be lost if you close this tab: ${reason}`);
+    const reason = error instanceof Error ? error.message : t("browser-no-storage");
+    this.#listener.save_failed(t("browser-outbox-not-saved", { reason }));
   }
 
   async #get<T extends Value>(key: string): Promise<T | undefined> {

@@ -1,6 +1,7 @@
 // The user's Activity, or their saved messages. Each item leads to its message or thread.
 
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { t } from "../../i18n";
 import type { ActivityFilter, ActivityItem, ActivityPanel as Panel, AttentionAction } from "../../types";
 import { AuthorName, labelOf } from "../components/author-name";
 import { IconButton } from "../components/icon";
@@ -10,18 +11,18 @@ import { MessageText } from "../timeline/message-text";
 import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
 
 const FILTERS: [ActivityFilter, string][] = [
-  ["all", "All"],
-  ["unread", "Unread"],
-  ["mentions", "Mentions"],
-  ["threads", "Threads"],
+  ["all", "activity-panel-all"],
+  ["unread", "activity-panel-unread"],
+  ["mentions", "activity-panel-mentions"],
+  ["threads", "activity-panel-threads"],
 ];
 
 const EMPTY: Record<ActivityFilter, string> = {
-  all: "Nothing yet. Mentions of you, and replies in threads that you follow, appear here.",
-  unread: "You're all caught up.",
-  mentions: "Nobody has mentioned you yet.",
-  threads: "No replies yet. You follow a thread when you start it, reply to it or are mentioned in it.",
-  saved: "Nothing saved. To keep a message here, choose Save for later in its menu.",
+  all: "activity-panel-empty-all",
+  unread: "activity-panel-empty-unread",
+  mentions: "activity-panel-empty-mentions",
+  threads: "activity-panel-empty-threads",
+  saved: "activity-panel-empty-saved",
 };
 
 /** The filter with this name, or else the default one. */
@@ -40,7 +41,7 @@ interface Props {
 
 export function ActivityPanel({ panel, unread, now, act, open, isCovering, onClose }: Props) {
   const { filter, items, status } = panel;
-  const name = filter === "saved" ? "Saved" : "Activity";
+  const name = filter === "saved" ? t("activity-panel-saved") : t("activity-panel-activity");
   const body = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => body.current?.scrollTo({ top: 0 }), [filter]);
   // The button is about to disappear, and the focus must not go with it.
@@ -50,7 +51,7 @@ export function ActivityPanel({ panel, unread, now, act, open, isCovering, onClo
   };
   const markAll = filter !== "saved" && unread > 0 && (
     <button class="link" onClick={() => actAndRefocus("mark_activity_read", null)}>
-      Mark all as read
+      {t("activity-panel-mark-all-as-read")}
     </button>
   );
   const isPending = status === "pending";
@@ -58,10 +59,10 @@ export function ActivityPanel({ panel, unread, now, act, open, isCovering, onClo
     <SidePanel {...{ name, isCovering, onClose }} title={name} action={markAll}>
       <div ref={body} class="panel-body activity" tabIndex={-1}>
         {filter !== "saved" && (
-          <div class="filters" role="group" aria-label="Filter">
+          <div class="filters" role="group" aria-label={t("activity-panel-filter")}>
             {FILTERS.map(([one, label]) => (
               <button key={one} aria-pressed={one === filter} onClick={() => act({ open_activity: one })}>
-                {label}
+                {t(label)}
               </button>
             ))}
           </div>
@@ -85,7 +86,7 @@ export function ActivityPanel({ panel, unread, now, act, open, isCovering, onClo
             aria-disabled={isPending}
             onClick={() => isPending || act("load_more_activity")}
           >
-            {isPending ? "Loading…" : "Show older"}
+            {isPending ? t("app-loading") : t("activity-panel-show-older")}
           </button>
         )}
       </div>
@@ -100,16 +101,13 @@ function Status({ panel, retry }: { panel: Panel; retry: () => void }) {
       <p class="panel-note warning">
         <bdi>{status.failed}</bdi>{" "}
         <button class="link" onClick={retry}>
-          Try again
+          {t("app-try-again")}
         </button>
       </p>
     );
-  if (status !== "done") return items.length > 0 ? null : <p class="panel-note">Loading…</p>;
-  if (panel.is_incomplete)
-    return (
-      <p class="panel-note warning">Some items may be missing, because the server is still catching up.</p>
-    );
-  return items.length > 0 || panel.has_more ? null : <p class="panel-note">{EMPTY[filter]}</p>;
+  if (status !== "done") return items.length > 0 ? null : <p class="panel-note">{t("app-loading")}</p>;
+  if (panel.is_incomplete) return <p class="panel-note warning">{t("activity-panel-incomplete")}</p>;
+  return items.length > 0 || panel.has_more ? null : <p class="panel-note">{t(EMPTY[filter])}</p>;
 }
 
 interface ItemProps {
@@ -123,13 +121,13 @@ function Item({ item, now, open, dismiss }: ItemProps) {
   const { author, kind, time_ms: time, is_unread: isUnread } = item;
   // A button can't contain links.
   const excerpt = item.excerpt.map((span) => ("link" in span ? { text: span.link } : span));
-  const subject = `${item.title}, from ${labelOf(author)}`;
+  const subject = { title: item.title, author: labelOf(author) };
   return (
     <li class={isUnread ? "item unread" : "item"}>
       <button class="open-item" onClick={open}>
         <Avatar nick={author.nick} />
         <small class={kind === "urgent" ? "warning" : undefined}>
-          {isUnread && <span class="visually-hidden">Unread: </span>}
+          {isUnread && <span class="visually-hidden">{t("activity-panel-unread-prefix")} </span>}
           <bdi>{item.title}</bdi>
         </small>{" "}
         <time dateTime={formatIso(time)} title={formatDateTime(time)}>
@@ -143,9 +141,11 @@ function Item({ item, now, open, dismiss }: ItemProps) {
         </span>
       </button>
       {kind === "saved" ? (
-        <IconButton icon="close" label={`Remove: ${subject}`} onClick={dismiss} />
+        <IconButton icon="close" label={t("activity-panel-remove", subject)} onClick={dismiss} />
       ) : (
-        isUnread && <IconButton icon="check" label={`Mark as read: ${subject}`} onClick={dismiss} />
+        isUnread && (
+          <IconButton icon="check" label={t("activity-panel-mark-read", subject)} onClick={dismiss} />
+        )
       )}
     </li>
   );

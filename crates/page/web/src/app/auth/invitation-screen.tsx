@@ -1,9 +1,8 @@
 // The screen that an invitation or the owner's link opens for a user who isn't logged in.
 
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { SignIn } from "../../session/session";
-import { ForgotPassword, NameTaken } from "./login-screen";
-import { ClusterLogo } from "../components/cluster-logo";
+import { useEffect, useState } from "preact/hooks";
+import { t, tx } from "../../i18n";
+import { SignInForm, type SignInProps } from "./sign-in-form";
 
 /** The response of `/invitation.json`. */
 export type Preview =
@@ -30,26 +29,17 @@ async function fetchPreview(secret: string): Promise<Preview> {
   }
 }
 
-interface Props {
+interface Props extends SignInProps {
   link: { join: string } | { own: string };
   /** Whether newcomers need an invitation at this address. */
   isInviteOnly: boolean;
-  /** The name of a user who has to log in again, and why. */
-  name?: string;
-  reason?: string;
-  signIn: (signInOptions: SignIn) => Promise<void>;
 }
 
-export function InvitationScreen({ link, isInviteOnly, name: known = "", reason = "", signIn }: Props) {
+export function InvitationScreen({ link, isInviteOnly, ...form }: Props) {
   const isOwners = "own" in link;
   const secret = isOwners ? link.own : link.join;
   const [preview, setPreview] = useState<Preview>();
-  const [wantsLogin, setWantsLogin] = useState(known !== "");
-  const [name, setName] = useState(known);
-  const [password, setPassword] = useState("");
-  const [isPending, setPending] = useState(false);
-  const [error, setError] = useState(reason);
-  const form = useRef<HTMLFormElement>(null);
+  const [wantsLogin, setWantsLogin] = useState(!!form.name && !form.fullName);
   useEffect(() => void fetchPreview(secret).then(setPreview), [secret]);
   const valid = preview?.status === "valid" ? preview : undefined;
   const canJoin = valid !== undefined && (valid.admits_newcomers || !isInviteOnly);
@@ -57,115 +47,56 @@ export function InvitationScreen({ link, isInviteOnly, name: known = "", reason 
   useEffect(() => {
     if (valid?.chat) document.title = valid.chat;
   }, [valid]);
-  useLayoutEffect(
-    () => [...(form.current?.querySelectorAll("input") ?? [])].find((field) => !field.value)?.focus(),
-    [isLogin, preview],
-  );
-  if (!preview) return <p class="waiting">Loading…</p>;
+  if (!preview) return <p class="waiting">{t("app-loading")}</p>;
 
-  const submit = (event: Event) => {
-    event.preventDefault();
-    const nick = name.trim().replace(/\s+/g, "-");
-    if (!nick || isPending) return;
-    setPending(true);
-    setError("");
-    signIn(isLogin ? { name: nick, password } : { name: nick }).catch((failure: unknown) => {
-      setError(failure instanceof Error ? failure.message : String(failure));
-      setPending(false);
-      if (failure instanceof NameTaken) setWantsLogin(true);
-    });
-  };
-  const switchTo = (login: boolean) => {
-    setWantsLogin(login);
-    setError("");
-  };
-  const action = isLogin ? "Log in" : isOwners ? "Become the owner" : "Join";
+  const introduction = (
+    <>
+      <Introduction preview={preview} isOwners={isOwners} />
+      {valid && !canJoin && <p>{t("login-members-only")}</p>}
+    </>
+  );
   return (
     <main class="login invitation">
-      <form onSubmit={submit} ref={form}>
-        <ClusterLogo />
-        <Introduction preview={preview} isOwners={isOwners} />
-        {valid && !canJoin && <p>This invitation is for people who already have an account.</p>}
-        {(canJoin || isLogin) && (
-          <>
-            <label>
-              <small>Nickname</small>
-              <input
-                value={name}
-                onInput={(event) => setName(event.currentTarget.value)}
-                required
-                maxLength={32}
-                autocomplete={isLogin ? "username" : "nickname"}
-                autocapitalize="off"
-                spellcheck={false}
-                enterkeyhint="go"
-              />
-            </label>
-            {isLogin && (
-              <label>
-                <small>Password</small>
-                <input
-                  type="password"
-                  value={password}
-                  onInput={(event) => setPassword(event.currentTarget.value)}
-                  required
-                  autocomplete="current-password"
-                  enterkeyhint="go"
-                />
-              </label>
-            )}
-            <button class="primary" aria-disabled={isPending}>
-              {isPending ? "Connecting…" : action}
-            </button>
-          </>
-        )}
-        {error && (
-          <p class="warning" role="alert">
-            {error}
-          </p>
-        )}
+      <SignInForm
+        {...form}
+        mode={isLogin ? "login" : canJoin ? "join" : "none"}
+        joinLabel={isOwners ? t("login-become-the-owner") : t("login-join")}
+        offerLogin={() => setWantsLogin(true)}
+        introduction={introduction}
+      >
         {(canJoin || !isLogin) && (
-          <button type="button" class="secondary" onClick={() => switchTo(!isLogin)}>
-            {isLogin ? "I'm new here" : "I already have an account"}
+          <button type="button" class="secondary" onClick={() => setWantsLogin(!isLogin)}>
+            {isLogin ? t("login-im-new-here") : t("login-existing-account")}
           </button>
         )}
-        {isLogin && <ForgotPassword />}
-        {valid && isLogin && (
-          <small>No password? Open this link in the browser where you already use the chat.</small>
-        )}
+        {valid && isLogin && <small>{t("login-no-password-hint")}</small>}
         {!valid && !isInviteOnly && (
           <button type="button" class="link" onClick={() => location.replace("#")}>
-            Continue without this link
+            {t("login-continue-without-this-link")}
           </button>
         )}
-      </form>
+      </SignInForm>
     </main>
   );
 }
 
 const ENDED = {
-  expired: "has expired",
-  used_up: "has already been used",
-  revoked: "was revoked",
-  unknown: "was not found",
+  expired: { link: "login-link-expired", invitation: "login-invitation-expired" },
+  used_up: { link: "login-link-used-up", invitation: "login-invitation-used-up" },
+  revoked: { link: "login-link-revoked", invitation: "login-invitation-revoked" },
+  unknown: { link: "login-link-unknown", invitation: "login-invitation-unknown" },
 };
 
 function Introduction({ preview, isOwners }: { preview: Preview; isOwners: boolean }) {
   if (preview.status !== "valid") {
     return (
       <>
-        <h1>
-          This {isOwners ? "link" : "invitation"} {ENDED[preview.status]}
-        </h1>
+        <h1>{t(ENDED[preview.status][isOwners ? "link" : "invitation"])}</h1>
         <p>
-          {preview.status === "unknown" && "Check that you copied the whole link, or try again in a moment. "}
-          {isOwners ? (
-            <>
-              For a new link, run <code>chatty-server owner</code> on a server.
-            </>
-          ) : (
-            "You can ask the person who sent it for a new one."
-          )}
+          {preview.status === "unknown" && t("login-check-link")}{" "}
+          {isOwners
+            ? tx("login-new-owner-link", { command: <code>chatty-server owner</code> })
+            : t("login-ask-sender")}
         </p>
       </>
     );
@@ -174,27 +105,22 @@ function Introduction({ preview, isOwners }: { preview: Preview; isOwners: boole
   return (
     <>
       <h1>
-        <bdi>{chat ?? (isOwners ? "Set up your chat" : "chatty")}</bdi>
+        <bdi>{chat ?? (isOwners ? t("login-set-up-your-chat") : "chatty")}</bdi>
       </h1>
-      {isOwners ? (
-        <p>This link makes you the owner. You name the chat and invite people to it.</p>
-      ) : (
-        <p>
-          {creator === null ? "You are invited" : <Name name={creator} after=" invited you" />} to join{" "}
-          {room === null ? "this chat" : <Name name={room} />}.
-        </p>
-      )}
+      {isOwners ? <p>{t("login-owner-introduction")}</p> : <p>{invitedBy(creator, room)}</p>}
     </>
   );
 }
 
-function Name({ name, after = "" }: { name: string; after?: string }) {
-  return (
-    <>
-      <b>
-        <bdi>{name}</bdi>
-      </b>
-      {after}
-    </>
+function invitedBy(creator: string | null, room: string | null) {
+  const bold = (name: string) => (
+    <b>
+      <bdi>{name}</bdi>
+    </b>
   );
+  if (creator === null)
+    return room === null ? t("login-invited") : tx("login-invited-room", { room: bold(room) });
+  return room === null
+    ? tx("login-invited-by", { creator: bold(creator) })
+    : tx("login-invited-by-room", { creator: bold(creator), room: bold(room) });
 }

@@ -1,6 +1,7 @@
 // Protects guests from losing their account, which exists only in this browser's storage.
 
 import { useEffect, useState } from "preact/hooks";
+import { t } from "../../i18n";
 import { localSettings } from "../local-settings";
 
 /** How long "Not now" lasts. Safari deletes a site's storage after seven days without a visit. */
@@ -18,13 +19,10 @@ export function PasswordReminder({ isOwner, onAccept }: { isOwner: boolean; onAc
   useEffect(requestPersistentStorage, []);
   if (isSnoozed) return null;
   return (
-    <section class="banner" aria-label="Password reminder">
-      <p role="status">
-        {isOwner ? "You own this chat, but your account" : "Your account"} exists only in this browser. Set a
-        password so you don't lose it.
-      </p>
+    <section class="banner" aria-label={t("login-password-reminder")}>
+      <p role="status">{isOwner ? t("login-reminder-owner") : t("login-reminder")}</p>
       <button class="primary" onClick={onAccept}>
-        Set a password
+        {t("app-set-a-password")}
       </button>
       <button
         class="subtle"
@@ -33,7 +31,7 @@ export function PasswordReminder({ isOwner, onAccept }: { isOwner: boolean; onAc
           setSnoozed(true);
         }}
       >
-        Not now
+        {t("login-not-now")}
       </button>
     </section>
   );

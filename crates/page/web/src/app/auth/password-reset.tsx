@@ -1,7 +1,9 @@
 // The screen that a password reset link opens.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { t, tx } from "../../i18n";
 import { ClusterLogo } from "../components/cluster-logo";
+import { LanguageSelect } from "../components/language-select";
 
 /** The alphabet of link secrets, five bits for each character. */
 const ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
@@ -48,7 +50,7 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
     event.preventDefault();
     if (isPending) return;
     if (password !== repeated) {
-      setError("The passwords don't match.");
+      setError(t("reset-mismatch"));
       return;
     }
     setPending(true);
@@ -62,28 +64,27 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
     <main class="login">
       <form onSubmit={submit}>
         <ClusterLogo />
-        <h1>Reset your password</h1>
+        <h1>{t("reset-title")}</h1>
         {name === null ? (
-          <p role="alert">This link is incomplete. Copy all of it, or ask the owner for a new one.</p>
+          <p role="alert">{t("reset-incomplete")}</p>
         ) : (
           <>
             <p>
-              Choose a new password for{" "}
-              <b>
-                <bdi>{name}</bdi>
-              </b>
-              , with at least 8 characters. All other devices will be logged out.
+              {tx("reset-choose", {
+                name: (
+                  <b>
+                    <bdi>{name}</bdi>
+                  </b>
+                ),
+              })}
             </p>
             {current !== "" && current.toLowerCase() !== name.toLowerCase() && (
-              <p class="warning">
-                This logs <bdi>{current}</bdi> out of this browser. If that is a guest account, it will be
-                lost.
-              </p>
+              <p class="warning">{tx("reset-logs-out", { name: <bdi>{current}</bdi> })}</p>
             )}
             {/* Tells password managers whose password this is. */}
             <input type="text" value={name} autocomplete="username" hidden readOnly />
             <label>
-              <small>New password</small>
+              <small>{t("app-new-password")}</small>
               <input
                 type="password"
                 ref={first}
@@ -94,7 +95,7 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
               />
             </label>
             <label>
-              <small>Repeat the password</small>
+              <small>{t("reset-repeat-the-password")}</small>
               <input
                 type="password"
                 value={repeated}
@@ -105,7 +106,7 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
               />
             </label>
             <button class="primary" aria-disabled={isPending}>
-              {isPending ? "Saving…" : "Set password"}
+              {isPending ? t("reset-saving") : t("reset-set-password")}
             </button>
           </>
         )}
@@ -115,8 +116,9 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
           </p>
         )}
         <button type="button" class="link" onClick={cancel}>
-          Cancel
+          {t("app-cancel")}
         </button>
+        <LanguageSelect />
       </form>
     </main>
   );

@@ -2,6 +2,7 @@
 
 import { type ComponentChildren, createPortal } from "preact";
 import { useState } from "preact/hooks";
+import { t } from "../../i18n";
 import { Dialog } from "./dialog";
 
 interface Question {
@@ -23,7 +24,7 @@ export function Confirm({ title, action, children, onConfirm, onClose }: Questio
       <p>{children}</p>
       <div class="dialog-buttons">
         <button type="button" class="secondary" autofocus onClick={onClose}>
-          Cancel
+          {t("app-cancel")}
         </button>
         <button
           type="button"

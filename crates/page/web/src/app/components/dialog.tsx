@@ -3,6 +3,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { t } from "../../i18n";
 import { router } from "../routing/router";
 import { Icon } from "./icon";
 
@@ -70,7 +71,7 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
     >
       <div class="dialog-body">{children}</div>
       {/* Last, so that the focus starts on the content. */}
-      <button type="button" class="close" aria-label="Close" onClick={onClose}>
+      <button type="button" class="close" aria-label={t("app-close")} onClick={onClose}>
         <Icon name="close" />
       </button>
     </dialog>

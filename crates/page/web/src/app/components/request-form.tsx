@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { t } from "../../i18n";
 import type { AccountAction } from "../../types";
 import type { ChatSession } from "../chat-session";
 
@@ -37,7 +38,7 @@ export function RequestForm({ session, request, submitLabel, onDone, children }:
     >
       {children}
       <button class="primary" aria-disabled={outcome === "pending"}>
-        {outcome === "pending" ? "Please wait…" : submitLabel}
+        {outcome === "pending" ? t("app-please-wait") : submitLabel}
       </button>
       {typeof outcome === "object" && (
         <p class="warning" role="alert">

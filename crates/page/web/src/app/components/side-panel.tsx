@@ -1,6 +1,7 @@
 // The panel next to the conversation, for a thread, a search or Activity. In a narrow window it covers the conversation.
 
 import type { ComponentChildren } from "preact";
+import { locale, t } from "../../i18n";
 import { IconButton } from "./icon";
 
 interface Props {
@@ -16,12 +17,14 @@ interface Props {
 }
 
 export function SidePanel({ name, title, action, isCovering, onClose, children }: Props) {
+  // Other languages, such as German, keep the capital.
+  const panel = locale().startsWith("en") ? name.toLowerCase() : name;
   return (
     <div class="panel" role={isCovering ? "main" : "complementary"} aria-label={name}>
       <div class="panel-header">
         <h2 aria-level={isCovering ? 1 : 2}>{title}</h2>
         {action}
-        <IconButton icon="close" label={`Close ${name.toLowerCase()}`} onClick={onClose} />
+        <IconButton icon="close" label={t("app-close-panel", { panel })} onClick={onClose} />
       </div>
       {children}
     </div>

@@ -1,9 +1,10 @@
 // The "My account" dialog. Guests register here; registered users change their password and log out devices.
 
 import { useEffect, useState } from "preact/hooks";
+import { t, tx } from "../../i18n";
 import type { DeviceSummary } from "../../types";
 import { ConfirmButton } from "../components/confirm";
-import { ForgotPassword } from "../auth/login-screen";
+import { ForgotPassword } from "../auth/sign-in-form";
 import { Field, RequestForm } from "../components/request-form";
 import { Dialog } from "../components/dialog";
 import { DeleteOwnAccount } from "./delete-account";
@@ -49,17 +50,18 @@ export function AccountDialog({ session, me, now, intent, leave, openTokens, onC
   // The form may open before it is known whether the account has a password.
   const change = intent?.to === "change" ? intent : undefined;
   return (
-    <Dialog name="My account" variant="centered" onClose={onClose}>
-      <h2>My account</h2>
+    <Dialog name={t("account-my-account")} variant="centered" onClose={onClose}>
+      <h2>{t("account-my-account")}</h2>
       {devices.length > 0 && (
         <>
-          <p>
-            You are registered as <bdi>{me}</bdi>. You can log in from any device.
-          </p>
+          <p>{tx("account-registered", { nick: <bdi>{me}</bdi> })}</p>
           {resets.map(({ by, at_ms: at }) => (
             <p key={at} class="warning">
-              Your password was reset with a link from <bdi>{by}</bdi>: {formatDay(at, now)}, {formatTime(at)}
-              .
+              {tx("account-was-reset", {
+                nick: <bdi>{by}</bdi>,
+                day: formatDay(at, now),
+                time: formatTime(at),
+              })}
             </p>
           ))}
           <Devices session={session} devices={devices} now={now} />
@@ -72,29 +74,26 @@ export function AccountDialog({ session, me, now, intent, leave, openTokens, onC
         <RegisterForm session={session} name={intent?.name ?? me} given={intent?.password ?? ""} />
       )}
       <details open={login !== undefined}>
-        <summary>Log in to another account</summary>
-        {!devices.length && (
-          <p>Your guest account has no password, so you will lose it if you log in to another one.</p>
-        )}
+        <summary>{t("account-switch")}</summary>
+        {!devices.length && <p>{t("account-switch-warning")}</p>}
         <LoginForm session={session} intent={login} onDone={onClose} />
       </details>
       <button class="link" aria-haspopup="dialog" onClick={openTokens}>
-        API tokens
+        {t("account-api-tokens")}
       </button>
       {devices.length > 0 ? (
         <button class="link" onClick={leave}>
-          Log out of this browser
+          {t("account-log-out-browser")}
         </button>
       ) : (
         <ConfirmButton
-          label="Log out of this browser…"
+          label={t("account-log-out-browser-button")}
           variant="link"
-          title="Log out without a password?"
-          action="Log out"
+          title={t("account-log-out-without-password")}
+          action={t("app-log-out")}
           onConfirm={leave}
         >
-          Without a password you can't log in again, and you lose your rooms and direct messages. Only the
-          owner of this chat could restore your account. To keep it, cancel and set a password first.
+          {t("account-log-out-warning")}
         </ConfirmButton>
       )}
       <DeleteOwnAccount session={session} />
@@ -116,18 +115,15 @@ function RegisterForm({
   const [password, setPassword] = useState(given);
   return (
     <>
-      <p>
-        You are a guest, so your account exists only in this browser. Set a password to reserve your nickname
-        and log in from any device.
-      </p>
+      <p>{t("account-register-introduction")}</p>
       <RequestForm
         session={session}
-        submitLabel="Register"
+        submitLabel={t("account-register")}
         request={() => (name.trim() && password ? { register: [name.trim(), password] } : null)}
       >
-        <Field name="Nickname" value={name} set={setName} fill="username" />
+        <Field name={t("app-nickname")} value={name} set={setName} fill="username" />
         <Field
-          name="New password (at least 8 characters)"
+          name={t("account-first-password")}
           type="password"
           value={password}
           set={setPassword}
@@ -153,13 +149,13 @@ function LoginForm({
   return (
     <RequestForm
       session={session}
-      submitLabel="Log in"
+      submitLabel={t("app-log-in")}
       request={() => (name.trim() && password ? { log_in: [name.trim(), password] } : null)}
       onDone={onDone}
     >
-      <Field name="Account nickname" value={name} set={setName} fill="username" />
+      <Field name={t("account-other-nickname")} value={name} set={setName} fill="username" />
       <Field
-        name="Password"
+        name={t("app-password")}
         type="password"
         value={password}
         set={setPassword}
@@ -173,19 +169,22 @@ function LoginForm({
 function Devices({ session, devices, now }: { session: ChatSession; devices: DeviceSummary[]; now: number }) {
   return (
     <>
-      <h3>Logged-in devices</h3>
+      <h3>{t("account-logged-in-devices")}</h3>
       <ul class="rows">
         {devices.map((device) => (
           <li key={device.id}>
             <bdi>{device.name}</bdi>
             <small>
-              since {formatDay(device.since_ms, now)}, {formatTime(device.since_ms)}
+              {t("account-device-since", {
+                day: formatDay(device.since_ms, now),
+                time: formatTime(device.since_ms),
+              })}
             </small>
             {device.is_current ? (
-              <small>this device</small>
+              <small>{t("account-this-device")}</small>
             ) : (
               <button class="link" onClick={() => session.act({ account: { revoke_device: device.id } })}>
-                Log out
+                {t("app-log-out")}
               </button>
             )}
           </li>
@@ -208,10 +207,10 @@ function ChangePassword({ session, me, given }: ChangeProps) {
   const [isChanged, setChanged] = useState(false);
   return (
     <details open={given !== undefined}>
-      <summary>Change password</summary>
+      <summary>{t("account-change-password")}</summary>
       <RequestForm
         session={session}
-        submitLabel="Save password"
+        submitLabel={t("account-save-password")}
         request={() => (old && next ? { change_password: [old, next] } : null)}
         onDone={() => {
           setOld("");
@@ -222,19 +221,17 @@ function ChangePassword({ session, me, given }: ChangeProps) {
         {/* Tells password managers whose password this is. */}
         <input type="text" value={me} autocomplete="username" hidden readOnly />
         <Field
-          name="Current password"
+          name={t("account-current-password")}
           type="password"
           value={old}
           set={setOld}
           fill="current-password"
           isFirst={given !== undefined}
         />
-        <Field name="New password" type="password" value={next} set={setNext} fill="new-password" />
+        <Field name={t("app-new-password")} type="password" value={next} set={setNext} fill="new-password" />
       </RequestForm>
       <ForgotPassword />
-      {isChanged && (
-        <p role="status">Password changed. Your other devices must log in again with the new password.</p>
-      )}
+      {isChanged && <p role="status">{t("account-password-changed")}</p>}
     </details>
   );
 }

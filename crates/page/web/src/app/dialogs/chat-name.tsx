@@ -1,6 +1,7 @@
 // The dialog in which the owner names the chat.
 
 import { useState } from "preact/hooks";
+import { t } from "../../i18n";
 import { RequestForm } from "../components/request-form";
 import { Dialog } from "../components/dialog";
 import type { ChatSession } from "../chat-session";
@@ -14,19 +15,19 @@ interface Props {
 
 export function ChatNameDialog({ session, name, onClose }: Props) {
   const [typed, setTyped] = useState(name ?? "");
-  const [title] = useState(name === null ? "Name your chat" : "Rename the chat");
+  const [title] = useState(name === null ? t("admin-name-your-chat") : t("admin-rename-the-chat"));
   return (
     <Dialog name={title} variant="centered" onClose={onClose}>
       <h2>{title}</h2>
-      <p>Everyone sees this name in the sidebar and on invitations. You can change it later.</p>
+      <p>{t("admin-chat-name-hint")}</p>
       <RequestForm
         session={session}
-        submitLabel="Save name"
+        submitLabel={t("admin-save-name")}
         request={() => ({ set_chat_name: typed })}
         onDone={onClose}
       >
         <label>
-          <small>Chat name</small>
+          <small>{t("admin-chat-name")}</small>
           <input
             value={typed}
             onInput={(event) => setTyped(event.currentTarget.value)}

@@ -1,6 +1,7 @@
 // The buttons that delete an account after a confirmation: the user's own, or as the owner someone else's.
 
 import { useState } from "preact/hooks";
+import { t } from "../../i18n";
 import { Confirm } from "../components/confirm";
 import type { ChatSession } from "../chat-session";
 
@@ -30,26 +31,23 @@ export function DeleteAccount({ session, user, onSent }: Props) {
         aria-haspopup="dialog"
         onClick={openConfirmation}
       >
-        {user ? "Delete account…" : "Delete my account…"}
+        {user ? t("deletion-delete-account") : t("deletion-delete-my-account")}
       </button>
       {isAsking && (
         <Confirm
-          title={user ? `Delete the account ${user.nick}?` : "Delete your account?"}
-          action="Delete account"
+          title={user ? t("deletion-question", { nick: user.nick }) : t("deletion-delete-your-account")}
+          action={t("deletion-delete-account-button")}
           onConfirm={confirm}
           onClose={() => setAsking(false)}
         >
-          {user
-            ? "They are logged out everywhere and leave all rooms, and anyone can take their name."
-            : "You are logged out everywhere and leave all rooms, and anyone can take your name."}{" "}
-          You can't undo this.
+          {user ? t("deletion-effect") : t("deletion-own-effect")} {t("deletion-you-cant-undo-this")}
           <label class="check">
             <input
               type="checkbox"
               checked={messages}
               onChange={(event) => setMessages(event.currentTarget.checked)}
             />
-            Also delete all {user ? "their" : "my"} messages and reactions
+            {user ? t("deletion-messages") : t("deletion-own-messages")}
           </label>
         </Confirm>
       )}
@@ -61,11 +59,11 @@ export function DeleteAccount({ session, user, onSent }: Props) {
 export function DeleteOwnAccount({ session }: { session: ChatSession }) {
   const [isSent, setSent] = useState(false);
   const { is_owner: isOwner, status } = session.accountState();
-  if (isOwner) return <small>To delete your account, first transfer ownership of this chat.</small>;
+  if (isOwner) return <small>{t("deletion-transfer-first")}</small>;
   return (
     <>
       <DeleteAccount session={session} onSent={() => setSent(true)} />
-      {isSent && status === "pending" && <p role="status">Deleting your account…</p>}
+      {isSent && status === "pending" && <p role="status">{t("deletion-deleting-your-account")}</p>}
       {isSent && typeof status === "object" && (
         <p class="warning" role="alert">
           {status.failed}

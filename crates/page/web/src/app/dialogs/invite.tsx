@@ -1,6 +1,7 @@
 // The "Invite people" dialog: creates a link, and lists and revokes the active invitations.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { t, tx } from "../../i18n";
 import type { AccountAction, InvitationSummary, Snapshot } from "../../types";
 import { ConfirmButton } from "../components/confirm";
 import { webLinkOf } from "../util/links";
@@ -38,40 +39,34 @@ export function InviteDialog({ session, snapshot, toRoom, onClose }: Props) {
   const submit = (): AccountAction => ({ invite: [room?.id ?? null, Number(people)] });
 
   return (
-    <Dialog name="Invite people" variant="centered invite" onClose={onClose}>
-      <h2>Invite people</h2>
+    <Dialog name={t("inviting-invite-people")} variant="centered invite" onClose={onClose}>
+      <h2>{t("inviting-invite-people")}</h2>
       {!chat.can_invite && !session.allowsGuests() && (
         <p>
-          Only the owner and people chosen by the owner can invite newcomers.
-          {room && " Your link works for people who already have an account."}
+          {t("inviting-not-allowed")} {room && t("inviting-members-only")}
         </p>
       )}
       {link ? (
         <>
           <p>
-            This link works for {count(Number(people))} and expires in a week.
-            {room && (
-              <>
-                {" "}
-                It adds them to <bdi>{room.name}</bdi>.
-              </>
-            )}{" "}
-            Copy it now: it can't be shown again.
+            {t("inviting-link-works", { count: Number(people) })}{" "}
+            {room && <>{tx("inviting-link-adds", { room: <bdi>{room.name}</bdi> })} </>}
+            {t("inviting-copy-now")}
           </p>
           <CopyLink link={link} />
           <button class="link" onClick={() => setCreated(false)}>
-            Create another link
+            {t("inviting-create-another-link")}
           </button>
         </>
       ) : chat.can_invite || room ? (
         <RequestForm
           session={session}
-          submitLabel="Create link"
+          submitLabel={t("inviting-create-link")}
           request={submit}
           onDone={() => setCreated(true)}
         >
           <label>
-            <small>Number of people</small>
+            <small>{t("inviting-number-of-people")}</small>
             <input
               type="number"
               required
@@ -89,16 +84,14 @@ export function InviteDialog({ session, snapshot, toRoom, onClose }: Props) {
                 disabled={!chat.can_invite}
                 onChange={(event) => setRoomChosen(event.currentTarget.checked)}
               />
-              <span>
-                Add them to <bdi>{moderated.name}</bdi>
-              </span>
+              <span>{tx("inviting-add-to-room", { room: <bdi>{moderated.name}</bdi> })}</span>
             </label>
           )}
         </RequestForm>
       ) : (
         session.allowsGuests() && (
           <>
-            <p>Anyone who opens this link can join.</p>
+            <p>{t("inviting-open-link")}</p>
             <CopyLink link={`${location.origin}/`} />
           </>
         )
@@ -114,18 +107,21 @@ export function InviteDialog({ session, snapshot, toRoom, onClose }: Props) {
   );
 }
 
-const count = (people: number) => (people === 1 ? "1 person" : `${String(people)} people`);
-
 interface CopyProps {
   link: string;
   label?: string;
-  /** What the button calls it. */
-  noun?: string;
+  /** The button's label. */
+  action?: string;
   /** Whether it is selected when it appears. */
   isSelected?: boolean;
 }
 
-export function CopyLink({ link, label = "Invitation link", noun = "link", isSelected = true }: CopyProps) {
+export function CopyLink({
+  link,
+  label = t("inviting-invitation-link"),
+  action = t("inviting-copy-link"),
+  isSelected = true,
+}: CopyProps) {
   const [isCopied, setCopied] = useState(false);
   const field = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => {
@@ -147,10 +143,17 @@ export function CopyLink({ link, label = "Invitation link", noun = "link", isSel
         onFocus={(event) => event.currentTarget.select()}
       />
       <button class="primary" aria-live="polite" onClick={() => void copy()}>
-        {isCopied ? "Copied" : `Copy ${noun}`}
+        {isCopied ? t("inviting-copied") : action}
       </button>
     </div>
   );
+}
+
+function describe(invitation: InvitationSummary) {
+  const creator = <bdi>{invitation.creator}</bdi>;
+  if (!invitation.has_room) return tx("inviting-from", { creator });
+  if (invitation.room === null) return tx("inviting-from-to-private", { creator });
+  return tx("inviting-from-to", { creator, room: <bdi>{invitation.room}</bdi> });
 }
 
 interface ListProps {
@@ -178,58 +181,61 @@ function ActiveInvitations({ session, invitations, now, createdId, onRevoked }: 
   if (invitations.length === 0) return null;
   return (
     <section aria-labelledby="active-invitations">
-      <h3 id="active-invitations">Active invitations</h3>
+      <h3 id="active-invitations">{t("inviting-active-invitations")}</h3>
       <ul>
         {invitations.slice(0, SHOWN_MAX).map((invitation) => (
           <li key={invitation.id}>
             <div>
               <span>
-                From <bdi>{invitation.creator}</bdi>
-                {invitation.has_room && (
-                  <>
-                    {" "}
-                    to <bdi>{invitation.room ?? "a private room"}</bdi>
-                  </>
-                )}
-                {invitation.id === createdId && " (the link above)"}
+                {describe(invitation)}
+                {invitation.id === createdId && ` ${t("inviting-link-above")}`}
               </span>
               <small>
-                {invitation.used} of {invitation.people} used · expires{" "}
-                {formatDay(invitation.expires_ms, now)}
+                {t("inviting-usage", {
+                  used: invitation.used,
+                  people: invitation.people,
+                  day: formatDay(invitation.expires_ms, now),
+                })}
               </small>
             </div>
             <ConfirmButton
-              label="Revoke"
-              title="Revoke this invitation?"
-              action="Revoke invitation"
+              label={t("app-revoke")}
+              title={t("inviting-revoke-this-invitation")}
+              action={t("inviting-revoke-invitation")}
               onConfirm={() => revoke(invitation.id)}
             >
-              Its link stops working permanently. People who have already joined stay.
+              {t("inviting-revoke-effect")}
             </ConfirmButton>
           </li>
         ))}
       </ul>
-      {invitations.length > SHOWN_MAX && <p>And {invitations.length - SHOWN_MAX} more.</p>}
+      {invitations.length > SHOWN_MAX && (
+        <p>{t("inviting-more", { count: invitations.length - SHOWN_MAX })}</p>
+      )}
       {typeof status === "object" && (
         <p class="warning" role="alert">
           {status.failed}
         </p>
       )}
       <details>
-        <summary>More ways to revoke</summary>
+        <summary>{t("inviting-more-ways-to-revoke")}</summary>
         <RequestForm
           session={session}
-          submitLabel="Revoke pasted link"
+          submitLabel={t("inviting-revoke-pasted-link")}
           request={() => (pasted.trim() ? { revoke_invitation: pasted } : null)}
           onDone={() => {
             setPasted("");
             onRevoked(null);
           }}
         >
-          <Field name="Paste a link" value={pasted} set={setPasted} />
+          <Field name={t("inviting-paste-a-link")} value={pasted} set={setPasted} />
         </RequestForm>
-        <ConfirmButton title="Revoke all invitations?" action="Revoke all" onConfirm={() => revoke(null)}>
-          Every link in this list stops working permanently. People who have already joined stay.
+        <ConfirmButton
+          title={t("inviting-revoke-all-invitations")}
+          action={t("inviting-revoke-all")}
+          onConfirm={() => revoke(null)}
+        >
+          {t("inviting-revoke-all-effect")}
         </ConfirmButton>
       </details>
     </section>

@@ -1,6 +1,7 @@
 // When the user is notified, on all their devices: do not disturb, quiet hours, and what counts as a mention.
 
 import { useState } from "preact/hooks";
+import { t, tx } from "../../i18n";
 import type { AttentionAction, DoNotDisturb, NotificationSettings } from "../../types";
 import { Dialog } from "../components/dialog";
 import { dayNumber, formatShortDay, formatTime } from "../util/time-format";
@@ -21,21 +22,23 @@ const fromClock = (clock: string) => Number(clock.slice(0, 2)) * 60 + Number(clo
 export function describePause(settings: NotificationSettings, now: number): string | null {
   const { do_not_disturb: pause, quiet_hours: hours } = settings;
   if (!settings.is_quiet) return null;
-  if (pause === "on") return "Do not disturb";
-  if (pause === "off") return hours && `Quiet until ${toClock(hours[1])}`;
-  const day = dayNumber(pause.until) === dayNumber(now) ? "" : `${formatShortDay(pause.until, now)}, `;
-  return `Paused until ${day}${formatTime(pause.until)}`;
+  if (pause === "on") return t("notify-do-not-disturb");
+  if (pause === "off") return hours && t("notify-quiet-until", { time: toClock(hours[1]) });
+  const time = formatTime(pause.until);
+  return dayNumber(pause.until) === dayNumber(now)
+    ? t("notify-paused-until", { time })
+    : t("notify-paused-until-day", { day: formatShortDay(pause.until, now), time });
 }
 
 function pausesFrom(now: number): [string, DoNotDisturb][] {
   const tomorrow = new Date(now);
   tomorrow.setHours(24 + MORNING, 0, 0, 0);
   return [
-    ["30 minutes", { until: now + 30 * MINUTE }],
-    ["1 hour", { until: now + 60 * MINUTE }],
-    ["4 hours", { until: now + 240 * MINUTE }],
-    ["Until tomorrow", { until: tomorrow.getTime() }],
-    ["Until I resume", "on"],
+    [t("notify-30-minutes"), { until: now + 30 * MINUTE }],
+    [t("notify-1-hour"), { until: now + 60 * MINUTE }],
+    [t("notify-4-hours"), { until: now + 240 * MINUTE }],
+    [t("notify-until-tomorrow"), { until: tomorrow.getTime() }],
+    [t("notify-until-i-resume"), "on"],
   ];
 }
 
@@ -49,13 +52,13 @@ interface Props {
 export function NotificationsDialog({ settings, now, act, onClose }: Props) {
   const { quiet_hours: hours, requires_at: requiresAt, silences_urgent: silencesUrgent } = settings;
   return (
-    <Dialog name="Notifications" variant="centered notifications" onClose={onClose}>
+    <Dialog name={t("notify-notifications")} variant="centered notifications" onClose={onClose}>
       <h2 tabIndex={-1} autofocus>
-        Notifications
+        {t("notify-notifications")}
       </h2>
-      <p role="status">{describePause(settings, now) ?? "These settings apply on all your devices."}</p>
+      <p role="status">{describePause(settings, now) ?? t("notify-scope")}</p>
       <section aria-labelledby="do-not-disturb">
-        <h3 id="do-not-disturb">Do not disturb</h3>
+        <h3 id="do-not-disturb">{t("notify-do-not-disturb")}</h3>
         <div class="pauses">
           {settings.do_not_disturb === "off" ? (
             pausesFrom(now).map(([label, pause]) => (
@@ -65,14 +68,14 @@ export function NotificationsDialog({ settings, now, act, onClose }: Props) {
             ))
           ) : (
             <button class="primary" onClick={() => act({ set_do_not_disturb: "off" })}>
-              Resume notifications
+              {t("notify-resume-notifications")}
             </button>
           )}
         </div>
       </section>
       <div class="menu">
         <Switch
-          name="Quiet hours every day"
+          name={t("notify-quiet-hours-every-day")}
           isOn={hours !== null}
           toggle={() => act({ set_quiet_hours: hours ? null : DEFAULT_QUIET_HOURS })}
         />
@@ -86,18 +89,18 @@ export function NotificationsDialog({ settings, now, act, onClose }: Props) {
         )}
         <hr />
         <Switch
-          name="Always notify me of urgent messages"
+          name={t("notify-urgent")}
           isOn={!silencesUrgent}
           toggle={() => act({ set_silences_urgent: !silencesUrgent })}
         />
-        <p>Also in muted conversations, and while notifications are paused.</p>
+        <p>{t("notify-urgent-hint")}</p>
         <hr />
         <Switch
-          name="Mention me only with @"
+          name={t("notify-requires-at")}
           isOn={requiresAt}
           toggle={() => act({ set_requires_at: !requiresAt })}
         />
-        <p>Useful if your nickname is also a common word.</p>
+        <p>{t("notify-requires-at-hint")}</p>
       </div>
     </Dialog>
   );
@@ -125,25 +128,23 @@ function QuietHours({ hours, zone, save }: QuietHoursProps) {
       }}
     >
       <label>
-        <small>From</small>
+        <small>{t("notify-from")}</small>
         <input type="time" required value={start} onInput={(event) => setStart(event.currentTarget.value)} />
       </label>
       <label>
-        <small>Until</small>
+        <small>{t("notify-until")}</small>
         <input type="time" required value={end} onInput={(event) => setEnd(event.currentTarget.value)} />
       </label>
-      {zone !== "" && (
-        <p>
-          Time zone: <bdi>{zone}</bdi>
-        </p>
-      )}
+      {zone !== "" && <p>{tx("notify-time-zone", { zone: <bdi>{zone}</bdi> })}</p>}
       {start === end ? (
         <p class="warning" role="alert">
-          Choose two different times.
+          {t("notify-choose-two-different-times")}
         </p>
       ) : (
         (isChanged || isElsewhere) && (
-          <button class="primary">{isElsewhere ? `Save in ${here}` : "Save"}</button>
+          <button class="primary">
+            {isElsewhere ? t("notify-save-in-zone", { zone: here }) : t("app-save")}
+          </button>
         )
       )}
     </form>

@@ -1,6 +1,7 @@
 // The owner's button that lets others use the name of a guest who doesn't come back.
 
 import { useEffect, useState } from "preact/hooks";
+import { t } from "../../i18n";
 import { ConfirmButton } from "../components/confirm";
 import type { ChatSession } from "../chat-session";
 
@@ -24,8 +25,12 @@ export function ReleaseName({ session, account, nick, onDone }: Props) {
   };
   return (
     <>
-      <ConfirmButton title={`Release the name ${nick}?`} action="Release name" onConfirm={release}>
-        Anyone can then take this name. Do this only for a guest who won't come back.
+      <ConfirmButton
+        title={t("admin-release-question", { nick })}
+        action={t("admin-release-name")}
+        onConfirm={release}
+      >
+        {t("admin-release-effect")}
       </ConfirmButton>
       {typeof status === "object" && (
         <p class="warning" role="alert">

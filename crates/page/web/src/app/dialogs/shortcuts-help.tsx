@@ -1,23 +1,27 @@
 // The dialog that lists the keyboard shortcuts.
 
+import { t } from "../../i18n";
 import { SHORTCUTS, labelOf } from "../input/shortcuts";
 import { Dialog } from "../components/dialog";
 
 export function ShortcutsDialog({ onClose }: { onClose: () => void }) {
   return (
-    <Dialog name="Keyboard shortcuts" variant="centered" onClose={onClose}>
-      <h2>Keyboard shortcuts</h2>
+    <Dialog name={t("shortcuts-keyboard-shortcuts")} variant="centered" onClose={onClose}>
+      <h2>{t("shortcuts-keyboard-shortcuts")}</h2>
       <dl>
         {SHORTCUTS.map(([keys, description]) => (
           <div key={keys}>
             <dt>
               <kbd>{labelOf(keys)}</kbd>
             </dt>
-            <dd>{description}</dd>
+            <dd>{t(description)}</dd>
           </div>
         ))}
       </dl>
-      <p>Type /help for a list of commands.</p>
+      <details>
+        <summary>{t("shortcuts-commands")}</summary>
+        <p>{t("shortcuts-commands-hint")}</p>
+      </details>
     </Dialog>
   );
 }

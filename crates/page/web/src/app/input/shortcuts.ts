@@ -1,13 +1,29 @@
 // Global keyboard shortcuts. The composer handles its own editing keys.
 
+import { t } from "../../i18n";
+
 export const isMac = () => /Mac|iPhone|iPad/.test(navigator.userAgent);
 
 /** The modifier of the shortcuts with a letter or digit. On a Mac, Option types characters such as `@` and `ą`. */
 export const shortcutKey = () => (isMac() ? "Control" : "Alt");
 
-/** Formats a shortcut from `SHORTCUTS` for this platform. */
-export const labelOf = (keys: string) =>
-  isMac() ? keys.replace("Ctrl", "⌘").replace("Alt ↑", "⌥ ↑").replace("Alt", "⌃") : keys;
+const KEY_NAMES: Record<string, string> = {
+  Ctrl: "shortcuts-key-ctrl",
+  Alt: "shortcuts-key-alt",
+  Shift: "shortcuts-key-shift",
+  Enter: "shortcuts-key-enter",
+  Esc: "shortcuts-key-esc",
+  Tab: "shortcuts-key-tab",
+  Page: "shortcuts-key-page",
+  Home: "shortcuts-key-home",
+  End: "shortcuts-key-end",
+};
+
+/** Formats a shortcut from `SHORTCUTS` for this platform and language. */
+export function labelOf(keys: string): string {
+  const label = isMac() ? keys.replace("Ctrl", "⌘").replace("Alt ↑", "⌥ ↑").replace("Alt", "⌃") : keys;
+  return label.replace(/\w+/g, (key) => (KEY_NAMES[key] ? t(KEY_NAMES[key]) : key));
+}
 
 export type ScrollStep = "page_up" | "page_down" | "row_up" | "row_down" | "oldest";
 
@@ -35,24 +51,24 @@ export interface KeyContext {
   isEmpty: boolean;
 }
 
-/** All shortcuts and their descriptions, for the help dialog. */
+/** All shortcuts and the IDs of their descriptions, for the help dialog. */
 export const SHORTCUTS: [string, string][] = [
-  ["Ctrl K", "Jump to a conversation, or join a room"],
-  ["Ctrl F", "Search messages"],
-  ["Alt I", "Activity"],
-  ["Alt A", "Next unread conversation"],
-  ["Alt U", "First unread message"],
-  ["Alt 1…9", "Conversation 1 to 9 in the sidebar"],
-  ["Alt ↑ ↓", "Previous or next conversation"],
-  ["Page ↑ ↓", "Scroll up or down one page"],
-  ["Home, End", "Oldest or newest message, if the message field is empty"],
-  ["Alt S", "Select a message. ↑ ↓ select another, Enter opens its menu, and Tab reaches its buttons"],
-  ["Esc", "Cancel an edit or reply, close a dialog or panel, or jump to the newest message"],
-  ["Enter", "Send the message"],
-  ["Shift Enter", "Start a new line"],
-  ["↑", "Edit your last message, if the message field is empty"],
-  ["Ctrl ↑ ↓", "Recall messages and commands that you sent"],
-  ["Tab", "Complete a name, a command or an :emoji:"],
+  ["Ctrl K", "shortcuts-jump"],
+  ["Ctrl F", "shortcuts-search-messages"],
+  ["Alt I", "shortcuts-activity"],
+  ["Alt A", "shortcuts-next-unread-conversation"],
+  ["Alt U", "shortcuts-first-unread-message"],
+  ["Alt 1…9", "shortcuts-nth-conversation"],
+  ["Alt ↑ ↓", "shortcuts-previous-or-next-conversation"],
+  ["Page ↑ ↓", "shortcuts-scroll"],
+  ["Home, End", "shortcuts-oldest-or-newest"],
+  ["Alt S", "shortcuts-select-message"],
+  ["Esc", "shortcuts-escape"],
+  ["Enter", "shortcuts-send-the-message"],
+  ["Shift Enter", "shortcuts-start-a-new-line"],
+  ["↑", "shortcuts-edit-last-message"],
+  ["Ctrl ↑ ↓", "shortcuts-recall"],
+  ["Tab", "shortcuts-complete"],
 ];
 
 /** The slash commands that open that dialog. */

@@ -2,6 +2,7 @@
 
 import type { RefObject } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
+import { t, tx } from "../../i18n";
 import type { Action, SearchMatch, SearchState, Snapshot } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { SidePanel } from "../components/side-panel";
@@ -26,15 +27,11 @@ export function SearchPanel({ field, snapshot, act, isCovering, onClose }: Props
     if (search) setQuery(search.query);
   }, [search?.query]);
   const run = (query: string) => searchActions(query).forEach(act);
-  const title = search ? (
-    <>
-      Results for “<bdi>{search.query}</bdi>”
-    </>
-  ) : (
-    "Search"
-  );
+  const title = search
+    ? tx("search-panel-results-for", { query: <bdi>{search.query}</bdi> })
+    : t("search-panel-search");
   return (
-    <SidePanel name="Search" title={title} isCovering={isCovering} onClose={onClose}>
+    <SidePanel name={t("search-panel-search")} title={title} isCovering={isCovering} onClose={onClose}>
       <div class="panel-body">
         <form
           class="search-form"
@@ -49,15 +46,15 @@ export function SearchPanel({ field, snapshot, act, isCovering, onClose }: Props
           <div class="search-field">
             <input
               ref={field}
-              aria-label="Search messages"
-              placeholder="Search messages"
+              aria-label={t("search-panel-search-messages")}
+              placeholder={t("search-panel-search-messages")}
               enterkeyhint="search"
               autocomplete="off"
               autocapitalize="none"
               value={query}
               onInput={(event) => setQuery(event.currentTarget.value)}
             />
-            <button class="primary">Search</button>
+            <button class="primary">{t("search-panel-submit")}</button>
           </div>
           <Filters {...{ snapshot, query, setQuery, run }} />
         </form>
@@ -93,33 +90,33 @@ function Filters({ snapshot, query, setQuery, run }: FiltersProps) {
   ]);
   return (
     <details>
-      <summary>Filters</summary>
+      <summary>{t("search-panel-filters")}</summary>
       <div class="search-filters">
         <label>
-          <small>In</small>
-          <select aria-label="In" {...control("in")}>
-            <option value="">Everywhere</option>
+          <small>{t("search-panel-in")}</small>
+          <select aria-label={t("search-panel-in")} {...control("in")}>
+            <option value="">{t("search-panel-everywhere")}</option>
             {[...scopes].map((scope) => (
               <option key={scope}>{scope}</option>
             ))}
           </select>
         </label>
         <label>
-          <small>From</small>
+          <small>{t("search-panel-from")}</small>
           <input
             list="search-people"
-            placeholder="Anyone"
+            placeholder={t("search-panel-anyone")}
             autocomplete="off"
             autocapitalize="none"
             {...control("from")}
           />
         </label>
         <label>
-          <small>On or after</small>
+          <small>{t("search-panel-on-or-after")}</small>
           <input type="date" max="9999-12-31" {...control("after")} />
         </label>
         <label>
-          <small>Before</small>
+          <small>{t("search-panel-before")}</small>
           <input type="date" max="9999-12-31" {...control("before")} />
         </label>
       </div>
@@ -133,12 +130,7 @@ function Filters({ snapshot, query, setQuery, run }: FiltersProps) {
 }
 
 function Summary({ search }: { search: SearchState | null }) {
-  if (!search)
-    return (
-      <p class="panel-note">
-        Search all rooms and direct messages that you can read. Put a phrase in "quotes".
-      </p>
-    );
+  if (!search) return <p class="panel-note">{t("search-panel-hint")}</p>;
   const { status, hits } = search;
   if (typeof status === "object")
     return (
@@ -146,23 +138,18 @@ function Summary({ search }: { search: SearchState | null }) {
         <bdi>{status.failed}</bdi>
       </p>
     );
-  if (status === "pending") return hits.length > 0 ? null : <p class="panel-note">Searching…</p>;
+  if (status === "pending")
+    return hits.length > 0 ? null : <p class="panel-note">{t("search-panel-searching")}</p>;
   return (
     <>
       {hits.length > 0 ? (
-        <p class="visually-hidden">Results shown: {hits.length}</p>
+        <p class="visually-hidden">{t("search-panel-count", { count: hits.length })}</p>
       ) : (
         <p class="panel-note">
-          {search.has_more
-            ? "No recent messages match."
-            : "No messages found. Try other words or fewer filters."}
+          {search.has_more ? t("search-panel-no-recent-messages-match") : t("search-panel-no-results")}
         </p>
       )}
-      {search.is_incomplete && (
-        <p class="panel-note warning">
-          Some messages may be missing, because the server is still indexing or catching up. Try again later.
-        </p>
-      )}
+      {search.is_incomplete && <p class="panel-note warning">{t("search-panel-incomplete")}</p>}
     </>
   );
 }
@@ -188,7 +175,7 @@ function Hits({ search, now, more }: { search: SearchState; now: number; more: (
       </ol>
       {(search.has_more || (isPending && search.hits.length > 0)) && (
         <button class="secondary" aria-disabled={isPending} onClick={() => isPending || more()}>
-          {isPending ? "Searching…" : "More results"}
+          {isPending ? t("search-panel-searching") : t("search-panel-more-results")}
         </button>
       )}
     </>
@@ -208,8 +195,10 @@ function Hit({
         <AuthorName author={author} />
       </span>{" "}
       <small>
-        {"room" in conversation ? "in " : "in your messages with "}
-        <bdi>{name}</bdi> ·{" "}
+        {tx("room" in conversation ? "search-panel-in-room" : "search-panel-in-direct", {
+          name: <bdi>{name}</bdi>,
+        })}{" "}
+        ·{" "}
         <time dateTime={formatIso(time)} title={formatDateTime(time)}>
           {formatShortDay(time, now)}
         </time>

@@ -3,6 +3,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { t } from "../../i18n";
 import type { AccountAction, RoomSummary, UserSummary } from "../../types";
 import { ConfirmButton } from "../components/confirm";
 import { DeleteAccount } from "../dialogs/delete-account";
@@ -24,9 +25,15 @@ interface Props {
 /** The most rows that are shown. Searching finds the others. */
 const ROWS_MAX = 200;
 
+const PARTS = {
+  people: { tab: "admin-tab-people", search: "admin-search-people" },
+  rooms: { tab: "admin-tab-rooms", search: "admin-search-rooms" },
+  imported: { tab: "admin-tab-imported", search: "admin-search-imported" },
+};
+
 export function AdminDialog({ session, now, invite, onClose }: Props) {
   const [query, setQuery] = useState("");
-  const [part, setPart] = useState<"People" | "Rooms" | "Imported">("People");
+  const [part, setPart] = useState<"people" | "rooms" | "imported">("people");
   useEffect(() => {
     session.act({ account: "load_users" });
     session.act({ account: "load_rooms" });
@@ -34,41 +41,39 @@ export function AdminDialog({ session, now, invite, onClose }: Props) {
   }, [session]);
   const { users: people, rooms, identities, status: outcome } = session.accountState();
   const fits = (name: string) => name.toLowerCase().includes(query.trim().toLowerCase());
-  const counts = { People: people.length, Rooms: rooms.length, Imported: identities.length };
-  const parts = (["People", "Rooms", "Imported"] as const).filter((one) => one !== "Imported" || counts[one]);
+  const counts = { people: people.length, rooms: rooms.length, imported: identities.length };
+  const parts = (["people", "rooms", "imported"] as const).filter((one) => one !== "imported" || counts[one]);
   const found = {
-    People: () =>
+    people: () =>
       people
         .filter((one) => fits(one.nick))
         .sort((a, b) => a.nick.localeCompare(b.nick))
         .map((one) => <UserRow key={one.account} one={one} now={now} session={session} />),
-    Rooms: () =>
+    rooms: () =>
       rooms
         .filter((one) => fits(one.name))
         .sort((a, b) => a.name.localeCompare(b.name))
         .map((one) => <Room key={one.id} one={one} people={people} session={session} />),
-    Imported: () =>
+    imported: () =>
       identities
         .filter((one) => [one.name, one.source_id, one.holder ?? ""].some(fits))
         .sort((a, b) => a.name.localeCompare(b.name))
         .map((one) => <IdentityRow key={one.id} identity={one} users={people} session={session} />),
   }[part]();
   return (
-    <Dialog name="Manage people and rooms" variant="centered wide" onClose={onClose}>
-      <h2>Manage people and rooms</h2>
-      <fieldset aria-label="Show">
+    <Dialog name={t("admin-manage-people-and-rooms")} variant="centered wide" onClose={onClose}>
+      <h2>{t("admin-manage-people-and-rooms")}</h2>
+      <fieldset aria-label={t("admin-show")}>
         {parts.map((one) => (
           <label key={one}>
             <input type="radio" name="part" checked={part === one} onChange={() => setPart(one)} />
-            <span>
-              {one} {counts[one]}
-            </span>
+            <span>{t(PARTS[one].tab, { count: counts[one] })}</span>
           </label>
         ))}
       </fieldset>
       <input
-        aria-label={`Search ${part.toLowerCase()}`}
-        placeholder="Search…"
+        aria-label={t(PARTS[part].search)}
+        placeholder={t("admin-search")}
         value={query}
         onInput={(event) => setQuery(event.currentTarget.value)}
         autocomplete="off"
@@ -80,11 +85,11 @@ export function AdminDialog({ session, now, invite, onClose }: Props) {
       )}
       <div class="rows">
         {found.slice(0, ROWS_MAX)}
-        {found.length > ROWS_MAX && <p>and {found.length - ROWS_MAX} more</p>}
-        {!found.length && <p>No results.</p>}
+        {found.length > ROWS_MAX && <p>{t("admin-more", { count: found.length - ROWS_MAX })}</p>}
+        {!found.length && <p>{t("admin-no-results")}</p>}
       </div>
       <button class="primary" onClick={invite}>
-        Invite people
+        {t("admin-invite-people")}
       </button>
     </Dialog>
   );
@@ -113,38 +118,38 @@ function UserRow({ one, now, session }: UserRowProps) {
   const { account, nick, role, presence: state, suspended } = one;
   const since = state !== "online" && "offline" in state ? state.offline.since_ms : 0;
   const notes = [
-    role === "founder" ? "owner" : role === "moderator" ? "can invite" : "",
-    suspended === null ? "" : "suspended",
-    one.is_registered ? "" : "guest",
+    role === "founder" ? t("admin-note-owner") : role === "moderator" ? t("admin-note-can-invite") : "",
+    suspended === null ? "" : t("admin-note-suspended"),
+    one.is_registered ? "" : t("admin-note-no-password"),
     state === "online"
-      ? "online"
+      ? t("admin-note-online")
       : since
-        ? `offline for ${formatDuration(Math.max(now - since, 0))}`
+        ? t("admin-note-offline-for", { duration: formatDuration(Math.max(now - since, 0)) })
         : "away" in state
-          ? "away"
-          : "offline",
+          ? t("admin-note-away")
+          : t("admin-note-offline"),
   ];
   return (
     <Row name={nick} note={notes.filter(Boolean).join(", ")}>
       {suspended !== null && <p>{suspended}</p>}
       {role === "founder" ? (
-        <p>You own this chat. To transfer it, choose another person.</p>
+        <p>{t("admin-you-are-owner")}</p>
       ) : suspended !== null ? (
-        <button onClick={send({ unsuspend: account })}>Lift suspension</button>
+        <button onClick={send({ unsuspend: account })}>{t("admin-lift-suspension")}</button>
       ) : (
         <>
           <button
             onClick={send({ set_cluster_role: [account, role === "moderator" ? "member" : "moderator"] })}
           >
-            {role === "moderator" ? "Disallow inviting" : "Allow inviting"}
+            {role === "moderator" ? t("admin-disallow-inviting") : t("admin-allow-inviting")}
           </button>
           <ResetButton {...{ session, account, nick }} />
           <ConfirmButton
-            title={`Suspend ${nick}?`}
-            action="Suspend"
+            title={t("admin-suspend-question", { nick })}
+            action={t("admin-suspend")}
             onConfirm={send({ suspend: [account, ""] })}
           >
-            They are disconnected and can't use this chat until you lift the suspension.
+            {t("admin-suspend-effect")}
           </ConfirmButton>
         </>
       )}
@@ -154,11 +159,11 @@ function UserRow({ one, now, session }: UserRowProps) {
         <>
           <hr />
           <ConfirmButton
-            title={`Transfer ownership to ${nick}?`}
-            action="Transfer ownership"
+            title={t("admin-transfer-question", { nick })}
+            action={t("admin-transfer-ownership")}
             onConfirm={send({ set_cluster_role: [account, "founder"] })}
           >
-            They become the owner of this chat, and you stop being its owner. You can't undo this here.
+            {t("admin-transfer-effect")}
           </ConfirmButton>
         </>
       )}
@@ -168,21 +173,21 @@ function UserRow({ one, now, session }: UserRowProps) {
 
 function Room({ one, people, session }: { one: RoomSummary; people: UserSummary[]; session: ChatSession }) {
   const [nick, setNick] = useState("");
-  const members = `${String(one.members)} ${one.members === 1 ? "member" : "members"}`;
+  const members = t("admin-members", { count: one.members });
   return (
-    <Row name={one.name} note={one.moderators ? members : `${members}, no moderator`}>
+    <Row name={one.name} note={one.moderators ? members : t("admin-no-moderator", { members })}>
       {one.moderators ? (
-        <p>This room has {one.moderators === 1 ? "1 moderator" : `${String(one.moderators)} moderators`}.</p>
+        <p>{t("admin-moderators", { count: one.moderators })}</p>
       ) : (
         <RequestForm
           session={session}
-          submitLabel="Make moderator"
+          submitLabel={t("admin-make-moderator")}
           request={() => {
             const account = people.find((person) => person.nick === nick.trim())?.account;
             return account === undefined ? null : { appoint_moderator: [one.id, account] };
           }}
         >
-          <Field name="Nickname of the new moderator" value={nick} set={setNick} />
+          <Field name={t("admin-moderator-nickname")} value={nick} set={setNick} />
         </RequestForm>
       )}
     </Row>

@@ -1,6 +1,7 @@
 // The owner's settings page. The server supplies the list of settings.
 
 import { useLayoutEffect, useState } from "preact/hooks";
+import { t } from "../../i18n";
 import type { ChatSetting } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { Confirm } from "../components/confirm";
@@ -28,7 +29,9 @@ export function ChatSettingsDialog({ session, onClose }: { session: ChatSession;
         {status.failed}
       </p>
     ) : (
-      <p role="status">{latest && status === "done" && warning === null ? "Saved." : "Please wait…"}</p>
+      <p role="status">
+        {latest && status === "done" && warning === null ? t("admin-saved") : t("app-please-wait")}
+      </p>
     );
   const rows = settings.map((setting) => (
     <section key={setting.key}>
@@ -37,22 +40,22 @@ export function ChatSettingsDialog({ session, onClose }: { session: ChatSession;
     </section>
   ));
   return (
-    <Dialog name="Chat settings" variant="centered invite chat-settings" onClose={onClose}>
-      <h2>Chat settings</h2>
-      <p>These apply to everyone. Leave a field empty to use its default.</p>
+    <Dialog name={t("admin-chat-settings")} variant="centered invite chat-settings" onClose={onClose}>
+      <h2>{t("admin-chat-settings")}</h2>
+      <p>{t("admin-settings-hint")}</p>
       {rows.slice(0, COMMON_SETTINGS)}
       {rows.length === 0 ? (
         outcome
       ) : (
         <details>
-          <summary>More limits</summary>
+          <summary>{t("admin-more-limits")}</summary>
           {rows.slice(COMMON_SETTINGS)}
         </details>
       )}
       {latest && warning !== null && (
         <Confirm
-          title="Erase older messages?"
-          action="Erase older messages"
+          title={t("admin-erase-older-messages")}
+          action={t("admin-erase-older-messages-button")}
           onConfirm={() => save(latest, true)}
           onClose={() => setLatest(null)}
         >
@@ -74,7 +77,7 @@ function SettingForm({ setting, save }: { setting: ChatSetting; save: (value: st
     "aria-describedby": `${id}-help`,
     onInput: (event: { currentTarget: { value: string } }) => setTyped(event.currentTarget.value),
   };
-  const fallback = `Default: ${setting.default}`;
+  const fallback = t("admin-default", { value: setting.default });
   return (
     <form
       onSubmit={(event) => {
@@ -87,13 +90,13 @@ function SettingForm({ setting, save }: { setting: ChatSetting; save: (value: st
       {setting.is_switch ? (
         <select {...field}>
           <option value="">{fallback}</option>
-          <option value="yes">Yes</option>
-          <option value="no">No</option>
+          <option value="yes">{t("admin-yes")}</option>
+          <option value="no">{t("admin-no")}</option>
         </select>
       ) : (
         <input {...field} placeholder={fallback} maxLength={32} autocomplete="off" />
       )}
-      {typed !== stored && <button class="primary">Save</button>}
+      {typed !== stored && <button class="primary">{t("app-save")}</button>}
     </form>
   );
 }

@@ -1,7 +1,7 @@
 // A room's webhooks and the user's API tokens. Both have a name and a secret that is shown once, and can be revoked.
 
-import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
+import { t, tx } from "../../i18n";
 import type { CredentialSummary, NewCredential } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { ConfirmButton } from "../components/confirm";
@@ -16,58 +16,56 @@ interface Props {
   onClose: () => void;
 }
 
+const WEBHOOK_TEXTS = {
+  introduction: "credentials-webhook-introduction",
+  name: "credentials-webhook-name",
+  create: "credentials-webhook-create",
+  createAnother: "credentials-webhook-create-another",
+  active: "credentials-webhook-active",
+  none: "credentials-webhook-none",
+  caution: "credentials-webhook-caution",
+  secret: "credentials-webhook-secret",
+  copy: "credentials-webhook-copy",
+  revoke: "credentials-webhook-revoke",
+  revokeQuestion: "credentials-webhook-revoke-question",
+  afterRevoking: "credentials-webhook-after-revoking",
+};
+
+const TOKEN_TEXTS = {
+  introduction: "credentials-token-introduction",
+  name: "credentials-token-name",
+  create: "credentials-token-create",
+  createAnother: "credentials-token-create-another",
+  active: "credentials-token-active",
+  none: "credentials-token-none",
+  caution: "credentials-token-caution",
+  secret: "credentials-token-secret",
+  copy: "credentials-token-copy",
+  revoke: "credentials-token-revoke",
+  revokeQuestion: "credentials-token-revoke-question",
+  afterRevoking: "credentials-token-after-revoking",
+};
+
 export function WebhooksDialog({ name, ...props }: Props & { room: string; name: string }) {
   return (
-    <CredentialsDialog
-      {...props}
-      title={`Webhooks of ${name}`}
-      noun="webhook"
-      secretNoun="URL"
-      nameLabel="Name on its messages"
-      caution="Anyone who has the URL can post in this room."
-      afterRevoking="Its URL stops working permanently. Its messages stay."
-    >
-      A webhook lets another program post in this room. It accepts the same requests as Slack's incoming
-      webhooks.
-    </CredentialsDialog>
+    <CredentialsDialog {...props} title={t("credentials-webhooks", { room: name })} texts={WEBHOOK_TEXTS} />
   );
 }
 
 export function TokensDialog(props: Props) {
-  return (
-    <CredentialsDialog
-      {...props}
-      room={null}
-      title="API tokens"
-      noun="token"
-      secretNoun="token"
-      nameLabel="What it is for"
-      caution="Anyone who has the token can read your messages and post as you."
-      afterRevoking="Programs that use it lose access permanently."
-    >
-      A token lets a program read and post as you through the HTTP API. It stops working if you set or change
-      your password, or if the device that created it is logged out from another one.
-    </CredentialsDialog>
-  );
+  return <CredentialsDialog {...props} room={null} title={t("credentials-api-tokens")} texts={TOKEN_TEXTS} />;
 }
 
 interface DialogProps extends Props {
   /** The room of the webhooks, or null for API tokens. */
   room: string | null;
   title: string;
-  noun: string;
-  /** What the user copies. */
-  secretNoun: string;
-  nameLabel: string;
-  /** What the secret allows. */
-  caution: string;
-  afterRevoking: string;
-  /** The introduction. */
-  children: ComponentChildren;
+  /** Message IDs. */
+  texts: typeof TOKEN_TEXTS;
 }
 
 function CredentialsDialog(props: DialogProps) {
-  const { session, now, onClose, room, title, noun } = props;
+  const { session, now, onClose, room, title, texts } = props;
   const [name, setName] = useState("");
   /** Whether the latest request came from the form, which shows its own errors. */
   const [isCreating, setCreating] = useState(false);
@@ -101,26 +99,26 @@ function CredentialsDialog(props: DialogProps) {
               load();
             }}
           >
-            Create another {noun}
+            {t(texts.createAnother)}
           </button>
         </>
       ) : (
         <>
-          <p>{props.children}</p>
+          <p>{t(texts.introduction)}</p>
           <RequestForm
             session={session}
-            submitLabel={`Create ${noun}`}
+            submitLabel={t(texts.create)}
             request={() => {
               setCreating(true);
               return { create_credential: [room, name.trim()] };
             }}
           >
-            <Field name={props.nameLabel} value={name} set={setName} />
+            <Field name={t(texts.name)} value={name} set={setName} />
           </RequestForm>
         </>
       )}
       <section aria-labelledby="credentials">
-        <h3 id="credentials">Active {noun}s</h3>
+        <h3 id="credentials">{t(texts.active)}</h3>
         {error !== undefined && (
           <p class="warning" role="alert">
             {error}
@@ -132,37 +130,35 @@ function CredentialsDialog(props: DialogProps) {
               <li key={item.id}>
                 <Summary item={item} now={now} />
                 <ConfirmButton
-                  label="Revoke"
-                  title={`Revoke the ${noun} ${item.name}?`}
-                  action={`Revoke ${noun}`}
+                  label={t("app-revoke")}
+                  title={t(texts.revokeQuestion, { name: item.name })}
+                  action={t(texts.revoke)}
                   onConfirm={() => revoke(item.id)}
                 >
-                  {props.afterRevoking}
+                  {t(texts.afterRevoking)}
                 </ConfirmButton>
               </li>
             ))}
           </ul>
         ) : (
-          error === undefined && <p>{list ? `No ${noun}s.` : "Loading…"}</p>
+          error === undefined && <p>{list ? t(texts.none) : t("app-loading")}</p>
         )}
       </section>
     </Dialog>
   );
 }
 
-function Secrets({ created, secretNoun, caution }: DialogProps & { created: NewCredential }) {
+function Secrets({ created, texts }: DialogProps & { created: NewCredential }) {
   const { secrets, warning } = created;
   return (
     <>
-      <p role="status">
-        Copy the {secretNoun} now: it can't be shown again. {caution}
-      </p>
+      <p role="status">{t(texts.caution)}</p>
       {secrets.map((secret, index) => (
         <CopyLink
           key={secret}
           link={secret}
-          noun={secretNoun}
-          label={`New ${secretNoun}${secrets.length > 1 ? ` ${String(index + 1)}` : ""}`}
+          action={t(texts.copy)}
+          label={`${t(texts.secret)}${secrets.length > 1 ? ` ${String(index + 1)}` : ""}`}
           isSelected={index === 0}
         />
       ))}
@@ -172,17 +168,16 @@ function Secrets({ created, secretNoun, caution }: DialogProps & { created: NewC
 }
 
 function Summary({ item, now }: { item: CredentialSummary; now: number }) {
+  const created = { day: formatShortDay(item.created_ms, now), id: item.id };
   return (
     <div>
       <bdi>{item.name}</bdi>
       <small>
-        Created {formatShortDay(item.created_ms, now)}
-        {item.creator !== null && " by "}
-        <bdi>{item.creator}</bdi> · ID {item.id}
+        {item.creator === null
+          ? t("credentials-created", created)
+          : tx("credentials-created-by", { ...created, creator: <bdi>{item.creator}</bdi> })}
       </small>
-      {item.is_paused && (
-        <small class="warning">Paused while its creator is removed, banned or suspended.</small>
-      )}
+      {item.is_paused && <small class="warning">{t("credentials-paused")}</small>}
     </div>
   );
 }

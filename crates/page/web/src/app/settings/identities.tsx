@@ -1,6 +1,7 @@
 // An imported identity in the owner's dialog, where it can be assigned to an account.
 
 import { useState } from "preact/hooks";
+import { formatList, t, tx } from "../../i18n";
 import type { IdentitySummary, UserSummary } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { Confirm, ConfirmButton } from "../components/confirm";
@@ -12,15 +13,16 @@ interface Props {
   users: UserSummary[];
 }
 
-const count = (rooms: number, kind: string) => `${String(rooms)} ${kind} ${rooms === 1 ? "room" : "rooms"}`;
-
 export function IdentityRow({ session, identity, users }: Props) {
   const { id, name, source, source_id: sourceId, holder } = identity;
   // Never prefilled with the identity's name, because anyone can choose that name.
   const [typed, setTyped] = useState("");
   const [isUnknown, setUnknown] = useState(false);
   const [chosen, setChosen] = useState<UserSummary>();
-  const rooms = `${count(identity.public_rooms, "public")} and ${count(identity.private_rooms, "private")}`;
+  const rooms = formatList([
+    t("imported-public-rooms", { count: identity.public_rooms }),
+    t("imported-private-rooms", { count: identity.private_rooms }),
+  ]);
   const assign = (account: string | null) => {
     setTyped("");
     session.act({ account: { assign_identity: [id, account] } });
@@ -37,50 +39,45 @@ export function IdentityRow({ session, identity, users }: Props) {
       <summary>
         <bdi>{name}</bdi>
         <small>
-          {identity.is_bot && "bot, "}
-          {holder === null ? "unassigned" : `assigned to ${holder}`}
+          {identity.is_bot && `${t("imported-bot")}, `}
+          {holder === null ? t("imported-unassigned") : t("imported-assigned", { holder })}
         </small>
       </summary>
       <div class="menu">
-        <p>
-          <bdi>{sourceId}</bdi> from <bdi>{source}</bdi>, in {rooms}.
-        </p>
+        <p>{tx("imported-source", { id: <bdi>{sourceId}</bdi>, source: <bdi>{source}</bdi>, rooms })}</p>
         <form onSubmit={choose}>
-          <Field name="Nickname of the account to assign it to" value={typed} set={setTyped} />
+          <Field name={t("imported-nickname")} value={typed} set={setTyped} />
           {isUnknown && (
             <p class="warning" role="alert">
-              No user has that nickname. They must join this chat first.
+              {t("imported-unknown-nickname")}
             </p>
           )}
           <button class="primary" aria-haspopup="dialog">
-            Assign…
+            {t("imported-assign")}
           </button>
         </form>
         {holder !== null && (
           <ConfirmButton
-            title={`Unassign the imported ${name}?`}
-            action="Unassign"
+            title={t("imported-unassign-question", { name })}
+            action={t("imported-unassign")}
             onConfirm={() => assign(null)}
           >
-            <bdi>{holder}</bdi> loses its rooms, and can no longer edit or delete its messages.
+            {tx("imported-unassign-effect", { holder: <bdi>{holder}</bdi> })}
           </ConfirmButton>
         )}
       </div>
       {chosen && (
         <Confirm
-          title={`Assign the imported ${name} to ${chosen.nick}?`}
-          action="Assign identity"
+          title={t("imported-assign-question", { name, nick: chosen.nick })}
+          action={t("imported-assign-identity")}
           onConfirm={() => assign(chosen.account)}
           onClose={() => setChosen(undefined)}
         >
-          <bdi>{chosen.nick}</bdi> takes its place in {rooms}, including direct conversations. They can read
-          those, and edit or delete its messages.{" "}
+          {tx("imported-assign-effect", { nick: <bdi>{chosen.nick}</bdi>, rooms })}{" "}
           {holder !== null && holder !== chosen.nick && (
-            <>
-              <bdi>{holder}</bdi> loses that access.{" "}
-            </>
+            <>{tx("imported-holder-loses", { holder: <bdi>{holder}</bdi> })} </>
           )}
-          Anyone can choose a name, so check who uses this {chosen.is_registered ? "" : "guest "}account.
+          {chosen.is_registered ? t("imported-check") : t("imported-check-no-password")}
         </Confirm>
       )}
     </details>

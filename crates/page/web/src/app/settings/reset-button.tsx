@@ -2,6 +2,7 @@
 
 import { createPortal } from "preact";
 import { useState } from "preact/hooks";
+import { t, tx } from "../../i18n";
 import type { ChatSession } from "../chat-session";
 import { ConfirmButton } from "../components/confirm";
 import { Dialog } from "../components/dialog";
@@ -22,16 +23,15 @@ export function ResetButton({
   return (
     <>
       <ConfirmButton
-        label="Reset password…"
-        title={`Reset the password of ${nick}?`}
-        action="Create reset link"
+        label={t("reset-button")}
+        title={t("reset-question", { nick })}
+        action={t("reset-create-reset-link")}
         onConfirm={() => {
           session.act({ account: { create_reset_link: account } });
           setShown(true);
         }}
       >
-        Whoever opens the link chooses a new password and takes over the account, and all its devices are
-        logged out. <bdi>{nick}</bdi> will see that you made the link. Any earlier reset link stops working.
+        {tx("reset-effect", { nick: <bdi>{nick}</bdi> })}
       </ConfirmButton>
       {isShown && <CreatedLink session={session} nick={nick} onClose={() => setShown(false)} />}
     </>
@@ -51,21 +51,19 @@ function CreatedLink({
   const link = webLinkOf(links) ?? links[0];
   // Outside the parent dialog, so that its styles don't apply.
   return createPortal(
-    <Dialog name="Password reset link" variant="centered invite" onClose={onClose}>
-      <h2>Password reset link</h2>
+    <Dialog name={t("reset-link-title")} variant="centered invite" onClose={onClose}>
+      <h2>{t("reset-link-title")}</h2>
       {link !== undefined ? (
         <>
-          <p>
-            Send this link to <bdi>{nick}</bdi> privately. It works once, for a day.
-          </p>
-          <CopyLink link={link} label="Reset link" />
+          <p>{tx("reset-send-link", { nick: <bdi>{nick}</bdi> })}</p>
+          <CopyLink link={link} label={t("reset-link-label")} />
         </>
       ) : typeof status === "object" ? (
         <p class="warning" role="alert">
           {status.failed}
         </p>
       ) : (
-        <p>Creating link…</p>
+        <p>{t("reset-creating-link")}</p>
       )}
     </Dialog>,
     document.body,

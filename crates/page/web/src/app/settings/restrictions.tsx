@@ -2,64 +2,72 @@
 // change them.
 
 import { useLayoutEffect, useState } from "preact/hooks";
+import { t } from "../../i18n";
 import type { RestrictionKind, RoomRestrictions } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { Dialog } from "../components/dialog";
 import { Field, RequestForm } from "../components/request-form";
 import { Switch } from "../components/card";
 
-/** A kind of restriction that has values. */
+/** A kind of restriction that has values. Its texts are message IDs. */
 interface Kind {
   name: RestrictionKind;
   title: string;
+  remove: string;
   effect: string;
   /** The label of the field for a new value. */
   field: string;
   values: (all: RoomRestrictions) => string[];
 }
 
-const MASK_FIELD = "Name or mask, such as spam*";
+const MASK_FIELD = "restrictions-mask";
 
 const KINDS: Kind[] = [
   {
     name: "key",
-    title: "Key",
-    effect: "People need the key or an invitation to join, and only members can read the room.",
-    field: "New key",
+    title: "restrictions-key",
+    remove: "restrictions-key-remove",
+    effect: "restrictions-key-effect",
+    field: "restrictions-new-key",
     values: ({ key }) => (key === null ? [] : [key]),
   },
   {
     name: "limit",
-    title: "Member limit",
-    effect: "While the room is full, people need an invitation to join.",
-    field: "Number of members",
+    title: "restrictions-member-limit",
+    remove: "restrictions-member-limit-remove",
+    effect: "restrictions-member-limit-effect",
+    field: "restrictions-number-of-members",
     values: ({ limit }) => (limit === null ? [] : [String(limit)]),
   },
   {
     name: "voice",
-    title: "Voiced member",
-    effect: "They can post while only moderators can.",
-    field: "Member's name",
+    title: "restrictions-voiced-member",
+    remove: "restrictions-voiced-member-remove",
+    effect: "restrictions-voiced-member-effect",
+    field: "restrictions-members-name",
     values: ({ voiced }) => voiced,
   },
   {
     name: "ban_mask",
-    title: "Ban",
-    effect: "People who match can't join or read the room. Members who match can't post.",
+    title: "restrictions-ban",
+    remove: "restrictions-ban-remove",
+    effect: "restrictions-ban-effect",
     field: MASK_FIELD,
     values: ({ ban_masks }) => ban_masks,
   },
   {
     name: "except_mask",
-    title: "Ban exception",
-    effect: "Ban masks don't apply to people who match.",
+    title: "restrictions-ban-exception",
+    remove: "restrictions-ban-exception-remove",
+    effect: "restrictions-ban-exception-effect",
     field: MASK_FIELD,
     values: ({ except_masks }) => except_masks,
   },
   {
     name: "invite_mask",
-    title: "Standing invitation",
-    effect: "Anyone who takes a matching name can join, even if the room is private.",
+    title: "restrictions-standing-invitation",
+    remove: "restrictions-standing-invitation-remove",
+    effect: "restrictions-standing-invitation-effect",
     field: MASK_FIELD,
     values: ({ invite_masks }) => invite_masks,
   },
@@ -90,7 +98,7 @@ export function RestrictionsDialog({ session, room, name, isModerator, onClose }
     session.act({ account: { set_restriction: { room, kind, value, on } } });
   };
   const rows = all ? KINDS.flatMap((kind) => kind.values(all).map((value) => ({ kind, value }))) : [];
-  const title = `Restrictions of ${name}`;
+  const title = t("restrictions-title", { room: name });
   return (
     <Dialog name={title} variant="centered invite restrictions" onClose={onClose}>
       <h2>{title}</h2>
@@ -99,32 +107,32 @@ export function RestrictionsDialog({ session, room, name, isModerator, onClose }
           {error}
         </p>
       )}
-      {!all && error === undefined && <p role="status">Loading…</p>}
+      {!all && error === undefined && <p role="status">{t("app-loading")}</p>}
       {all && (
         <>
           <div class="menu">
             <Switch
-              name="Only moderators can set the topic"
+              name={t("restrictions-topic-lock")}
               isOn={all.is_topic_locked}
               isOff={!isModerator}
               toggle={() => change("topic_lock", "", !all.is_topic_locked)}
             />
           </div>
-          <section aria-label="Current restrictions">
-            {rows.length === 0 && <p>No key, member limit, voiced members or bans.</p>}
+          <section aria-label={t("restrictions-current-restrictions")}>
+            {rows.length === 0 && <p>{t("restrictions-none")}</p>}
             <ul hidden={rows.length === 0}>
               {rows.map(({ kind, value }) => (
                 <li key={`${kind.name} ${value}`}>
                   <div>
-                    <small>{kind.title}</small>
+                    <small>{t(kind.title)}</small>
                     <bdi>{value}</bdi>
                   </div>
                   {isModerator && (
                     <button
-                      aria-label={`Remove ${kind.title.toLowerCase()} ${value}`}
+                      aria-label={t(kind.remove, { value })}
                       onClick={() => change(kind.name, value, false)}
                     >
-                      Remove
+                      {t("restrictions-remove")}
                     </button>
                   )}
                 </li>
@@ -143,10 +151,10 @@ function AddRestriction(props: Pick<Props, "session" | "room"> & { onRequest: ()
   const [value, setValue] = useState("");
   const kind = KINDS.find((kind) => kind.name === name);
   return (
-    <section aria-label="Add a restriction">
+    <section aria-label={t("restrictions-add-a-restriction")}>
       <RequestForm
         session={props.session}
-        submitLabel="Save"
+        submitLabel={t("app-save")}
         request={() => {
           if (!kind || !value.trim()) return null;
           props.onRequest();
@@ -155,17 +163,17 @@ function AddRestriction(props: Pick<Props, "session" | "room"> & { onRequest: ()
         onDone={() => setValue("")}
       >
         <label>
-          <small>Add or change</small>
+          <small>{t("restrictions-add-or-change")}</small>
           <select value={name} onChange={(event) => setName(event.currentTarget.value)}>
             {KINDS.map((kind) => (
               <option key={kind.name} value={kind.name}>
-                {kind.title}
+                {t(kind.title)}
               </option>
             ))}
           </select>
         </label>
-        <Field name={kind?.field ?? ""} value={value} set={setValue} />
-        <small>{kind?.effect}</small>
+        <Field name={kind ? t(kind.field) : ""} value={value} set={setValue} />
+        <small>{kind && t(kind.effect)}</small>
       </RequestForm>
     </section>
   );

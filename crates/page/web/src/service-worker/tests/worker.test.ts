@@ -34,7 +34,7 @@ beforeAll(async () => {
   vi.stubGlobal("BUILD", "1");
   vi.stubGlobal("FILES", ["/index.html", "/index-11111111.js"]);
   vi.stubGlobal("LIVE", ["/live-11111111.js", "/live.html"]);
-  vi.stubGlobal("EMOJI", "/emoji-11111111.json");
+  vi.stubGlobal("ON_DEMAND", { "/emoji-11111111.json": "sha256-e", "/part-rust-AAAAAAAA.js": "sha256-r" });
   vi.stubGlobal("caches", caches);
   vi.stubGlobal("fetch", () =>
     served ? Promise.resolve(served.clone()) : Promise.reject(new TypeError("Failed to fetch")),

@@ -1,0 +1,15 @@
+// The screen that fills the page.
+
+import { type ComponentChild, render } from "preact";
+
+let current: () => ComponentChild = () => null;
+
+export function showScreen(screen: () => ComponentChild): void {
+  current = screen;
+  redraw();
+}
+
+/** Renders the screen again, as in another language. It keeps its state. */
+export function redraw(): void {
+  render(current(), document.body);
+}
