@@ -7,7 +7,6 @@
  *   ["clicks", 0, "No such button"]             {"failed": "…"}
  */
 
-import { execFileSync } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { statSync } from "node:fs";
@@ -15,37 +14,14 @@ import { createServer } from "node:http";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { chromium } from "playwright-core";
+import { WAIT_MS, launch_chromium, launch_firefox } from "./launch.js";
 
-/** How long to wait for an element. It is generous for busy machines; passing tests wait far less. */
-const WAIT_MS = 60_000;
 /** How long an expression may take: some scroll back through thousands of messages. */
 const EVALUATE_MS = 60_000;
 
-// The browser connects only to the test servers.
-const args = [
-  "--disable-quic",
-  "--disable-background-networking",
-  "--disable-component-update",
-  "--disable-sync",
-  // Nothing is displayed, so no GPU is emulated.
-  "--disable-gpu",
-  "--disable-software-rasterizer",
-];
-// Trust certificates with these keys: comma-separated SHA-256 hashes in base64.
-const { CHATTY_TRUST: trust } = process.env;
-if (trust) args.push(`--ignore-certificate-errors-spki-list=${trust}`);
 // Use Firefox instead, with this profile for all users.
 const { CHATTY_FIREFOX_PROFILE: firefox_profile } = process.env;
-const path_of = (program) => execFileSync("which", [program], { encoding: "utf8" }).trim();
-// Newer versions of Playwright send commands that Firefox ESR lacks.
-const { firefox } = firefox_profile ? await import("playwright-firefox-esr") : {};
-const browser = firefox_profile
-  ? await firefox.launchPersistentContext(firefox_profile, {
-      channel: "moz-firefox",
-      executablePath: path_of("firefox-esr"),
-    })
-  : await chromium.launch({ executablePath: path_of("chromium"), args });
+const browser = await (firefox_profile ? launch_firefox({ profile: firefox_profile }) : launch_chromium());
 /** Each user has their own browser profile. */
 const users = new Map();
 const tabs = [];
@@ -153,7 +129,9 @@ const commands = {
   /** Acts as this machine's DNS server, resolving every name to these addresses. */
   async names(...addresses) {
     const socket = createSocket("udp4");
-    socket.on("message", (query, { port, address }) => socket.send(dns_response(query, addresses), port, address));
+    socket.on("message", (query, { port, address }) =>
+      socket.send(dns_response(query, addresses), port, address),
+    );
     socket.bind(53, "127.0.0.1").unref();
     await once(socket, "listening");
   },
@@ -282,7 +260,9 @@ function look({ before, wait_ms }) {
     if (line.matches(".unread-marker")) return "new";
     const state = text(".state", line);
     const content = row(text(".text", line).slice(0, -state.length || undefined), state && ` ${state}`);
-    return line.matches(".inline") ? `${line.matches(".notice") ? "-" : "*"} ${content}` : row(text(".nickname, .visually-hidden", line).replace(/: $/, ""), content);
+    return line.matches(".inline")
+      ? `${line.matches(".notice") ? "-" : "*"} ${content}`
+      : row(text(".nickname, .visually-hidden", line).replace(/: $/, ""), content);
   };
   const person = (button) => row(text("bdi", button), text("small", button) === "you" && "you");
   const users = (part) => [text("h2", part).toLowerCase(), ...all("button", part).map(person)];
@@ -297,7 +277,7 @@ function look({ before, wait_ms }) {
     return [
       [row(text(".sidebar .me bdi"), ...dots.sort()), ...all(".sidebar .rooms li button").map(entry)],
       [
-        row(text(".conversation-header h1"), text(".conversation-header .private") && "◇"),
+        row(text(".conversation-header h1"), document.querySelector(".conversation-header .private") && "◇"),
         ...all(".banner, .log .unread-marker, .log .entry").map(line),
         ...(box ? [`▏${box.value || box.placeholder}`] : []),
       ],

@@ -36,7 +36,7 @@ fn set_up_a_chat(screen: Screen) {
     let is_owner_link = |word: &&str| word.starts_with("http") && word.contains("#own/");
     let owner_link = printed.split_whitespace().find(is_owner_link).expect("the owner's link");
     let sidebar = |page: &Page<'_>, button: &str| {
-        if screen == Screen::Phone {
+        if page.evaluate("document.querySelector('.sidebar') === null") == true {
             page.click_selector(".open-sidebar");
         }
         page.click(button);
