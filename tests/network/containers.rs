@@ -45,7 +45,7 @@ cp "$repository/compose.yaml" .
 compose up -d
 for i in 1 2 3; do eventually is_healthy s$i; done
 does "[\"open\",\"ann\",\"$(eventually has_logged s1 'http://localhost:7400/#own/.*')\"]"
-does '["fills",0,"Nickname","ann"]'
+does '["fills",0,"Your name","ann"]'
 does '["clicks",0,"Become the owner"]'
 does '["fills",0,"Chat name","The Ship"]'
 does '["clicks",0,"Save name"]'

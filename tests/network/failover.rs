@@ -52,7 +52,7 @@ const FAULTS: &str = r#"
 url=$(on 1 chatty-server url)
 chatty() { target/release/chatty --cluster "$url" --nick bob "$@"; }
 does '["open","ann","https://chat.example.org/"]'
-does '["fills",0,"Choose a nickname","ann"]'
+does '["fills",0,"Your name","ann"]'
 does '["presses",0,"Enter"]'
 shows '▏'
 is_at ''

@@ -85,7 +85,7 @@ trust_root
 /// Ann opens the owner's link, and chats while their server is removed.
 const OWNER: &str = r#"
 does "[\"open\",\"ann\",\"$(grep -o 'https://chat.example.org/#own/.*' links)\"]"
-does '["fills",0,"Nickname","ann"]'
+does '["fills",0,"Your name","ann"]'
 does '["clicks",0,"Become the owner"]'
 does '["fills",0,"Chat name","The Ship"]'
 does '["clicks",0,"Save name"]'
@@ -118,7 +118,7 @@ trust_root
 const REPLACED: &str = r#"
 does '["phones"]'
 does '["open","ann","https://10.0.0.1/"]'
-does '["fills",0,"Choose a nickname","ann"]'
+does '["fills",0,"Your name","ann"]'
 does '["presses",0,"Enter"]'
 shows '▏'
 does '["runs",0,"navigator.serviceWorker.ready.then(() => null)"]'

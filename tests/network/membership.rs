@@ -132,7 +132,7 @@ sender=$!
 const CHANGES: &str = r#"
 does '["names","10.0.0.1","10.0.0.2","10.0.0.3","10.0.0.4","10.0.0.5","10.0.0.6"]'
 does '["open","ann","https://chat.example.org/"]'
-does '["fills",0,"Choose a nickname","ann"]'
+does '["fills",0,"Your name","ann"]'
 does '["presses",0,"Enter"]'
 shows '▏'
 does '["runs",0,"void (window.same_page = true)"]'

@@ -67,7 +67,7 @@ since() { echo $(((${EPOCHREALTIME/./} - $1) / 1000)); }
 const COMES: &str = r#"
 does "[\"names\",$addresses]"
 does '["open","ann","https://chat.example.org/"]'
-does '["fills",0,"Choose a nickname","ann"]'
+does '["fills",0,"Your name","ann"]'
 does '["presses",0,"Enter"]'
 shows '▏'
 "#;

@@ -25,7 +25,7 @@ post() { curl -sSf --noproxy '*' --cacert root.pem --json "{\"text\":\"$1\"}" "$
 
 const TAB: &str = r#"
 does '["open","ann","https://chat.example.org/"]'
-does '["fills",0,"Choose a nickname","ann"]'
+does '["fills",0,"Your name","ann"]'
 does '["presses",0,"Enter"]'
 is_at ''
 send() { does "[\"fills\",0,\"Message to lobby\",\"$1\"]" && does '["presses",0,"Enter"]'; }

@@ -168,7 +168,7 @@ impl Page<'_> {
     /// Enters a name on the welcome screen and waits for the composer.
     #[track_caller]
     pub fn join_as_guest(&self, name: &str) {
-        self.fill("Choose a nickname", name);
+        self.fill("Your name", name);
         self.press("Enter");
         self.wait_for_text("▏");
     }
@@ -186,7 +186,7 @@ impl Page<'_> {
     /// Joins as a newcomer on the screen that an invitation opens.
     #[track_caller]
     pub fn accept_invitation(&self, nick: &str) {
-        self.fill("Nickname", nick);
+        self.fill("Your name", nick);
         self.click("Join");
         self.wait_for_text("▏");
     }

@@ -23,7 +23,7 @@ fn main() -> ExitCode {
 
     let new = (0..TRIES).map(|nth| {
         let ann = browser.open(&format!("ann-{nth}"), &page);
-        ann.fill("Choose a nickname", &format!("ann-{nth}"));
+        ann.fill("Your name", &format!("ann-{nth}"));
         ann.press("Enter");
         time_to_first_message(ann)
     });

@@ -26,7 +26,7 @@ idle() {
   for n in 5 9; do behind_nat $n; done
   tmux -S tmux new-session -d "ssh root@10.0.0.5 TERM=xterm chatty --cluster ${urls[1]} --nick cid"
   coproc browser { exec node "$repository/tests/browser/driver.js"; }
-  for command in '["open","dan","https://10.0.0.1/"]' '["fills",0,"Choose a nickname","dan"]' '["presses",0,"Enter"]' \
+  for command in '["open","dan","https://10.0.0.1/"]' '["fills",0,"Your name","dan"]' '["presses",0,"Enter"]' \
     '["finds",0,".composer textarea"]' \
     '["runs",0,"Object.defineProperties(document, {hidden: {value: true}, visibilityState: {value: \"hidden\"}}).dispatchEvent(new Event(\"visibilitychange\"))"]'; do
     echo "$command" >&"${browser[1]}"

@@ -352,7 +352,7 @@ fn invite_only_chat_asks_for_link_then_name() {
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
     let bob = browser.open("bob", &cluster.web_address("s1"));
     bob.wait_for_text("New here? Ask a member for an invitation link.");
-    assert!(!bob.screen().contains("Choose a nickname"), "{}", bob.screen());
+    assert!(!bob.screen().contains("Your name"), "{}", bob.screen());
 
     let ann = cluster.user("ann");
     ann.ok(&["own", &cluster.owner_link()]);

@@ -44,7 +44,7 @@ fn set_up_a_chat(screen: Screen) {
 
     // Become the owner, and name the chat.
     let ann = browser.open("ann", owner_link);
-    ann.fill("Nickname", "ann");
+    ann.fill("Your name", "ann");
     ann.click("Become the owner");
     ann.fill("Chat name", "The Ship");
     ann.click("Save name");

@@ -9,7 +9,7 @@ fn owner_reads_imported_history_and_assigns_an_identity() {
     let link = cluster.owner_link();
     let (_, secret) = link.rsplit_once('/').expect("a link");
     let olga = browser.open("olga", &format!("{}/#own/{secret}", cluster.web_address("s1")));
-    olga.fill("Nickname", "olga");
+    olga.fill("Your name", "olga");
     olga.click("Become the owner");
     olga.wait_for_text("Name your chat");
     olga.press("Escape");

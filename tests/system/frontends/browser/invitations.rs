@@ -22,7 +22,7 @@ fn owner_names_chat_invites_to_private_room_and_revokes_link() {
     let link = cluster.owner_link();
     let (_, secret) = link.rsplit_once('/').expect("a link");
     let ann = browser.open("ann", &format!("{}/#own/{secret}", cluster.web_address("s1")));
-    ann.fill("Nickname", "ann");
+    ann.fill("Your name", "ann");
     ann.click("Become the owner");
     ann.fill("Chat name", "The Ship");
     ann.click("Save name");

@@ -265,7 +265,7 @@ fn cache_is_deleted_by_logout_revocation_suspension_and_account_deletion() {
     for button in ["ann profile and settings", "My account", "Log out of this browser"] {
         shared.click(button);
     }
-    wait_for_erasure(&shared, "Choose a nickname");
+    wait_for_erasure(&shared, "Your name");
 
     let laptop = log_in("laptop");
     reload_offline(&browser, "laptop", &laptop);
@@ -276,5 +276,5 @@ fn cache_is_deleted_by_logout_revocation_suspension_and_account_deletion() {
 
     let phone = log_in("phone");
     owner.ok(&["delete-account", "ann", "--yes"]);
-    wait_for_erasure(&phone, "Choose a nickname");
+    wait_for_erasure(&phone, "Your name");
 }

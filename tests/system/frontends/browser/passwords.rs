@@ -121,7 +121,7 @@ fn guest_is_offered_password_and_warned_before_logout() {
     {
         bob.click(button);
     }
-    bob.wait_for_text("Choose a nickname");
+    bob.wait_for_text("Your name");
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn registered_name_in_new_browser_offers_login() {
     let bob = cluster.user("bob");
     registers(&cluster, &bob);
     let page = browser.open("bob", &cluster.web_address("s1"));
-    page.fill("Choose a nickname", "Bob");
+    page.fill("Your name", "Bob");
     page.press("Enter");
     page.wait_for_text("That name is taken. If it is yours, log in.");
     page.fill("Password", PASSWORD);

@@ -77,7 +77,7 @@ test("the owner finds an imported identity, and assigns it to a named account af
   await page.getByText("No user has that nickname.").waitFor();
   await nickname.fill("@Skipper");
   await nickname.press("Enter");
-  expect(await page.getByRole("alertdialog").textContent()).toMatch(/1 private room.*this guest account/);
+  expect(await page.getByRole("alertdialog").textContent()).toMatch(/1 private room.*It has no password/);
   await button(page, "Assign identity").click();
   await page.getByText("assigned to skipper").waitFor();
   await button(page, "Unassign…").click();

@@ -1,0 +1,5 @@
+/**
+ * All texts of the page, including labels, tooltips and text from style sheets. It skips elements that declare their
+ * own language.
+ */
+export function shownTexts(isOnlyVisible?: boolean): string[];
