@@ -38,6 +38,7 @@ export class Machine {
      * Serialization failed, which cannot happen for this data.
      */
     affairs(): string;
+    people(): string | undefined;
     /**
      * Handles a WebSocket message.
      */

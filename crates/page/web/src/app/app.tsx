@@ -5,6 +5,8 @@ import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef } 
 import type { Action, ActiveConversation } from "../types";
 import { t } from "../i18n";
 import { NavigationContext } from "./navigation";
+import { openProfile } from "./people/store";
+import { usePeopleSession } from "./people/use-people";
 import { useLayout } from "./routing/use-layout";
 import { Composer, withThreadDraft } from "./composer/composer";
 import { showMentionCount } from "./notifications";
@@ -97,12 +99,11 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const isEditingInThread =
     conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
   const selected = open && open.kind !== "viewer" && "entry" in open ? open.entry : null;
-  const openUserCard = ({ account, nick }: { account: string; nick: string }, beside: Element) =>
-    setOpen({ kind: "person", beside: beside.getBoundingClientRect(), account, nick });
+  usePeopleSession(session, navigation);
   const { actions, toast } = useMessageActions({
     conversation,
     act,
-    openUserCard,
+    openUserCard: openProfile,
     openDialog: setOpen,
     focusComposer: focusField,
     onThreadOpened: () => {
@@ -203,12 +204,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   );
   const banners = <Banners {...{ session, snapshot, notifications, outageMs }} redraw={draw} />;
   const memberList = conversation !== null && "room" in conversation.id && (
-    <MemberPanel
-      memberList={conversation.members}
-      me={me}
-      now={snapshot.clock_ms}
-      openUserCard={openUserCard}
-    />
+    <MemberPanel memberList={conversation.members} me={me} now={snapshot.clock_ms} />
   );
 
   const app = (

@@ -1,11 +1,22 @@
 // The interface between the UI and a session. `Session` implements it with real servers, `FakeSession` with fixtures.
 
-import type { Action, AccountState, ChatNotification, ConversationId, Viewport, Snapshot } from "../types";
+import type {
+  Action,
+  AccountState,
+  ChatNotification,
+  ConversationId,
+  PeopleAction,
+  PeopleState,
+  Viewport,
+  Snapshot,
+} from "../types";
 
 export interface ChatSession {
-  act(act: Action): void;
+  act(act: Action | { people: PeopleAction }): void;
   show(viewport: Viewport): Snapshot;
   accountState(): AccountState;
+  /** The same object for as long as nothing in it changes. */
+  people(): PeopleState;
   /** Whether people without an invitation can join at this address. False while that is unknown. */
   allowsGuests(): boolean;
   complete(before: string): string[];

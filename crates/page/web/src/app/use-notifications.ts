@@ -6,6 +6,7 @@ import type { Action, ChatNotification, Snapshot } from "../types";
 import type { ChatSession } from "./chat-session";
 import { threadEntries } from "./messages/message-actions";
 import { clearNotifications, notify, shouldOfferNotifications } from "./notifications";
+import { withFullNames } from "./people/notification-names";
 import { syncPush } from "./push";
 import { isInstalled } from "./util/home-screen";
 import { localTimeZone, offsetsOf } from "./util/time-zone";
@@ -37,8 +38,10 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
     const workers = navigator.serviceWorker as ServiceWorkerContainer | undefined;
     workers?.addEventListener("message", onMessage);
     const stop = session.onNotification((message) => {
-      notify(message, (action) => latestGo.current(action));
-      if (message.is_urgent) setUrgent(message);
+      void withFullNames(message).then((named) => {
+        notify(named, (action) => latestGo.current(action));
+        if (named.is_urgent) setUrgent(named);
+      });
       setReason(true);
     });
     return () => {

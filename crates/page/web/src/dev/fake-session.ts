@@ -12,6 +12,8 @@ import type {
   ActiveConversation,
   TimelineEntry,
   Viewport,
+  PeopleAction,
+  PeopleState,
   Quote,
   Request,
   Role,
@@ -36,6 +38,7 @@ import { FakeActivity } from "./fake-activity";
 import { FakeCredentials } from "./fake-credentials";
 import { FakeFiles, checksum } from "./fake-files";
 import { FakeMessages, THREAD_IDS, rootOf, threadOf } from "./fake-messages";
+import { FakePeople } from "./fake-people";
 import { type ChatSession, conversationKey } from "../app/chat-session";
 
 /** How many older entries are loaded at a time. */
@@ -63,7 +66,7 @@ export interface Options {
 }
 
 export class FakeSession implements ChatSession {
-  /** Every action that the UI sent, in order. */
+  /** Every action that the UI sent, in order, except those about people. */
   readonly sentActions: Action[] = [];
   connectionState: ConnectionState = "connected";
   servers = [
@@ -94,6 +97,7 @@ export class FakeSession implements ChatSession {
     active: () => this.#active,
     openMessage: (link) => this.messages.act({ open_message: link }),
   });
+  readonly profiles: FakePeople = new FakePeople(this);
   readonly files = new FakeFiles({ put: (entry) => this.put(entry), remove: (id) => this.#take(id) });
   /** The addresses of the servers for files. */
   fileOrigins: string[] = [];
@@ -134,7 +138,11 @@ export class FakeSession implements ChatSession {
     if (deck && history) deck.unloaded = olderMessages(history);
   }
 
-  act(act: Action): void {
+  act(act: Action | { people: PeopleAction }): void {
+    if (typeof act === "object" && "people" in act) {
+      this.profiles.act(act.people);
+      return;
+    }
     this.sentActions.push(act);
     const conversation = this.#active;
     if (act === "submit" || act === "submit_confirmed") this.#submit();
@@ -202,6 +210,10 @@ export class FakeSession implements ChatSession {
 
   accountState(): AccountState {
     return structuredClone(this.#accountState);
+  }
+
+  people(): PeopleState {
+    return this.profiles.state();
   }
 
   allowsGuests(): boolean {

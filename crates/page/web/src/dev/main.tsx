@@ -51,6 +51,10 @@ switch (parameters.get("scene")) {
       />
     ));
     break;
+  case "people":
+    fake.profiles.addNames();
+    void open();
+    break;
   case "owner":
     fake.own();
     void open();

@@ -14,6 +14,7 @@ import type {
   Action,
   AccountState,
   ChatNotification,
+  PeopleState,
   Viewport,
   Snapshot,
   Visitor,
@@ -67,6 +68,7 @@ export class Session {
   readonly #pick_listeners = new Set<() => void>();
   #store: SessionStore | undefined;
   #machine!: Machine;
+  #people!: PeopleState;
   #token: Uint8Array<ArrayBuffer> = new Uint8Array();
   #pages: string[] = [];
   /** The address of the server that was connected to last. */
@@ -165,6 +167,13 @@ export class Session {
   /** Returns the results of account and admin requests. */
   accountState(): AccountState {
     return JSON.parse(this.#machine.affairs()) as AccountState;
+  }
+
+  /** Returns the profiles on screen and the custom emoji: the same object for as long as they don't change. */
+  people(): PeopleState {
+    const changed = this.#machine.people();
+    if (changed !== undefined) this.#people = JSON.parse(changed) as PeopleState;
+    return this.#people;
   }
 
   /** Whether people without an invitation can join at this address. False while that is unknown. */

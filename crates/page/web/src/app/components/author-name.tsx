@@ -1,20 +1,28 @@
-// Authors' names. A webhook or an imported user may have a real user's nickname, so their tag always follows it.
+// A person's name. Whatever tells them apart from others of that name follows it: their handle, or the tag of a webhook
+// or an imported user.
 
-import type { Author } from "../../types";
-import { localSettings } from "../local-settings";
+import type { JSX } from "preact";
+import { bareName, handleBeside, plainName, tagText } from "../people/names";
+import { type PersonRef, usePeople } from "../people/use-people";
 
-/** Unsent messages are restored after a reload, before any server has reported the user's nickname. */
-export const nickOf = (author: Author) => author.nick || localSettings.name;
+export { nickOf } from "../people/names";
 
-/** The name in plain text: `ann`, or `ann (bot)`. */
-export const labelOf = (author: Author) => nickOf(author) + (author.tag ? ` (${author.tag})` : "");
+/** The nickname in plain text: `ann`, or `ann (bot)`. */
+export const labelOf = (author: PersonRef): string => plainName(author, null);
 
-export function AuthorName({ author }: { author: Author }) {
+export function AuthorName({ author }: { author: PersonRef }): JSX.Element {
+  const profile = usePeople().profile(author);
+  const handle = handleBeside(profile);
   return (
     <>
-      <bdi>{nickOf(author)}</bdi>
-      {author.tag && " "}
-      {author.tag && <small class="tag">{author.tag}</small>}
+      <bdi>{bareName(author, profile)}</bdi>
+      {(author.tag ?? handle) && " "}
+      {handle && (
+        <small class="handle">
+          <bdi>{handle}</bdi>
+        </small>
+      )}
+      {author.tag && <small class="tag">{tagText(author.tag)}</small>}
     </>
   );
 }

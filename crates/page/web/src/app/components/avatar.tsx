@@ -1,13 +1,29 @@
-// A user's avatar.
+// A user's avatar: their photo, or else their initials in their color.
 
+import type { JSX } from "preact";
+import { bareName, initialsOf, nickOf } from "../people/names";
+import { StoredImage } from "../people/stored-image";
+import { type PersonRef, usePeople } from "../people/use-people";
 import { nickColorClass } from "../util/nick-color";
 
-/** The first letter of a nickname, in its color. */
-export function Avatar({ nick }: { nick: string }) {
-  const [first = "?"] = nick;
+interface Props extends PersonRef {
+  size?: "small" | "large";
+  /** Whether a dot shows that they are online. */
+  hasPresence?: boolean;
+}
+
+export function Avatar({ size, hasPresence = false, ...person }: Props): JSX.Element {
+  const profile = usePeople().profile(person);
+  const initials = initialsOf(bareName(person, profile)).slice(0, size === "small" ? 1 : 2);
+  const styles = [
+    "avatar",
+    nickColorClass(nickOf(person)),
+    size,
+    hasPresence && profile?.is_online && "online",
+  ];
   return (
-    <span class={`avatar ${nickColorClass(nick)}`} aria-hidden="true">
-      {first}
+    <span class={styles.filter(Boolean).join(" ")} data-initials={initials.join("")} aria-hidden="true">
+      {profile?.photo && <StoredImage image={profile.photo} alt="" />}
     </span>
   );
 }

@@ -6,7 +6,6 @@ import { t } from "../../i18n";
 import { useNavigation } from "../navigation";
 import { AccountDialog, type PasswordIntent } from "./account";
 import { RoomCard } from "./room-card";
-import { UserCard } from "./user-card";
 import { QuickSwitcher } from "./quick-switcher";
 import { ProfileMenu } from "./profile-menu";
 import { BrowseRoomsDialog } from "./browse-rooms";
@@ -14,7 +13,9 @@ import { ChatNameDialog } from "./chat-name";
 import { ConnectionDialog } from "./connection";
 import { HomeScreenDialog } from "./home-screen";
 import { InviteDialog } from "./invite";
-import { NewGroupDialog } from "./new-group";
+import { EditProfileDialog } from "../people/edit-profile";
+import { NewMessageDialog } from "../people/new-message";
+import { StatusDialog } from "../people/status-dialog";
 import { NotificationsDialog } from "./notifications";
 import { ShortcutsDialog } from "./shortcuts-help";
 import { AdminDialog } from "../settings/admin";
@@ -44,7 +45,6 @@ export type DialogState =
   | { kind: "viewer"; entry: EntryId }
   | { kind: "profile"; beside: DOMRect }
   | { kind: "room"; beside: DOMRect }
-  | { kind: "person"; beside: DOMRect; account: string; nick: string }
   | MessageDialog;
 
 interface Props {
@@ -89,7 +89,9 @@ export function ActiveDialog(props: Props) {
     );
   if (open.kind === "home_screen")
     return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ kind: "account" })} />;
-  if (open.kind === "group") return <NewGroupDialog {...{ snapshot, send, onClose }} />;
+  if (open.kind === "group") return <NewMessageDialog {...{ go, onClose }} conversations={joined} />;
+  if (open.kind === "edit_profile") return <EditProfileDialog {...{ me, onClose }} />;
+  if (open.kind === "status") return <StatusDialog {...{ session, now, onClose }} />;
   if (open.kind === "admin")
     return <AdminDialog {...{ session, now, onClose }} invite={() => setOpen({ kind: "invite" })} />;
   if (open.kind === "settings") return <ChatSettingsDialog {...{ session, onClose }} />;
@@ -139,8 +141,7 @@ export function ActiveDialog(props: Props) {
   const { people } = conversation.members;
   const mine = people.find((person) => person.nick === me);
   const card = { beside: open.beside, onClose, send };
-  const isMe = open.kind === "person" && (mine ? mine.account === open.account : open.nick === me);
-  if (open.kind === "profile" || isMe) {
+  if (open.kind === "profile") {
     return (
       <ProfileMenu
         {...card}
@@ -153,42 +154,23 @@ export function ActiveDialog(props: Props) {
       />
     );
   }
-  // In a direct conversation, the other user's card is the conversation's card.
-  if (open.kind === "room" || "person" in conversation.id) {
-    const isMuted = snapshot.conversations.some((entry) => entry.is_active && entry.is_muted);
-    const mute = () => {
-      onClose();
-      act(isMuted ? { unmute: conversation.id } : { mute: conversation.id });
-    };
-    return (
-      <RoomCard
-        {...card}
-        conversation={conversation}
-        rules={conversation.rules}
-        attend={hasActivity ? (attention) => act({ attention }) : null}
-        isMuted={isMuted}
-        mute={mute}
-        leave={() => go({ leave: conversation.id })}
-        invite={() => setOpen({ kind: "invite_to_room" })}
-        openRestrictions={() => setOpen({ kind: "restrictions" })}
-        openWebhooks={() => setOpen({ kind: "webhooks" })}
-      />
-    );
-  }
-  const { account } = open;
-  const person = people.find((person) => person.account === account);
+  const isMuted = snapshot.conversations.some((entry) => entry.is_active && entry.is_muted);
+  const mute = () => {
+    onClose();
+    act(isMuted ? { unmute: conversation.id } : { mute: conversation.id });
+  };
   return (
-    <UserCard
+    <RoomCard
       {...card}
-      session={session}
-      account={account}
-      nick={person?.nick ?? open.nick}
-      person={person}
-      room={conversation.id.room}
-      role={conversation.role}
-      now={now}
-      // Use the account, because the nickname may belong to someone else by now.
-      write={() => go({ open: { person: account } })}
+      conversation={conversation}
+      rules={conversation.rules}
+      attend={hasActivity ? (attention) => act({ attention }) : null}
+      isMuted={isMuted}
+      mute={mute}
+      leave={() => go({ leave: conversation.id })}
+      invite={() => setOpen({ kind: "invite_to_room" })}
+      openRestrictions={() => setOpen({ kind: "restrictions" })}
+      openWebhooks={() => setOpen({ kind: "webhooks" })}
     />
   );
 }

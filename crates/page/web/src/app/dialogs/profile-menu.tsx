@@ -1,7 +1,13 @@
-// The profile menu: nickname, away status, notification settings and theme.
+// The profile menu: profile, status, notification settings, theme and language.
 
 import { useEffect, useState } from "preact/hooks";
 import type { PushState } from "../../types";
+import { t } from "../../i18n";
+import { Avatar } from "../components/avatar";
+import { LanguageSelect } from "../components/language-select";
+import { bareName } from "../people/names";
+import { HandleAndTitle } from "../people/person-row";
+import { usePeople } from "../people/use-people";
 import { playSound } from "../notifications";
 import { NotificationSetting } from "./notification-setting";
 import { type CardProps, Switch, closeAndSend } from "../components/card";
@@ -11,9 +17,9 @@ import type { DialogName } from "../routing/route";
 import type { ChatSession } from "../chat-session";
 
 const THEMES: [Theme, string][] = [
-  ["system", "System"],
-  ["light", "Light"],
-  ["dark", "Dark"],
+  ["system", "people-menu-theme-system"],
+  ["light", "people-menu-theme-light"],
+  ["dark", "people-menu-theme-dark"],
 ];
 
 interface ProfileMenuProps extends CardProps {
@@ -30,48 +36,44 @@ interface ProfileMenuProps extends CardProps {
 /** The user's own card, with this device's preferences. */
 export function ProfileMenu(props: ProfileMenuProps) {
   const { beside, onClose, send, session, me, isAway, push, hasActivity, open } = props;
-  const [nick, setNick] = useState(me);
+  const people = usePeople();
+  const profile = people.me();
+  const person = profile ?? { nick: me };
   const [theme, setTheme] = useState(localSettings.theme);
   const [hasSound, setSound] = useState(localSettings.hasSound);
   useEffect(() => session.act({ account: "load_account" }), [session]);
   const handlerFor = closeAndSend(onClose, send);
   return (
-    <Dialog name="Profile and settings" variant="card" beside={beside} onClose={onClose}>
-      <form
-        onSubmit={(event) => {
-          event.preventDefault();
-          onClose();
-          if (nick.trim()) send({ set_nick: nick.trim() });
-        }}
-      >
-        <label>
-          <small>Nickname</small>
-          <input
-            value={nick}
-            onInput={(event) => setNick(event.currentTarget.value)}
-            maxLength={32}
-            autocomplete="off"
-            spellcheck={false}
-          />
-        </label>
-        {nick !== me && <button class="primary">Save nickname</button>}
-      </form>
+    <Dialog name={t("people-menu")} variant="card" beside={beside} onClose={onClose}>
+      <header>
+        <Avatar {...person} />
+        <div>
+          <h2>
+            <bdi>{bareName(person, profile)}</bdi>
+          </h2>
+          <HandleAndTitle {...person} />
+        </div>
+      </header>
       <div class="menu">
+        <button onClick={() => open("edit_profile")}>{t("people-edit-profile")}</button>
+        {people.isSupported() && <button onClick={() => open("status")}>{t("people-set-status")}</button>}
         <button onClick={handlerFor({ set_away: isAway ? null : "" })}>
-          {isAway ? "Set yourself as active" : "Set yourself as away"}
+          {isAway ? t("people-menu-active") : t("people-menu-away")}
         </button>
-        <button onClick={() => open("account")}>My account</button>
+        <button onClick={() => open("account")}>{t("people-menu-account")}</button>
         {session.accountState().is_owner && (
           <>
-            <button onClick={() => open("admin")}>Manage people and rooms</button>
-            <button onClick={() => open("settings")}>Chat settings</button>
+            <button onClick={() => open("admin")}>{t("people-menu-admin")}</button>
+            <button onClick={() => open("settings")}>{t("people-menu-settings")}</button>
           </>
         )}
-        {hasActivity && <button onClick={() => open("notifications")}>Do not disturb and more…</button>}
+        {hasActivity && (
+          <button onClick={() => open("notifications")}>{t("people-menu-notifications")}</button>
+        )}
         <NotificationSetting {...{ session, push }} explainHomeScreen={() => open("home_screen")} />
         <Switch
           isOn={hasSound}
-          name="Play a sound"
+          name={t("people-menu-sound")}
           toggle={() => {
             localSettings.hasSound = !hasSound;
             setSound(!hasSound);
@@ -80,7 +82,7 @@ export function ProfileMenu(props: ProfileMenuProps) {
         />
       </div>
       <fieldset>
-        <legend>Theme</legend>
+        <legend>{t("people-menu-theme")}</legend>
         {THEMES.map(([one, name]) => (
           <label key={one}>
             <input
@@ -92,12 +94,13 @@ export function ProfileMenu(props: ProfileMenuProps) {
                 setTheme(one);
               }}
             />
-            <span>{name}</span>
+            <span>{t(name)}</span>
           </label>
         ))}
       </fieldset>
+      <LanguageSelect />
       <div class="menu">
-        <button onClick={() => open("shortcuts")}>Keyboard shortcuts</button>
+        <button onClick={() => open("shortcuts")}>{t("people-menu-shortcuts")}</button>
       </div>
     </Dialog>
   );

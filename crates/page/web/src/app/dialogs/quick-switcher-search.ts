@@ -1,45 +1,66 @@
 // Fuzzy search for the quick switcher. It ranks conversations like the terminal client does.
 
-import type { ConversationSummary, DirectoryRoom } from "../../types";
+import type { ConversationSummary, DirectoryRoom, Profile } from "../../types";
 import { conversationKey } from "../chat-session";
 
-/** One of the user's conversations, a room to join, someone to message, or the name for a new room. */
+/** One of the user's conversations, a room to join, someone from the directory, a handle to try, or the name for a new room. */
 export type SearchResult =
-  { entry: ConversationSummary } | { join: DirectoryRoom } | { person: string } | { create: string };
+  | { entry: ConversationSummary }
+  | { join: DirectoryRoom }
+  | { profile: Profile }
+  | { person: string }
+  | { create: string };
 
 /** What matches the typed text, best first. Among equal matches, mentions come first, then unread conversations, and
- *  rooms that the user hasn't joined come last. `@` asks for people only, `#` for rooms only. */
+ *  other rooms and people come last. `@` asks for people only, `#` for rooms only. `people` are the directory's matches. */
 export function search(
   typed: string,
   list: ConversationSummary[],
   directory: DirectoryRoom[],
+  people: Profile[] = [],
+  titleOf = (entry: ConversationSummary): string => entry.name,
 ): SearchResult[] {
   const [, mark = "", name = ""] = /^([#@]?)(.*)$/su.exec(typed.trim()) ?? [];
-  const match = (found: SearchResult, title: string, order: number) => ({
+  const match = (found: SearchResult, title: string, order: number, alias = title, worst = NO_MATCH) => ({
     found,
     title,
     order,
-    fit: fit(title.toLowerCase(), name.toLowerCase()),
+    fit: Math.min(worst, ...[title, alias].map((text) => fit(text.toLowerCase(), name.toLowerCase()))),
   });
   const joined = new Set(list.map((entry) => conversationKey(entry.id)));
+  // The directory also matches job titles, and ignores accents.
+  const listed = new Set(people.map(({ account }) => conversationKey({ person: account })));
   const matches = [
     ...list
       .filter((entry) => mark !== ("room" in entry.id ? "@" : "#"))
-      .map((entry) => match({ entry }, entry.name, entry.mentions ? 0 : entry.unread ? 1 : 2)),
+      .map((entry) =>
+        match(
+          { entry },
+          titleOf(entry),
+          entry.mentions ? 0 : entry.unread ? 1 : 2,
+          entry.name,
+          listed.has(conversationKey(entry.id)) ? SUBSTRING : NO_MATCH,
+        ),
+      ),
     ...directory
       .filter((room) => mark !== "@" && !joined.has(conversationKey({ room: room.id })))
       .map((room) => match({ join: room }, room.name, 3)),
+    ...people
+      .filter(({ account }) => mark !== "#" && !joined.has(conversationKey({ person: account })))
+      .map((profile) => match({ profile }, profile.name || profile.nick, 4, profile.nick, SUBSTRING)),
   ].filter(({ fit }) => fit < NO_MATCH);
   matches.sort((a, b) => a.fit - b.fit || a.order - b.order || a.title.localeCompare(b.title));
   const all = matches.slice(0, MATCHES_MAX).map(({ found }) => found);
   const isThere = matches[0]?.fit === 0;
-  if (name && !isThere && mark !== "#") all.push({ person: name });
+  // Someone who is not in the directory can still be reached by their handle.
+  if (/^\S+$/.test(name) && !isThere && mark !== "#" && people.length === 0) all.push({ person: name });
   if (name && !isThere && mark !== "@") all.push({ create: name });
   return all;
 }
 
 /** The most matches that are offered. */
 const MATCHES_MAX = 200;
+const SUBSTRING = 3;
 const NO_MATCH = 5;
 
 /** Ranks a match, best first: exact (0), prefix, prefix of a word, substring, subsequence. */
@@ -49,7 +70,7 @@ function fit(name: string, letters: string): number {
   for (let at = name.indexOf(letters); at > 0; at = name.indexOf(letters, at + 1)) {
     if (!/[\p{L}\p{N}]$/u.test(name.slice(0, at))) return 2;
   }
-  if (name.includes(letters)) return 3;
+  if (name.includes(letters)) return SUBSTRING;
   let rest = name;
   for (const letter of letters.replace(/\s/g, "")) {
     const at = rest.indexOf(letter);

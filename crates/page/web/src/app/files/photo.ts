@@ -115,7 +115,7 @@ function scaled({ width, height }: Size, factor: number): Size {
 }
 
 /** Whether a canvas returns what was drawn. Against fingerprinting, some browsers return a pattern instead. */
-function isCanvasReadable(): boolean {
+export function isCanvasReadable(): boolean {
   const colour = [200, 100, 50, 255];
   const context = document.createElement("canvas").getContext("2d");
   if (!context) return false;

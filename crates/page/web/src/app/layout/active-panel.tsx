@@ -5,6 +5,8 @@ import type { Snapshot } from "../../types";
 import { ActivityPanel } from "../activity/activity-panel";
 import type { ChatSession } from "../chat-session";
 import { useNavigation } from "../navigation";
+import { PeoplePanel } from "../people/people-panel";
+import { ProfilePanel } from "../people/profile-panel";
 import type { Panel } from "../routing/route";
 import { SearchPanel } from "../search/search-panel";
 
@@ -15,12 +17,16 @@ interface Props {
   isCovering: boolean;
 }
 
-export function ActivePanel({ panel, snapshot, isCovering }: Props) {
+export function ActivePanel({ panel, session, snapshot, isCovering }: Props) {
   const { act, uncover, closePanel } = useNavigation();
   const searchField = useRef<HTMLInputElement>(null);
   const frame = { isCovering, onClose: closePanel };
   const { activity, clock_ms: now } = snapshot;
   switch (panel.kind) {
+    case "people":
+      return <PeoplePanel {...frame} />;
+    case "profile":
+      return <ProfilePanel {...frame} {...{ session, snapshot }} who={panel.value} />;
     case "search":
       return <SearchPanel {...frame} field={searchField} snapshot={snapshot} act={act} />;
     case "activity":

@@ -1,7 +1,10 @@
 // A room's member list, grouped by presence.
 
 import type { MemberList, Member } from "../../types";
-import { nickColorClass } from "../util/nick-color";
+import { t } from "../../i18n";
+import { AuthorName } from "../components/author-name";
+import { Avatar } from "../components/avatar";
+import { openProfile } from "../people/store";
 import { useRovingFocus } from "../input/roving-focus";
 import { formatDuration } from "../util/time-format";
 
@@ -10,10 +13,9 @@ interface Props {
   me: string;
   /** The servers' clock. */
   now: number;
-  openUserCard: (person: Member, beside: Element) => void;
 }
 
-export function MemberPanel({ memberList, me, now, openUserCard }: Props) {
+export function MemberPanel({ memberList, me, now }: Props) {
   const roving = useRovingFocus(
     memberList.people.map((person) => person.account),
     undefined,
@@ -24,18 +26,19 @@ export function MemberPanel({ memberList, me, now, openUserCard }: Props) {
   const part = (heading: string, people: Member[]) =>
     people.length > 0 && (
       <section>
-        <h2 id={`crowd-${heading}`}>{heading}</h2>
-        <ul aria-labelledby={`crowd-${heading}`}>
+        <h2>{heading}</h2>
+        <ul aria-label={heading}>
           {people.map((person) => (
             <li key={person.account}>
               <button
                 class={person.presence === "online" ? "" : "away"}
-                onClick={(event) => openUserCard(person, event.currentTarget)}
+                onClick={() => openProfile(person)}
                 {...roving.row(person.account)}
               >
-                <bdi class={person.presence === "online" ? `nickname ${nickColorClass(person.nick)}` : ""}>
-                  {person.nick}
-                </bdi>
+                <Avatar {...person} size="small" />
+                <span class="person-line">
+                  <AuthorName author={person} />
+                </span>
                 <small>{noteOf(person, me, now)}</small>
               </button>
             </li>
@@ -46,21 +49,25 @@ export function MemberPanel({ memberList, me, now, openUserCard }: Props) {
   return (
     <div class="member-list" onKeyDown={roving.onKeyDown}>
       {part(
-        "Online",
+        t("people-online"),
         memberList.people.filter((person) => person.presence === "online"),
       )}
       {part(
-        isStored ? "Members" : "Away",
+        isStored ? t("people-members") : t("people-away"),
         memberList.people.filter((person) => person.presence !== "online"),
       )}
-      {more > 0 && <p>and {more} more</p>}
+      {more > 0 && <p>{t("people-members-more", { count: more })}</p>}
     </div>
   );
 }
 
 function noteOf(person: Member, me: string, now: number): string {
   if (person.presence === "online")
-    return person.nick === me ? "you" : person.role === "member" ? "" : "moderator";
+    return person.nick === me
+      ? t("people-member-you")
+      : person.role === "member"
+        ? ""
+        : t("people-member-moderator");
   return absenceOf(person, now);
 }
 

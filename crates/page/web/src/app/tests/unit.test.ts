@@ -75,6 +75,7 @@ test("the quick switcher ranks matches like the terminal client", () => {
   const found = (typed: string) =>
     search(typed, list, directory).map((one) => {
       if ("entry" in one) return one.entry.name;
+      if ("profile" in one) return one.profile.name;
       if ("join" in one) return `join ${one.join.name}`;
       return "create" in one ? `create ${one.create}` : `@${one.person}`;
     });

@@ -1,0 +1,60 @@
+// How people and conversations are named. Full names are not unique, so an ambiguous one comes with its handle.
+
+import { t } from "../../i18n";
+import type { ConversationId, Profile } from "../../types";
+import { localSettings } from "../local-settings";
+import type { PersonRef } from "./store";
+
+/** A conversation, and the other members if it is a group without a name. */
+export interface ConversationRef {
+  id: ConversationId;
+  name: string;
+  group?: PersonRef[] | null;
+}
+
+/** Unsent messages are restored after a reload, before any server has reported the user's nickname. */
+export const nickOf = (person: PersonRef): string => person.nick || localSettings.name;
+
+/** The full name, or else the nickname. */
+export const bareName = (person: PersonRef, profile: Profile | null): string =>
+  profile?.name ? profile.name : nickOf(person);
+
+/** The handle to show beside the name, if that could be someone else's. */
+export const handleBeside = (profile: Profile | null): string | null =>
+  profile?.name && profile.is_name_ambiguous ? `@${profile.nick}` : null;
+
+export const tagText = (tag: string): string =>
+  tag === "bot" ? t("people-tag-bot") : t("people-tag-imported");
+
+/** The name in plain text: `Ann Lee`, `Ann Lee (@ann2)` or `ci (bot)`. */
+export function plainName(person: PersonRef, profile: Profile | null): string {
+  const note = person.tag ? tagText(person.tag) : handleBeside(profile);
+  return note ? `${bareName(person, profile)} (${note})` : bareName(person, profile);
+}
+
+/** The others in a direct conversation or a group. A room has none. */
+export const peopleIn = ({ id, name, group }: ConversationRef): PersonRef[] =>
+  "person" in id ? [{ account: id.person, nick: name }] : (group ?? []);
+
+/** The names that make up a conversation's title. A group uses first names, as far as they tell its members apart. */
+export function titleParts(
+  conversation: ConversationRef,
+  profileOf: (person: PersonRef) => Profile | null,
+): string[] {
+  const names = peopleIn(conversation).map((person) => {
+    const profile = profileOf(person);
+    const full = plainName(person, profile);
+    return { full, first: full === profile?.name ? (full.split(" ")[0] ?? full) : full };
+  });
+  const isClear = (first: string): boolean =>
+    names.length > 1 && names.filter((other) => other.first === first).length === 1;
+  return names.length ? names.map(({ full, first }) => (isClear(first) ? first : full)) : [conversation.name];
+}
+
+/** The first letters of the first and the last word. */
+export function initialsOf(name: string): string[] {
+  const [first = "?", ...others] = name
+    .split(/[\s._-]+/)
+    .flatMap((word) => /[\p{L}\p{N}]\p{M}*/u.exec(word)?.[0] ?? []);
+  return [first, ...others.slice(-1)];
+}

@@ -1,0 +1,66 @@
+// The directory of everyone in the chat.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { t } from "../../i18n";
+import type { Profile } from "../../types";
+import { SidePanel } from "../components/side-panel";
+import { useRovingFocus } from "../input/roving-focus";
+import { PersonRow, searchNote } from "./person-row";
+import { openProfile } from "./store";
+import { usePeople, usePeopleSearch } from "./use-people";
+
+export function PeoplePanel(props: { isCovering: boolean; onClose: () => void }): JSX.Element {
+  const people = usePeople();
+  const [typed, setTyped] = useState("");
+  const search = usePeopleSearch(typed);
+  const blocked = people.blocked().flatMap((account) => people.profile({ account, nick: "" }) ?? []);
+  return (
+    <SidePanel name={t("people-title")} title={t("people-title")} {...props}>
+      <div class="panel-body people-directory">
+        <input
+          type="search"
+          aria-label={t("people-search")}
+          placeholder={t("people-search-placeholder")}
+          autocomplete="off"
+          spellcheck={false}
+          value={typed}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
+        {blocked.length > 0 && !typed && (
+          <details>
+            <summary>{t("people-blocked-list", { count: blocked.length })}</summary>
+            <List people={blocked} />
+          </details>
+        )}
+        <List people={search.people} />
+        <p class="panel-note" role="status">
+          {searchNote(search, search.people.length)}
+        </p>
+        {search.has_more && (
+          <button class="secondary" aria-disabled={search.status === "pending"} onClick={search.loadMore}>
+            {t("people-show-more")}
+          </button>
+        )}
+      </div>
+    </SidePanel>
+  );
+}
+
+function List({ people }: { people: Profile[] }): JSX.Element {
+  const roving = useRovingFocus(
+    people.map(({ account }) => account),
+    undefined,
+  );
+  return (
+    <ul onKeyDown={roving.onKeyDown}>
+      {people.map((person) => (
+        <li key={person.account}>
+          <button class="person-row" onClick={() => openProfile(person)} {...roving.row(person.account)}>
+            <PersonRow person={person} />
+          </button>
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,32 @@
+// The state of something that a button starts and that can fail.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { reasonOf } from "../files/failover";
+
+export interface Task {
+  /** Does nothing while earlier work is running. */
+  run: (work: () => Promise<void>) => void;
+  isRunning: boolean;
+  /** The latest error, ready to render. */
+  alert: JSX.Element | null;
+}
+
+export function useTask(): Task {
+  const [isRunning, setRunning] = useState(false);
+  const [error, setError] = useState("");
+  const run = (work: () => Promise<void>): void => {
+    if (isRunning) return;
+    setRunning(true);
+    setError("");
+    work()
+      .catch((error: unknown) => setError(reasonOf(error)))
+      .finally(() => setRunning(false));
+  };
+  const alert = (
+    <p class="warning" role="alert">
+      {error}
+    </p>
+  );
+  return { run, isRunning, alert: error ? alert : null };
+}
