@@ -425,7 +425,8 @@ impl Replica {
     /// There is no such account, it is suspended, or this server cannot write now.
     pub fn reset_link(&mut self, now: Now, nick: &str) -> Result<ResetLink, String> {
         let now = self.node.tick(now);
-        operator_link(&mut self.chat, &mut self.node, now, nick).map_err(|(_, reason)| reason)
+        operator_link(&mut self.chat, &mut self.node, now, nick)
+            .map_err(|(_, reason)| reason.into())
     }
 
     /// Panics if an invariant is violated. The simulator calls this after every step.

@@ -66,6 +66,10 @@ fn root_imports(file: &str, text: &str) -> Vec<String> {
 fn layer_order(lib: &str) -> BTreeMap<String, usize> {
     let folders = lib.lines().filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';'));
     let mut positions: BTreeMap<String, usize> = folders.map(str::to_string).zip(0..).collect();
+    // `types` defines these macros, which Rust exports from the root.
+    for name in ["text", "call_with_text"] {
+        positions.insert(name.into(), positions["types"]);
+    }
     for path in paths(&code(lib)) {
         if let (Some((folder, _)), Some((_, name))) = (path.split_once('/'), path.rsplit_once('/'))
             && let Some(position) = positions.get(folder).copied()

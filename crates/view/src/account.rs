@@ -51,6 +51,8 @@ use crate::model::{
 pub use crate::released::Affair;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
+use crate::translation::translate;
 
 /// What to reload after a request succeeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,8 +70,6 @@ pub(crate) enum Refresh {
 
 /// The conversation ID for requests that belong to no conversation.
 pub(crate) const NO_CONVERSATION: ConversationId = ConversationId::Room(RoomId::cluster());
-
-const INVALID_RESTRICTION: &str = "That value is not valid for this restriction.";
 
 /// The user's account, and what they have loaded about it and the cluster.
 #[derive(Clone, Debug, Default)]
@@ -144,7 +144,7 @@ impl Account {
     pub(crate) fn on_failed(&mut self, failure: &Failure) {
         // Ignore older responses while the user logs in to another account.
         if self.state.status != RequestStatus::LoggingIn {
-            self.state.status = RequestStatus::Failed(failure.to_string());
+            self.state.status = RequestStatus::Failed(translate(&failure));
         }
     }
 
@@ -166,14 +166,14 @@ impl Account {
                 let login = Login { name, password, device: self.device() };
                 self.state.status = match composer.log_in(login, conversations, session) {
                     Ok(()) => RequestStatus::LoggingIn,
-                    Err(failure) => RequestStatus::Failed(failure.to_string()),
+                    Err(failure) => RequestStatus::Failed(translate(&failure)),
                 };
             }
             AccountAction::ResetPassword(secret, password) => {
                 let reset = ResetPassword { secret, password, device: self.device() };
                 self.state.status = match session.reset_password(&reset) {
                     Ok(()) => RequestStatus::LoggingIn,
-                    Err(failure) => RequestStatus::Failed(failure.to_string()),
+                    Err(failure) => RequestStatus::Failed(translate(&failure)),
                 };
             }
             AccountAction::CreateResetLink(account) => {
@@ -194,9 +194,9 @@ impl Account {
                     session,
                 );
             }
-            AccountAction::RevokeInvitation(which) => match which.parse::<RevokeInvitations>() {
+            AccountAction::RevokeInvitation(which) => match RevokeInvitations::parse(&which) {
                 Ok(which) => self.send_request(&which, Refresh::Invitations, session),
-                Err(cause) => self.state.status = RequestStatus::Failed(cause),
+                Err(cause) => self.state.status = RequestStatus::Failed(translate(&cause)),
             },
             AccountAction::RevokeAllInvitations => {
                 self.send_request(&RevokeInvitations::All, Refresh::Invitations, session);
@@ -223,7 +223,7 @@ impl Account {
                         self.send_request(&DeleteAccount::new(account, messages), then, session);
                     }
                     None => {
-                        self.state.status = RequestStatus::Failed(deletion::NOT_CONNECTED.into());
+                        self.state.status = RequestStatus::Failed(deletion::not_connected());
                     }
                 }
             }
@@ -318,7 +318,12 @@ impl Account {
                 let change = restrictions::change(room, mode, conversations);
                 self.send_request(&change, Refresh::Restrictions(room), session);
             }
-            None => self.state.status = RequestStatus::Failed(INVALID_RESTRICTION.into()),
+            None => {
+                self.state.status = RequestStatus::Failed(tr!(
+                    "view-restriction-invalid",
+                    "That value is not valid for this restriction."
+                ))
+            }
         }
     }
 

@@ -4,6 +4,8 @@ use chatty_core::client::{ClientEvent, LostWhy};
 use chatty_core::time::Time;
 
 use crate::model::ConnectionState;
+use crate::tr;
+use crate::translation::translate;
 
 /// The maximum number of servers whose errors are remembered.
 const ERRORS_MAX: usize = 64;
@@ -13,15 +15,20 @@ pub fn reason(server: &str, reason: &LostWhy) -> String {
     let reason = match reason {
         // Most of these are failed connection attempts.
         LostWhy::Closed(reason) => reason.clone(),
-        LostWhy::Silent => "not responding; is UDP let through?".into(),
-        reason => reason.to_string(),
+        LostWhy::Silent => tr!("view-server-silent", "not responding; is UDP let through?"),
+        reason => translate(reason),
     };
     if reason.contains(server) { reason } else { format!("{server}: {reason}") }
 }
 
 /// The notice that no server accepts messages right now.
 pub fn held(server: &str, reason: &LostWhy) -> String {
-    format!("{server}: {reason}. No other server is accepting messages, so yours are queued.")
+    tr!(
+        "view-messages-queued",
+        "{server}: {reason}. No other server is accepting messages, so yours are queued.",
+        server,
+        reason
+    )
 }
 
 /// The connection state, and each server's error while disconnected.
@@ -53,7 +60,7 @@ impl ConnectionTracker {
             ClientEvent::Unreachable { addr, why: reason } => self.unreachable(now, addr, reason),
             ClientEvent::Held { server, why: reason } => self.add(server.as_str(), reason),
             ClientEvent::Ended(failure) => {
-                self.ended = Some(failure.as_ref().map(ToString::to_string).unwrap_or_default());
+                self.ended = Some(failure.as_ref().map(|it| translate(it)).unwrap_or_default());
             }
             _ => {}
         }

@@ -12,6 +12,7 @@
 //!
 //! The modules are listed in reading order.
 
+pub mod translation;
 pub mod model;
 pub mod view;
 mod session;

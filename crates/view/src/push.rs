@@ -14,6 +14,7 @@ use crate::account::NO_CONVERSATION;
 use crate::model::{PushState, RequestStatus};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::translation::translate;
 
 /// What the front end has asked for, and how far it has got.
 #[derive(Clone, Debug, Default)]
@@ -103,7 +104,7 @@ impl Push {
             None if self.subscription.is_some() => self.status = RequestStatus::Done,
             None => self.status = RequestStatus::Idle,
             Some(Failure::TimedOut) => self.sent_for = None,
-            Some(failure) => self.status = RequestStatus::Failed(failure.to_string()),
+            Some(failure) => self.status = RequestStatus::Failed(translate(&failure)),
         }
     }
 

@@ -21,6 +21,7 @@ use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
 use crate::text::plain;
+use crate::translation::translate;
 
 /// The maximum number of hits of one search. Filters narrow it down further.
 const HITS_MAX: usize = 1000;
@@ -155,7 +156,7 @@ impl Searcher {
     pub(crate) fn on_done(&mut self, ticket: Ticket, failure: Option<&Failure>) {
         if let Some(search) = self.open.as_mut().filter(|search| search.ticket == ticket) {
             search.status = failure
-                .map_or(RequestStatus::Done, |reason| RequestStatus::Failed(reason.to_string()));
+                .map_or(RequestStatus::Done, |reason| RequestStatus::Failed(translate(&reason)));
         }
     }
 

@@ -16,6 +16,7 @@ use chatty_core::types::message::{Extras, MessageRef};
 use crate::connection::ConnectionTracker;
 use crate::conversations::state::room_of;
 use crate::conversations::timeline;
+use crate::tr;
 
 use crate::model::{
     Author, ConnectionState, ConversationId, DeliveryState, ServerStatus, SiteAway,
@@ -131,7 +132,10 @@ impl Session {
     pub(crate) fn sites_away(&self) -> Vec<SiteAway> {
         let away = self.client.sites_away().iter();
         away.map(|(site, ms)| SiteAway {
-            name: site.as_ref().map_or("the main site", |it| it.as_str()).to_owned(),
+            name: site.as_ref().map_or_else(
+                || tr!("view-main-site", "the main site"),
+                |it| it.as_str().to_owned(),
+            ),
             since_ms: *ms,
         })
         .collect()

@@ -15,11 +15,13 @@ use super::register_kinds::DEVICE;
 use super::rooms::Rooms;
 use crate::bugs::bug;
 use crate::store::register::{Register, RegisterKey};
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::time::Hlc;
 use crate::types::token::LoginClaims;
+use crate::types::translatable::Text;
 
 /// The subkey of the registered name under [`ACCOUNT`].
 pub(super) const NAME: u128 = 1;
@@ -30,9 +32,6 @@ pub(super) const LAST_USED: u128 = 3;
 
 /// The maximum number of devices per account.
 pub(super) const DEVICES_MAX: usize = 1000;
-/// The error when all device IDs for a name have been revoked.
-pub(super) const DEVICE_NAME_EXHAUSTED: &str =
-    "too many devices with that name were logged out; choose another device name";
 
 /// The state of a guest's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -160,7 +159,7 @@ impl Rooms {
     }
 
     /// The ID for a device of this name at a password login. It stays the same until revoked. For
-    /// `None`, see [`DEVICE_NAME_EXHAUSTED`].
+    /// `None`, see [`device_name_exhausted`].
     pub(crate) fn device_named(&self, account: AccountId, name: &str) -> Option<DeviceId> {
         let is_open = |id: &DeviceId| {
             self.device(account, *id).is_none_or(|(_, device)| device.access == DeviceAccess::Open)
@@ -176,7 +175,7 @@ impl Rooms {
         &self,
         account: AccountId,
         given: Option<&LoginClaims>,
-    ) -> Result<(), &'static str> {
+    ) -> Result<(), Text> {
         if bug!(TokenForEver) {
             return Ok(());
         }
@@ -188,22 +187,34 @@ impl Rooms {
                 })
         };
         if given.is_some_and(is_lost) {
-            return Err("the chat was restored from a backup that lacks this password; log in \
-                 with the earlier one, or ask the owner for a reset link");
+            return Err(text!(
+                "password-not-in-backup",
+                "the chat was restored from a backup that lacks this password; log in \
+                 with the earlier one, or ask the owner for a reset link"
+            ));
         }
         // A guest, or an account whose password has not reached this server yet.
         let Some(password) = self.password(account) else { return Ok(()) };
         let Some(given) = given else {
-            return Err("this account has a password now; log in with it");
+            return Err(text!(
+                "password-now-required",
+                "this account has a password now; log in with it"
+            ));
         };
         // Another server may know a newer password.
         if given.password != password.event && given.set_at <= password.set_at {
-            return Err("this account's password was changed; log in with the new one");
+            return Err(text!(
+                "password-was-changed",
+                "this account's password was changed; log in with the new one"
+            ));
         }
         let device = self.device(account, given.device).map(|(_, device)| device);
         let is_revoked = device.is_some_and(|device| device.access == DeviceAccess::TakenBack);
         if is_revoked && !bug!(DeviceStays) {
-            return Err("this device was taken back (logged out); log in with the password");
+            return Err(text!(
+                "device-logged-out",
+                "this device was taken back (logged out); log in with the password"
+            ));
         }
         Ok(())
     }
@@ -215,6 +226,14 @@ fn device_id(name: &str, nth: usize) -> DeviceId {
     hasher.update(&(nth as u64).to_be_bytes());
     hasher.update(name.as_bytes());
     DeviceId::new(first_sixteen(&hasher.finalize()))
+}
+
+/// The error when all device IDs for a name have been revoked.
+pub(super) fn device_name_exhausted() -> Text {
+    text!(
+        "device-name-exhausted",
+        "too many devices with that name were logged out; choose another device name"
+    )
 }
 
 #[cfg(test)]
@@ -259,28 +278,29 @@ mod tests {
         LoginClaims { password: Mid::new(password), set_at: Hlc::from_bits(at), device }
     }
 
+    fn accepts(rooms: &Rooms, given: Option<&LoginClaims>) -> Result<(), String> {
+        Ok(rooms.accepts_token(ANN, given)?)
+    }
+
     #[test]
     fn account_accepts_only_tokens_of_current_password() {
         let mut rooms = Rooms::default();
-        assert_eq!(
-            (rooms.accepts_token(ANN, None), rooms.accepts_token(ANN, Some(&given(1, 10)))),
-            (Ok(()), Ok(()))
-        );
+        assert_eq!((accepts(&rooms, None), accepts(&rooms, Some(&given(1, 10)))), (Ok(()), Ok(())));
         set_password(&mut rooms, 1, 10);
         let reason = "this account has a password now; log in with it";
         assert_eq!(
-            (rooms.accepts_token(ANN, None), rooms.accepts_token(ANN, Some(&given(1, 10)))),
-            (Err(reason), Ok(()))
+            (accepts(&rooms, None), accepts(&rooms, Some(&given(1, 10)))),
+            (Err(reason.into()), Ok(()))
         );
         set_password(&mut rooms, 2, 20);
-        assert_eq!(rooms.accepts_token(ANN, Some(&given(1, 10))), Err(OLD));
+        assert_eq!(accepts(&rooms, Some(&given(1, 10))), Err(OLD.into()));
         assert_eq!(
-            rooms.accepts_token(ANN, Some(&given(1, 20))),
-            Err(OLD),
+            accepts(&rooms, Some(&given(1, 20))),
+            Err(OLD.into()),
             "of two at once one counts"
         );
         assert_eq!(
-            rooms.accepts_token(ANN, Some(&given(3, 30))),
+            accepts(&rooms, Some(&given(3, 30))),
             Ok(()),
             "of a change that is not here yet"
         );
@@ -297,13 +317,13 @@ mod tests {
         set_device(&mut rooms, laptop, 1, DeviceAccess::TakenBack, 12);
         let reason = "this device was taken back (logged out); log in with the password";
         assert_eq!(
-            (rooms.accepts_token(ANN, Some(&given(1, 10))), rooms.devices(ANN).len()),
-            (Err(reason), 0)
+            (accepts(&rooms, Some(&given(1, 10))), rooms.devices(ANN).len()),
+            (Err(reason.into()), 0)
         );
         assert_eq!(rooms.device_named(ANN, "laptop"), Some(device_id("laptop", 1)));
         assert_eq!(
-            rooms.accepts_token(ANN, Some(&given(2, 20))),
-            Err(reason),
+            accepts(&rooms, Some(&given(2, 20))),
+            Err(reason.into()),
             "after a lost password change"
         );
     }
@@ -317,7 +337,7 @@ mod tests {
             let mut rooms = Rooms::default();
             set_password(&mut rooms, 1, 10);
             writes.iter().for_each(|(access, at)| set_device(&mut rooms, laptop, 1, *access, *at));
-            let is_revoked = rooms.accepts_token(ANN, Some(&given(1, 10))).is_err();
+            let is_revoked = accepts(&rooms, Some(&given(1, 10))).is_err();
             assert!(is_revoked && rooms.devices(ANN).is_empty(), "{writes:?}");
             writes.reverse();
         }

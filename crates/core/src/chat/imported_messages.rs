@@ -148,7 +148,7 @@ pub(crate) fn to_events(
     message.validate().map_err(ImportOutcome::Invalid)?;
     if let Some(file) = &message.extras.file {
         check_limits(node, &chat.rooms, account, file.size, file.stored_bytes())
-            .map_err(|(_, reason)| ImportOutcome::FileRefused(reason))?;
+            .map_err(|(_, reason)| ImportOutcome::FileRefused(reason.into()))?;
     }
     // This log implies none of the server's own events, so those are named too.
     let mut access = chat.withheld.newest_changes_except(&chat.rooms, node, Some(room), None);

@@ -26,6 +26,7 @@ use crate::store::{Compacted, Query, RetentionCount, RetentionCutoffs, Rows, Swe
 use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Merge, Retention, Topic, first_eight};
 use crate::types::id::{AccountId, EventId, Log, Mid, ReadToken, RoomId, Slot};
 use crate::types::time::{Hlc, Key, Now, Time};
+use crate::types::translatable::Text;
 use crate::types::vector::Vector;
 
 /// How often to check whether pending cutoffs have reached a majority.
@@ -318,7 +319,7 @@ impl Chat {
             return;
         }
         if let Err(error) = write_cutoff(node, now, room, ms) {
-            node.log(Severity::Error, error);
+            node.log(Severity::Error, error.into());
         }
     }
 }
@@ -367,13 +368,13 @@ fn clear_deleted_topics(chat: &mut Chat, node: &mut Node, now: Now) {
             let by = Author::without_session(AccountId::new(0));
             match chat.write_change(node, now, by, RoomDefault::Topic.of(room), Merge::Last, &"") {
                 Ok(key) => chat.erase_when_replicated(now, key.event()),
-                Err((_, reason)) => node.log(Severity::Error, reason),
+                Err((_, reason)) => node.log(Severity::Error, reason.into()),
             }
         }
         let Some(old) = chat.rooms.written_by(&RegisterKey::Topic(room)) else { continue };
         match node.append(now, old.hlc, (room, AccountId::new(0), Mid::new(0)), &empty) {
             Ok(key) => chat.erase_when_replicated(now, key.event()),
-            Err(reason) => node.log(Severity::Error, reason),
+            Err(reason) => node.log(Severity::Error, reason.into()),
         }
     }
 }
@@ -389,18 +390,13 @@ fn clear_deleted_keys(chat: &mut Chat, node: &mut Node, now: Now) {
         let register = FeatureKey::new(ROOM_MODES, room, ModeRegister::Key as u128);
         match chat.write_change(node, now, by, register, Merge::Last, &None::<String>) {
             Ok(key) => chat.erase_when_replicated(now, key.event()),
-            Err((_, reason)) => node.log(Severity::Error, reason),
+            Err((_, reason)) => node.log(Severity::Error, reason.into()),
         }
     }
 }
 
 /// Writes a room's cutoff, as an event with no author.
-pub(super) fn write_cutoff(
-    node: &mut Node,
-    now: Now,
-    room: RoomId,
-    ms: u64,
-) -> Result<Key, String> {
+pub(super) fn write_cutoff(node: &mut Node, now: Now, room: RoomId, ms: u64) -> Result<Key, Text> {
     let nobody = (room, AccountId::new(0), Mid::new(0));
     node.append(now, Hlc::default(), nobody, &Body::Floor(Floor { ms }))
 }

@@ -14,7 +14,6 @@ use super::register_kinds::{IMPORTED_MEMBERS, IMPORTED_USER, ROOM};
 use super::rooms::Naming;
 use super::rooms::imported::{IdentityProfile, RoomDefault};
 use super::rooms::rules::{Door, JOIN_POLICY, RoomRules};
-use super::sessions::messages::send::RAISE_LIMIT_HINT;
 use crate::bugs::bug;
 use crate::chat::sessions::request::write::Author;
 use crate::node::{Node, Unwritable};
@@ -24,7 +23,7 @@ use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::strings::name::{check_direction, composed, fold};
 use crate::types::time::{Hlc, Now};
 use crate::types::{first_sixteen, to_bytes};
-use crate::wire::session::{ROOM_CHARS_MAX, TOPIC_BYTES_MAX, check_nick, check_room};
+use crate::wire::session::{ROOM_CHARS_MAX, TOPIC_BYTES_MAX, validate_nick, validate_room};
 
 /// The maximum number of imported identities. Each takes about 500 bytes of memory on every server.
 pub const IDENTITIES_MAX: usize = 100_000;
@@ -156,7 +155,7 @@ impl Importer<'_> {
         }
         let invalid =
             |reason| ImportError::Refused(format!("can't import user {:?}: {reason}", user.id));
-        check_nick(&user.name).map_err(invalid)?;
+        validate_nick(&user.name).map_err(invalid)?;
         preview.identities += 1;
         check_limit(rooms.identity_count() + preview.identities, IDENTITIES_MAX, "imported users")?;
         Ok(true)
@@ -220,7 +219,9 @@ impl Importer<'_> {
         let pending = self.chat.sessions.uncommitted.creating.len() + preview.names.len();
         let max = self.node.config.limits.rooms;
         if self.chat.rooms.count() + pending >= max {
-            let reason = format!("the import exceeds the limit of {max} rooms; {RAISE_LIMIT_HINT}");
+            let reason = format!(
+                "the import exceeds the limit of {max} rooms; the server operator can raise the limit"
+            );
             return Err(ImportError::Refused(reason));
         }
         let name = self.candidate_names(room, id).find(|name| self.is_free(name, preview));
@@ -272,7 +273,7 @@ impl Importer<'_> {
 }
 
 fn is_valid(name: &str) -> bool {
-    check_room(name).is_ok() && check_direction(name).is_ok()
+    validate_room(name).is_ok() && check_direction(name).is_ok()
 }
 
 fn check_limit(count: usize, max: usize, label: &str) -> Result<(), ImportError> {
@@ -354,7 +355,7 @@ pub(crate) fn import_room(
     let mid = Mid::at(now.wall_ms, node.rng.bits128());
     let creation = Body::RoomCreate(RoomCreate { name: name.clone() });
     node.append(now, Hlc::default(), (id, creator, mid), &creation)
-        .map_err(ImportError::Refused)?;
+        .map_err(|reason| ImportError::Refused(reason.into()))?;
     chat.sessions.uncommitted.creating.insert(id);
     chat.sessions.uncommitted.importing.insert(id, name.clone());
     Ok(outcome)
@@ -385,6 +386,6 @@ fn write(
     match chat.write_change(node, now, by, register, merge, value) {
         Ok(_) => Ok(()),
         Err(_) if node.writable() == Err(Unwritable::Behind) => Err(ImportError::Busy),
-        Err((_, reason)) => Err(ImportError::Refused(reason)),
+        Err((_, reason)) => Err(ImportError::Refused(reason.into())),
     }
 }

@@ -43,6 +43,7 @@ use crate::store::{LoadedState, RoomChecksum};
 use crate::types::event::{Event, Merge, Rank, Retention};
 use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
+use crate::types::translatable::Text;
 use crate::types::vector::Vector;
 
 use crate::wire::session::Why;
@@ -56,7 +57,7 @@ use naming::RoomNames;
 use visitors::Visitor;
 
 /// Why a request is refused: a code for programs, and a text that says what to do.
-pub(crate) type Refusal = (Why, String);
+pub(crate) type Refusal = (Why, Text);
 
 /// The replicated state of all rooms and accounts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]

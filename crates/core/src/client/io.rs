@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use crate::text;
 use crate::types::id::{AccountId, Mid, Origin, RoomId, Slot};
 use crate::types::time::Key;
+use crate::types::translatable::{Arg, ToArg};
 use crate::wire::session::{Code, Fact, Item, Level, Line, Request, RoomClosed, Target};
 
 use super::journal::Note;
@@ -222,16 +224,22 @@ pub enum LostWhy {
     Looking,
 }
 
+impl ToArg for LostWhy {
+    fn to_arg(&self) -> Arg {
+        Arg::Text(match self {
+            Self::Closed(cause) => text!("lost-closed", "connection lost: {cause}", cause),
+            Self::Silent => text!("lost-silent", "not responding"),
+            Self::Dead => text!("lost-dead", "its process has exited"),
+            Self::Unable(_, reason) => reason.as_str().into(),
+            Self::Leaving => text!("lost-leaving", "shutting down"),
+            Self::Looking => text!("lost-read-only", "not accepting messages"),
+        })
+    }
+}
+
 impl std::fmt::Display for LostWhy {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Closed(cause) => write!(f, "connection lost: {cause}"),
-            Self::Silent => f.write_str("not responding"),
-            Self::Dead => f.write_str("its process has exited"),
-            Self::Unable(_, reason) => f.write_str(reason),
-            Self::Leaving => f.write_str("shutting down"),
-            Self::Looking => f.write_str("not accepting messages"),
-        }
+        self.to_arg().fmt(f)
     }
 }
 
@@ -269,16 +277,24 @@ pub enum Failure {
     Ended,
 }
 
+impl ToArg for Failure {
+    fn to_arg(&self) -> Arg {
+        Arg::Text(match self {
+            Self::Refused(_, reason) => reason.as_str().into(),
+            Self::Unsure(_, reason) => text!(
+                "failure-unsure",
+                "{reason} (an earlier server may still have accepted it)",
+                reason
+            ),
+            Self::TimedOut => text!("failure-timed-out", "no server answered in time"),
+            Self::Ended => text!("failure-ended", "the session ended before the response arrived"),
+        })
+    }
+}
+
 impl std::fmt::Display for Failure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Refused(_, reason) => f.write_str(reason),
-            Self::Unsure(_, reason) => {
-                write!(f, "{reason} (an earlier server may still have accepted it)")
-            }
-            Self::TimedOut => f.write_str("no server answered in time"),
-            Self::Ended => f.write_str("the session ended before the response arrived"),
-        }
+        self.to_arg().fmt(f)
     }
 }
 

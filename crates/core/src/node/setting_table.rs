@@ -9,6 +9,7 @@ use crate::types::event::{KEEP_MESSAGES_MAX, Retention};
 use crate::types::file::FILE_BYTES_MAX;
 use crate::types::setting_kind::Kind::{self, Contact, Folder, Hosts, Name, Number, Size, Switch};
 use crate::types::setting_kind::{parse_size, parse_switch, size_text};
+use crate::types::translatable::Text;
 
 const COUNT_MAX: u64 = 1_000_000_000;
 const COUNT: Kind = Number(1, COUNT_MAX);
@@ -111,6 +112,20 @@ impl Setting {
         ALL.iter().copied().find(|it| it.key == key).ok_or_else(|| {
             format!("{key:?} is not a cluster setting; `chatty-server config list` shows them")
         })
+    }
+
+    /// The title of the setting with this key, under the code of its translations.
+    pub fn label_text(key: &str, label: &str) -> Text {
+        Text::new(&Self::text_code(key), label, &[])
+    }
+
+    /// Its description, likewise.
+    pub fn description_text(key: &str, description: &str) -> Text {
+        Text::new(&format!("{}-description", Self::text_code(key)), description, &[])
+    }
+
+    fn text_code(key: &str) -> String {
+        format!("chat-setting-{}", key.replace(['.', '_'], "-"))
     }
 
     /// Checks a value, and returns it as it is stored.

@@ -9,9 +9,11 @@ use super::Node;
 use crate::bugs::bug;
 use crate::io::{Output, Peer, Severity};
 use crate::store::{FeatureVersions, LoadedState};
+use crate::text;
 use crate::types::event::Change;
 use crate::types::id::{AccountId, LinkId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
+use crate::types::translatable::Text;
 use crate::wire::frame::{CHANGES_FROM, Events, Frame, Range, SITES_FROM};
 
 /// What the servers of this cluster must be able to read.
@@ -81,7 +83,7 @@ impl Node {
     ///
     /// # Errors
     /// Which servers prevent it, and what to do.
-    pub(crate) fn check_changes_supported(&self) -> Result<(), String> {
+    pub(crate) fn check_changes_supported(&self) -> Result<(), Text> {
         self.require_version(CHANGES_FROM)
     }
 
@@ -90,12 +92,12 @@ impl Node {
     ///
     /// # Errors
     /// Which servers prevent it, and what to do.
-    pub(crate) fn check_feature(&self, feature: u16) -> Result<(), String> {
+    pub(crate) fn check_feature(&self, feature: u16) -> Result<(), Text> {
         self.require_version(self.version.since.needed(feature))
     }
 
     /// Checks that every server has this minor version.
-    pub(crate) fn require_version(&self, needed: u16) -> Result<(), String> {
+    pub(crate) fn require_version(&self, needed: u16) -> Result<(), Text> {
         // Sites keep older servers out, and two of them may never have met.
         if self.version.needed >= needed || self.members().has_sites() && needed <= SITES_FROM {
             return Ok(());
@@ -110,7 +112,11 @@ impl Node {
                 None => Some(format!("{server_name} has not been seen yet; start it")),
             });
         let in_the_way: Vec<String> = in_the_way.collect();
-        if in_the_way.is_empty() { Ok(()) } else { Err(in_the_way.join(". ")) }
+        if in_the_way.is_empty() {
+            Ok(())
+        } else {
+            Err(text!("upgrade-needed", "{details}", details = in_the_way.join(". ")))
+        }
     }
 
     /// Appends a feature's change, as [`Self::append`] does for other events.
@@ -123,7 +129,7 @@ impl Node {
         seen: Hlc,
         about: (RoomId, AccountId, Mid),
         change: &Change,
-    ) -> Result<Key, String> {
+    ) -> Result<Key, Text> {
         self.check_feature(change.feature)?;
         self.append_kind(now, seen, about, (Change::KIND, change.encode()))
     }

@@ -1,9 +1,11 @@
 //! Appends events to this server's own log, and decides when client writes are rejected.
 
 use super::{Departure, Node};
+use crate::text;
 use crate::types::event::{BODY_BYTES_MAX, Body, Boot, Change, EncodedBody, Event, Identity};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
+use crate::types::translatable::Text;
 
 /// How far a message's id may be ahead of an estimated cluster time. Retention goes by ids, so this
 /// is also how much longer a client can make its message last.
@@ -83,7 +85,7 @@ impl Node {
         seen: Hlc,
         about: (RoomId, AccountId, Mid),
         body: &Body,
-    ) -> Result<Key, String> {
+    ) -> Result<Key, Text> {
         self.append_kind(now, seen, about, (body.kind(), body.encode()))
     }
 
@@ -97,7 +99,7 @@ impl Node {
         seen: Hlc,
         about: (RoomId, AccountId, Mid),
         payload: (u16, Vec<u8>),
-    ) -> Result<Key, String> {
+    ) -> Result<Key, Text> {
         let ((room, account, mid), (kind, bytes)) = (about, payload);
         let identity = Identity { room, account, mid };
         self.append_with_time(now, now.wall_ms, seen, identity, EncodedBody(kind, bytes))
@@ -114,7 +116,7 @@ impl Node {
         seen: Hlc,
         identity: Identity,
         body: EncodedBody,
-    ) -> Result<Key, String> {
+    ) -> Result<Key, Text> {
         if self.broadcast.next_seq() == 1 {
             let me = &self.config.me;
             let boot = Body::Boot(Boot {
@@ -138,12 +140,17 @@ impl Node {
         seen: Hlc,
         identity: Identity,
         body: EncodedBody,
-    ) -> Result<Key, String> {
+    ) -> Result<Key, Text> {
         let Identity { room, account: actor, mid } = identity;
         let EncodedBody(kind, bytes) = body;
         if bytes.len() > BODY_BYTES_MAX {
             let long = bytes.len();
-            return Err(format!("it is {long} bytes long in total; the limit is {BODY_BYTES_MAX}"));
+            return Err(text!(
+                "event-too-long",
+                "it is {length} bytes long in total; the limit is {max}",
+                length = long,
+                max = BODY_BYTES_MAX
+            ));
         }
         if kind == Change::KIND {
             self.use_change(now, &bytes);

@@ -49,7 +49,8 @@ impl Replica {
         if node.broadcast.lag_with_imports() > node.broadcast.lag() {
             return Err(ImportBlocked::Disk);
         }
-        let (nobody, refused) = (AccountId::new(0), |(_, reason)| ImportBlocked::Refused(reason));
+        let (nobody, refused) =
+            (AccountId::new(0), |(_, reason): Refusal| ImportBlocked::Refused(reason.into()));
         if chat.rooms.feature(IMPORTS_USED, RoomId::cluster(), 0).is_none() {
             let (by, marker) = (
                 Author::without_session(nobody),
@@ -78,9 +79,9 @@ impl Replica {
         }
         Chat::check_writable(node, RequestId(0)).map_err(|rejection| {
             let (_, reason) = Refusal::from(rejection);
-            ImportBlocked::Refused(reason)
+            ImportBlocked::Refused(reason.into())
         })?;
-        node.check_feature(IMPORTS_USED).map_err(ImportBlocked::Refused)
+        node.check_feature(IMPORTS_USED).map_err(|reason| ImportBlocked::Refused(reason.into()))
     }
 
     /// The events that this server holds, except those of other logs that are forked and so can't be

@@ -19,7 +19,7 @@ impl Replica {
         about: (RoomId, AccountId, Mid),
         payload: (u16, Vec<u8>),
     ) -> Result<Key, String> {
-        self.node.append_kind(now, seen, about, payload)
+        self.node.append_kind(now, seen, about, payload).map_err(String::from)
     }
 
     /// Appends a feature's change.
@@ -34,7 +34,7 @@ impl Replica {
         about: (RoomId, AccountId, Mid),
         change: &Change,
     ) -> Result<Key, String> {
-        self.node.append_change(now, seen, about, change)
+        self.node.append_change(now, seen, about, change).map_err(String::from)
     }
 
     /// Read access to the rooms.

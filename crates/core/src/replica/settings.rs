@@ -47,7 +47,7 @@ impl Replica {
         let (now, by) = (self.node.tick(now), Author::without_session(AccountId::new(0)));
         let written =
             self.chat.write_change(&mut self.node, now, by, register(setting), Merge::Last, &value);
-        written.map(|key| key.event()).map_err(|(_, reason)| reason)
+        written.map(|key| key.event()).map_err(|(_, reason)| reason.into())
     }
 
     /// Whether this server and all linked ones have an event on disk.

@@ -28,6 +28,7 @@ pub mod disk_health;
 pub mod text;
 pub mod time;
 pub mod token;
+pub mod translatable;
 pub mod vector;
 
 // The released paths of renamed modules.

@@ -6,6 +6,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::text;
+use crate::types::translatable::Text;
+
 /// The minimum length of a new password, in characters. Guessing is throttled, so a short password
 /// suffices if it is not a word.
 pub const PASSWORD_CHARS_MIN: usize = 8;
@@ -67,16 +70,29 @@ impl Secret {
     /// # Errors
     /// What is wrong with it and how to fix it.
     pub fn check_new(&self) -> Result<(), String> {
+        Ok(self.validate_new()?)
+    }
+
+    /// Like [`Self::check_new`], with an error that can be translated.
+    pub fn validate_new(&self) -> Result<(), Text> {
         self.check_new_with(PASSWORD_CHARS_MIN)
     }
 
     /// Like [`Self::check_new`], with a server's own minimum length.
-    pub(crate) fn check_new_with(&self, chars_min: usize) -> Result<(), String> {
+    pub(crate) fn check_new_with(&self, chars_min: usize) -> Result<(), Text> {
         if super::password::normalize(self).0.chars().count() < chars_min {
-            return Err(format!("a password must have at least {chars_min} characters"));
+            return Err(text!(
+                "password-too-short",
+                "a password must have at least {min} characters",
+                min = chars_min
+            ));
         }
         if self.0.len() > PASSWORD_BYTES_MAX {
-            return Err(format!("a password can have at most {PASSWORD_BYTES_MAX} bytes"));
+            return Err(text!(
+                "password-too-long",
+                "a password can have at most {max} bytes",
+                max = PASSWORD_BYTES_MAX
+            ));
         }
         Ok(())
     }

@@ -2,6 +2,8 @@
 
 use super::file::format_size;
 use super::push::Authority;
+use crate::text;
+use crate::types::translatable::Text;
 
 /// The longest value, in bytes.
 const VALUE_BYTES_MAX: usize = 1024;
@@ -55,12 +57,18 @@ impl Kind {
     }
 
     /// Describes the valid values.
-    pub fn expected(self) -> String {
+    pub fn expected(self) -> Text {
         match self {
-            Self::Switch => "yes or no".into(),
-            Self::Number(min, max) => format!("a whole number from {min} to {max}"),
-            Self::Size(u64::MAX) => "a size such as 500MB or 20GiB".into(),
-            Self::Size(max) => format!("a size such as 500MB, of at most {}", size_text(max)),
+            Self::Switch => text!("expected-switch", "yes or no"),
+            Self::Number(min, max) => {
+                text!("expected-number", "a whole number from {min} to {max}", min, max)
+            }
+            Self::Size(u64::MAX) => text!("expected-size", "a size such as 500MB or 20GiB"),
+            Self::Size(max) => text!(
+                "expected-size-up-to",
+                "a size such as 500MB, of at most {max}",
+                max = size_text(max)
+            ),
             Self::Contact => "an email address or an https:// URL".into(),
             Self::Hosts => "hosts separated by commas, as in push.example.org,10.0.0.9:8443".into(),
             Self::Name => "a DNS name alone, as in chat.example.org".into(),

@@ -23,6 +23,7 @@ use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind, Presence, Role, UserSummary};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
 
 impl Account {
     /// Redeems the startup link, once a server has accepted this account.
@@ -89,7 +90,7 @@ impl Account {
         conversations.show_note(
             conv,
             EntryKind::Info,
-            format!("Users in the cluster:\n{text}"),
+            tr!("view-all-users", "Users in the cluster:\n{list}", list = text),
             session,
         );
     }
@@ -100,9 +101,11 @@ impl Account {
 }
 
 fn own(conv: ConversationId, secret: Secret, session: &mut Session) {
-    let text =
-        "You now own this cluster. /people lists its users, and /link creates an invitation.";
-    session.request_feature(conv, RequestPurpose::Done(text.into()), &ClaimOwnership { secret });
+    let text = tr!(
+        "view-you-are-owner",
+        "You now own this cluster. /people lists its users, and /link creates an invitation."
+    );
+    session.request_feature(conv, RequestPurpose::Done(text), &ClaimOwnership { secret });
 }
 
 fn accept(conv: ConversationId, secret: Secret, session: &mut Session) {
@@ -115,11 +118,10 @@ fn invite(
     room: Option<RoomId>,
     people: Option<&str>,
     session: &mut Session,
-) -> Result<(), &'static str> {
-    let people: u32 = people
-        .unwrap_or("1")
-        .parse()
-        .map_err(|_| "Enter a number of people, for example /link 4")?;
+) -> Result<(), String> {
+    let people: u32 = people.unwrap_or("1").parse().map_err(|_| {
+        tr!("view-link-needs-number", "Enter a number of people, for example /link 4")
+    })?;
     session.request_feature(active, RequestPurpose::Links, &new_invitation(room, people, session));
     Ok(())
 }
@@ -130,7 +132,11 @@ pub(crate) fn suspend(
     reason: String,
     session: &mut Session,
 ) {
-    let text = format!("Suspended {} on all servers. Their messages remain.", person.nick);
+    let text = tr!(
+        "view-user-suspended",
+        "Suspended {nick} on all servers. Their messages remain.",
+        nick = person.nick
+    );
     let suspend = Suspend { account: person.account, term: Term::ForGood, reason };
     session.request_feature(conv, RequestPurpose::Done(text), &suspend);
 }
@@ -144,9 +150,13 @@ pub(super) fn set_cluster_role(
 ) {
     let nick = &person.nick;
     let text = match rank {
-        Rank::Founder => format!("{nick} now owns the cluster."),
-        Rank::Op => format!("{nick} can now invite people with /link cluster."),
-        Rank::Member => format!("{nick} can no longer invite people to the cluster."),
+        Rank::Founder => tr!("view-new-owner", "{nick} now owns the cluster.", nick),
+        Rank::Op => {
+            tr!("view-inviter-added", "{nick} can now invite people with /link cluster.", nick)
+        }
+        Rank::Member => {
+            tr!("view-inviter-removed", "{nick} can no longer invite people to the cluster.", nick)
+        }
     };
     let appoint = Appoint { room: RoomId::cluster(), account: person.account, rank };
     session.request_feature(conv, RequestPurpose::Done(text), &appoint);
@@ -154,15 +164,20 @@ pub(super) fn set_cluster_role(
 
 /// The secret of a link with this purpose. A bare secret is also accepted, because the web app has
 /// no more of the link.
-fn secret_of(link: &str, wanted: LinkPurpose) -> Result<Secret, &'static str> {
+fn secret_of(link: &str, wanted: LinkPurpose) -> Result<Secret, String> {
     match parts(link) {
         Some((_, purpose, secret)) if purpose == wanted => Ok(secret),
-        Some((_, LinkPurpose::Own, _)) => Err("This is an owner's link. Use /own LINK."),
-        Some(_) => Err("This is an invitation. Use /accept LINK."),
-        None if split_link(link).is_some() => {
-            Err("This link resets a password. Open it in a browser, or with `chatty accept`.")
+        Some((_, LinkPurpose::Own, _)) => {
+            Err(tr!("view-link-is-for-owner", "This is an owner's link. Use /own LINK."))
         }
-        None if link.contains('/') => Err("This link is incomplete. Copy all of it."),
+        Some(_) => Err(tr!("view-link-is-invitation", "This is an invitation. Use /accept LINK.")),
+        None if split_link(link).is_some() => Err(tr!(
+            "view-link-is-reset",
+            "This link resets a password. Open it in a browser, or with `chatty accept`."
+        )),
+        None if link.contains('/') => {
+            Err(tr!("view-link-incomplete", "This link is incomplete. Copy all of it."))
+        }
         None => Ok(Secret::new(link)),
     }
 }
@@ -177,13 +192,21 @@ fn describe_users(people: &[UserSummary]) -> String {
 }
 
 fn describe_user(user: &UserSummary) -> String {
-    let seen = if user.presence == Presence::Online { "here" } else { "away" };
-    let role = match user.role {
-        Role::Founder => " (owner)",
-        Role::Moderator => " (inviter)",
-        Role::Member => "",
+    let seen = if user.presence == Presence::Online {
+        tr!("view-online", "here")
+    } else {
+        tr!("view-away", "away")
     };
-    let suspended = if user.suspended.is_some() { ", suspended" } else { "" };
+    let role = match user.role {
+        Role::Founder => format!(" ({})", tr!("view-role-owner", "owner")),
+        Role::Moderator => format!(" ({})", tr!("view-role-inviter", "inviter")),
+        Role::Member => String::new(),
+    };
+    let suspended = if user.suspended.is_some() {
+        format!(", {}", tr!("view-suspended", "suspended"))
+    } else {
+        String::new()
+    };
     format!("  {}{role}, {seen}{suspended}", user.nick)
 }
 
@@ -221,7 +244,7 @@ mod tests {
         assert_eq!(secret_of(&page, LinkPurpose::Join), Ok(secret.clone()));
         assert_eq!(secret_of(secret.reveal(), LinkPurpose::Join), Ok(secret));
         let other = secret_of(&page, LinkPurpose::Own);
-        assert_eq!(other, Err("This is an invitation. Use /accept LINK."));
+        assert_eq!(other, Err("This is an invitation. Use /accept LINK.".into()));
         assert!(secret_of("https://chat.example.org/", LinkPurpose::Join).is_err());
     }
 }

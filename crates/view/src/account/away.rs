@@ -7,6 +7,7 @@ use crate::account::Account;
 use crate::model::ConversationId;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
 
 impl Account {
     pub(crate) const fn is_away(&self) -> bool {
@@ -21,9 +22,9 @@ impl Account {
         session: &mut Session,
     ) {
         let text = if reason.is_some() {
-            "You are marked as away. Type /back when you return."
+            tr!("view-marked-away", "You are marked as away. Type /back when you return.")
         } else {
-            "You are no longer marked as away."
+            tr!("view-marked-back", "You are no longer marked as away.")
         };
         self.away.clone_from(&reason);
         self.is_seen_away = false;

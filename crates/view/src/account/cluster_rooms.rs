@@ -16,6 +16,7 @@ use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind, RoomSummary};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
 
 /// What to do with the room list, which arrives in chunks.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,7 +72,7 @@ impl Account {
                 appoint(conv, room, &person, session)
             }
             (ClusterRoomAction::Delete(name), Some(room), _) => {
-                let text = format!("Deleted {name} and all its messages.");
+                let text = tr!("view-room-deleted", "Deleted {name} and all its messages.", name);
                 session.request_feature(conv, RequestPurpose::Done(text), &DeleteRoom { room });
             }
             (action, _, Some(last)) if count.saturating_sub(behind) >= LIST_ENTRIES_MAX => {
@@ -83,7 +84,7 @@ impl Account {
                 conversations.show_note(
                     conv,
                     EntryKind::Error,
-                    format!("there is no room {name}"),
+                    tr!("view-no-such-room", "there is no room {name}", name),
                     session,
                 );
             }
@@ -101,14 +102,16 @@ impl Account {
         rooms.sort_by_cached_key(|summary| (summary.moderators > 0, fold(&summary.name)));
         let mut text = listed(rooms.iter().map(|summary| describe_room(summary)), rooms.len());
         if rooms.first().is_some_and(|summary| summary.moderators == 0) {
-            text.push_str(
-                "\n/appoint NICK ROOM makes a member a moderator. /delete ROOM deletes a room.",
+            text.push('\n');
+            text += &tr!(
+                "view-all-rooms-hint",
+                "/appoint NICK ROOM makes a member a moderator. /delete ROOM deletes a room."
             );
         }
         conversations.show_note(
             conv,
             EntryKind::Info,
-            format!("All rooms in the cluster:\n{text}"),
+            tr!("view-all-rooms", "All rooms in the cluster:\n{list}", list = text),
             session,
         );
     }
@@ -143,17 +146,25 @@ pub(super) fn appoint(
     person: &Participant,
     session: &mut Session,
 ) {
-    let text = format!("{} is now a moderator of that room.", person.nick);
+    let text = tr!(
+        "view-moderator-appointed",
+        "{nick} is now a moderator of that room.",
+        nick = person.nick
+    );
     let appoint = Appoint { room, account: person.account, rank: Rank::Op };
     session.request_feature(conv, RequestPurpose::Done(text), &appoint);
 }
 
 fn describe_room(RoomSummary { name, members, moderators, .. }: &RoomSummary) -> String {
     let members = match members {
-        0 => return format!("  {name}, no members"),
-        1 => "1 member".to_owned(),
-        _ => format!("{members} members"),
+        0 => return format!("  {name}, {}", tr!("view-no-members", "no members")),
+        1 => tr!("view-one-member", "1 member"),
+        _ => tr!("view-members", "{count} members", count = members),
     };
-    let ops = if *moderators == 0 { ", no moderator" } else { "" };
+    let ops = if *moderators == 0 {
+        format!(", {}", tr!("view-no-moderator", "no moderator"))
+    } else {
+        String::new()
+    };
     format!("  {name}, {members}{ops}")
 }

@@ -15,6 +15,7 @@ use crate::account::{Account, NO_CONVERSATION, Refresh};
 use crate::model::{AccountState, CredentialList, CredentialSummary, NewCredential, RequestStatus};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
 
 impl Account {
     pub(super) fn create_credential(
@@ -42,7 +43,10 @@ impl Account {
             (Some(room), _) => self.send_request(&RevokeWebhook::new(room, id), then, session),
             (None, Ok(id)) => self.send_request(&RevokeApiToken::new(id), then, session),
             (None, Err(_)) => {
-                self.state.status = RequestStatus::Failed("That is not a token's ID.".into());
+                self.state.status = RequestStatus::Failed(tr!(
+                    "view-token-id-invalid",
+                    "That is not a token's ID."
+                ));
             }
         }
     }

@@ -8,9 +8,7 @@ use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
-
-/// The error while no server has said which account is the user's own.
-pub(super) const NOT_CONNECTED: &str = "You are not connected yet. Try again in a moment.";
+use crate::tr;
 
 /// A request to delete an account.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +35,10 @@ impl Deletion {
             } else if deletion.nick.is_none() && !word.starts_with("--") {
                 deletion.nick = Some(required_nick(command, word)?);
             } else {
-                return Err("Use /delete-account [NICK] [--messages].".into());
+                return Err(tr!(
+                    "view-delete-account-usage",
+                    "Use /delete-account [NICK] [--messages]."
+                ));
             }
         }
         Ok(deletion)
@@ -45,19 +46,42 @@ impl Deletion {
 
     /// What it will do, for the confirmation.
     pub fn effect(&self) -> String {
-        let messages =
-            if self.messages { "and all its messages" } else { "but keeps its messages" };
-        format!("This deletes {} {messages}", self.subject())
+        match (&self.nick, self.messages) {
+            (None, true) => tr!(
+                "view-deletes-own-account-and-messages",
+                "This deletes your account and all its messages"
+            ),
+            (None, false) => {
+                tr!("view-deletes-own-account", "This deletes your account but keeps its messages")
+            }
+            (Some(nick), true) => tr!(
+                "view-deletes-account-and-messages",
+                "This deletes the account {nick} and all its messages",
+                nick
+            ),
+            (Some(nick), false) => tr!(
+                "view-deletes-account",
+                "This deletes the account {nick} but keeps its messages",
+                nick
+            ),
+        }
     }
 
     /// What it has done.
     pub fn result(&self) -> String {
-        let messages = if self.messages { " and all its messages" } else { "" };
-        format!("Deleted {}{messages}.", self.subject())
-    }
-
-    fn subject(&self) -> String {
-        self.nick.as_ref().map_or("your account".into(), |nick| format!("the account {nick}"))
+        match (&self.nick, self.messages) {
+            (None, true) => tr!(
+                "view-deleted-own-account-and-messages",
+                "Deleted your account and all its messages."
+            ),
+            (None, false) => tr!("view-deleted-own-account", "Deleted your account."),
+            (Some(nick), true) => tr!(
+                "view-deleted-account-and-messages",
+                "Deleted the account {nick} and all its messages.",
+                nick
+            ),
+            (Some(nick), false) => tr!("view-deleted-account", "Deleted the account {nick}.", nick),
+        }
     }
 }
 
@@ -70,13 +94,13 @@ pub(super) fn delete(
     session: &mut Session,
 ) {
     let Some(account) = account.or(session.client().account()) else {
-        return conversations.show_note(
-            conversation,
-            EntryKind::Error,
-            NOT_CONNECTED.into(),
-            session,
-        );
+        return conversations.show_note(conversation, EntryKind::Error, not_connected(), session);
     };
     let request = DeleteAccount::new(account, deletion.messages);
     session.request_feature(conversation, RequestPurpose::Done(deletion.result()), &request);
+}
+
+/// The error while no server has said which account is the user's own.
+pub(super) fn not_connected() -> String {
+    tr!("view-not-connected", "You are not connected yet. Try again in a moment.")
 }

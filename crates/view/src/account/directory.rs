@@ -3,7 +3,7 @@
 use chatty_core::chat::features::room::group::CreateGroup;
 use chatty_core::chat::features::room::naming::MakeRoom;
 use chatty_core::client::{Ask, Failure};
-use chatty_core::session::{RoomInfo, Why, check_room};
+use chatty_core::session::{RoomInfo, Why, validate_room};
 use chatty_core::types::strings::name::composed;
 
 use crate::account::{Account, NO_CONVERSATION};
@@ -12,6 +12,8 @@ use crate::conversations::Conversations;
 use crate::model::{ConversationId, Directory, RequestStatus};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
+use crate::translation::translate;
 
 /// A room that is being created.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,7 +65,7 @@ impl Account {
     ) {
         self.state.status = RequestStatus::Failed(match reason {
             Some(Why::NameTaken) => name_taken(&room.name),
-            _ => failure.to_string(),
+            _ => translate(&failure),
         });
     }
 
@@ -73,16 +75,22 @@ impl Account {
     }
 
     pub(crate) fn on_directory_failed(&mut self, failure: &Failure) {
-        self.state.directory.status = RequestStatus::Failed(failure.to_string());
+        self.state.directory.status = RequestStatus::Failed(translate(&failure));
     }
 }
 
 fn check_new_name(name: &str, conversations: &Conversations) -> Result<(), String> {
     let words: Vec<&str> = name.split_whitespace().collect();
     match words.len() {
-        0 => return Err("Enter a name for the room.".into()),
-        1 => check_room(name)?,
-        _ => return Err(format!("Room names can't contain spaces. Try {}.", words.join("-"))),
+        0 => return Err(tr!("view-room-name-empty", "Enter a name for the room.")),
+        1 => validate_room(name).map_err(|error| translate(&error))?,
+        _ => {
+            return Err(tr!(
+                "view-room-name-spaces",
+                "Room names can't contain spaces. Try {suggestion}.",
+                suggestion = words.join("-")
+            ));
+        }
     }
     // A server takes its founder's request for an existing room as a retry, and reports success.
     let known = conversations.get(&conversations.room_named(name));
@@ -94,5 +102,5 @@ fn check_new_name(name: &str, conversations: &Conversations) -> Result<(), Strin
 }
 
 fn name_taken(name: &str) -> String {
-    format!("The name {name} is taken. Choose another one.")
+    tr!("view-room-name-taken", "The name {name} is taken. Choose another one.", name)
 }

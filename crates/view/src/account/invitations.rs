@@ -16,6 +16,8 @@ use crate::conversations::Conversations;
 use crate::model::{AccountState, ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
+use crate::translation::translate;
 
 const HOUR_MS: u64 = 3_600_000;
 /// An invitation that is created here is valid for a week.
@@ -25,9 +27,13 @@ const VALID_MS: u64 = 7 * 24 * HOUR_MS;
 fn parse(arguments: &str) -> Result<Option<RevokeInvitations>, String> {
     match arguments.split_once(char::is_whitespace) {
         None if arguments.is_empty() => Ok(None),
-        Some(("revoke" | "--revoke", which)) => which.parse().map(Some),
-        _ => Err("Type /invitations for the list, then /invitations revoke ID. A link or \"all\" works too."
-            .into()),
+        Some(("revoke" | "--revoke", which)) => {
+            RevokeInvitations::parse(which).map(Some).map_err(|error| translate(&error))
+        }
+        _ => Err(tr!(
+            "view-invitations-usage",
+            "Type /invitations for the list, then /invitations revoke ID. A link or \"all\" works too."
+        )),
     }
 }
 
@@ -64,15 +70,25 @@ impl Account {
         session: &Session,
     ) {
         let links: Vec<&str> = self.state.links.iter().map(Secret::reveal).collect();
-        let mut text = format!(
-            "Share one of these invitation links. They expire in a week:\n{}",
-            links.join("\n")
+        let mut text = tr!(
+            "view-invitation-links",
+            "Share one of these invitation links. They expire in a week:\n{links}",
+            links = links.join("\n")
         );
         if let Some(created) = &self.state.created_invitation {
             if !created.admits_newcomers {
-                text += "\nWhere guests are not allowed, they need an account already.";
+                text.push('\n');
+                text += &tr!(
+                    "view-invitation-needs-account",
+                    "Where guests are not allowed, they need an account already."
+                );
             }
-            text += &format!("\nTo revoke it: /invitations revoke {}", created.id);
+            text.push('\n');
+            text += &tr!(
+                "view-invitation-revoke-hint",
+                "To revoke it: /invitations revoke {id}",
+                id = created.id.to_string()
+            );
         }
         conversations.show_note(conv, EntryKind::Info, text, session);
     }
@@ -86,10 +102,14 @@ impl Account {
     ) {
         let (all, now_ms) = (&self.state.listed, session.clock_ms());
         let text = if all.is_empty() {
-            "You have no active invitations.".to_owned()
+            tr!("view-no-invitations", "You have no active invitations.")
         } else {
             let lines = listed(all.iter().map(|info| line(info, now_ms)), all.len());
-            format!("Active invitations (/invitations revoke ID revokes one):\n{lines}")
+            tr!(
+                "view-invitations",
+                "Active invitations (/invitations revoke ID revokes one):\n{list}",
+                list = lines
+            )
         };
         conversations.show_note(conv, EntryKind::Info, text, session);
     }
@@ -103,13 +123,20 @@ impl Account {
         session: &mut Session,
     ) {
         if let Some(name) = new {
-            let done = RequestPurpose::Done(format!("This chat is now called {name}."));
+            let done = RequestPurpose::Done(tr!(
+                "view-chat-renamed",
+                "This chat is now called {name}.",
+                name
+            ));
             session.request_feature(conv, done, &SetChatName { name });
             return;
         }
         let text = match &self.state.chat.name {
-            Some(name) => format!("This chat is called {name}."),
-            None => "This chat has no name. The owner can set one with /chatname NAME.".into(),
+            Some(name) => tr!("view-chat-name", "This chat is called {name}.", name),
+            None => tr!(
+                "view-chat-unnamed",
+                "This chat has no name. The owner can set one with /chatname NAME."
+            ),
         };
         conversations.show_note(conv, EntryKind::Info, text, session);
     }
@@ -132,7 +159,7 @@ pub(crate) fn run_invitations(
         Ok(Some(which)) => {
             session.request_feature(
                 conv,
-                RequestPurpose::Done(which.confirmation().into()),
+                RequestPurpose::Done(translate(&which.confirmation_text())),
                 &which,
             );
         }
@@ -142,9 +169,14 @@ pub(crate) fn run_invitations(
 
 fn line(info: &InvitationInfo, now_ms: u64) -> String {
     let left = match info.expires_ms.saturating_sub(now_ms).div_ceil(HOUR_MS) {
-        0 | 1 => "under an hour".to_owned(),
-        hours @ 2..48 => format!("{hours} hours"),
-        hours => format!("{} days", hours.div_ceil(24)),
+        0 | 1 => tr!("view-expiry-soon", "under an hour"),
+        hours @ 2..48 => tr!("view-expiry-hours", "{count} hours", count = hours),
+        hours => tr!("view-expiry-days", "{count} days", count = hours.div_ceil(24)),
     };
-    format!("  {}  {info}, expires in {left}", info.id)
+    let summary = translate(&info.to_text());
+    format!(
+        "  {}  {}",
+        info.id,
+        tr!("view-invitation-line", "{summary}, expires in {left}", summary, left)
+    )
 }

@@ -11,6 +11,7 @@ use crate::account::Account;
 use crate::conversations::Conversations;
 use crate::model::{AccountState, ConversationId, EntryKind, ResetSummary};
 use crate::session::Session;
+use crate::tr;
 
 /// Stores an update about resets. Returns whether it was one.
 pub(crate) fn store(account: &mut AccountState, update: &Fact) -> bool {
@@ -52,9 +53,11 @@ impl Account {
         session: &Session,
     ) {
         let links: Vec<&str> = self.state.reset_links.iter().map(Secret::reveal).collect();
-        let text = format!(
-            "Send one of these links to {nick} privately. It sets a new password, and works once, for a day:\n{}",
-            links.join("\n")
+        let text = tr!(
+            "view-reset-links",
+            "Send one of these links to {nick} privately. It sets a new password, and works once, for a day:\n{links}",
+            nick,
+            links = links.join("\n")
         );
         conversations.show_note(conv, EntryKind::Info, text, session);
     }

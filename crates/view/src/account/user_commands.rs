@@ -14,7 +14,7 @@ use chatty_core::event::Rank;
 use chatty_core::id::DeviceId;
 use chatty_core::session::Participant;
 use chatty_core::types::secret::Secret;
-use chatty_core::types::strings::calendar::utc_minute;
+use chatty_core::types::translatable::Arg;
 
 use crate::account::Account;
 use crate::account::admin::set_cluster_role;
@@ -27,6 +27,8 @@ use crate::conversations::Conversations;
 use crate::model::{ConversationId, DeviceSummary, EntryKind, Presence};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
+use crate::translation::translate;
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -95,7 +97,10 @@ fn parse_cluster_role(typed: &str) -> Result<Rank, String> {
         "owner" => Ok(Rank::Founder),
         "inviter" => Ok(Rank::Op),
         "member" => Ok(Rank::Member),
-        _ => Err("The role must be inviter, owner or member: /appoint NICK as inviter".into()),
+        _ => Err(tr!(
+            "view-role-invalid",
+            "The role must be inviter, owner or member: /appoint NICK as inviter"
+        )),
     }
 }
 
@@ -177,7 +182,11 @@ impl Account {
                 let suspend = Suspend { account, term: Term::Over, reason: String::new() };
                 session.request_feature(
                     conv,
-                    RequestPurpose::Done(format!("{nick} is no longer suspended.")),
+                    RequestPurpose::Done(tr!(
+                        "view-user-unsuspended",
+                        "{nick} is no longer suspended.",
+                        nick
+                    )),
                     &suspend,
                 );
             }
@@ -189,7 +198,7 @@ impl Account {
                 );
             }
             (AccountCommand::FreeName(_), Some(Participant { account, nick, .. })) => {
-                let text = format!("The name {nick} is available again.");
+                let text = tr!("view-name-released", "The name {nick} is available again.", nick);
                 session.request_feature(conv, RequestPurpose::Done(text), &FreeName { account });
             }
             (AccountCommand::Delete(request), Some(person)) => {
@@ -217,16 +226,28 @@ impl Account {
     ) {
         let (devices, now_ms) = (&self.state.devices, session.clock_ms());
         let mut text = if devices.is_empty() {
-            "Your account exists only on this device. Use /register NAME PASS to keep it."
-                .to_owned()
+            tr!(
+                "view-no-devices",
+                "Your account exists only on this device. Use /register NAME PASS to keep it."
+            )
         } else {
             let all =
                 listed(devices.iter().map(|device| describe_device(device, now_ms)), devices.len());
-            format!("You are logged in on:\n{all}\nUse /logout DEVICE to log one out.")
+            tr!(
+                "view-devices",
+                "You are logged in on:\n{list}\nUse /logout DEVICE to log one out.",
+                list = all
+            )
         };
         for reset in &self.state.resets {
-            let (at, by) = (utc_minute(reset.at_ms), &reset.by);
-            text += &format!("\nYour password was reset on {at} with a link from {by}.");
+            let (at, by) = (Arg::Time(reset.at_ms), &reset.by);
+            text.push('\n');
+            text += &tr!(
+                "view-password-was-reset",
+                "Your password was reset on {at} with a link from {by}.",
+                at,
+                by
+            );
         }
         conversations.show_note(conv, EntryKind::Info, text, session);
     }
@@ -241,7 +262,7 @@ impl Account {
     ) {
         match self.device_named(typed) {
             Some((device, name)) => {
-                let text = format!("Logged out {name}.");
+                let text = tr!("view-device-logged-out", "Logged out {name}.", name);
                 session.request_feature(conv, RequestPurpose::Done(text), &RevokeDevice { device });
             }
             None => self.show_devices(conv, conversations, session),
@@ -274,32 +295,34 @@ impl Account {
         let (next, text) = match (std::mem::take(&mut self.state.password_change), typed) {
             (_, None) => (
                 PasswordChange::Nothing,
-                "Enter your current password. It is hidden as you type.".to_owned(),
+                tr!(
+                    "view-enter-current-password",
+                    "Enter your current password. It is hidden as you type."
+                ),
             ),
             (PasswordChange::Nothing, Some(old)) => {
-                (PasswordChange::Old(old), "Enter a new password.".to_owned())
+                (PasswordChange::Old(old), tr!("view-enter-new-password", "Enter a new password."))
             }
-            (PasswordChange::Old(old), Some(new)) => match new.check_new() {
-                Ok(()) => {
-                    (PasswordChange::New { old, new }, "Enter the new password again.".to_owned())
-                }
-                Err(reason) => (PasswordChange::Old(old), reason),
+            (PasswordChange::Old(old), Some(new)) => match new.validate_new() {
+                Ok(()) => (
+                    PasswordChange::New { old, new },
+                    tr!("view-repeat-new-password", "Enter the new password again."),
+                ),
+                Err(reason) => (PasswordChange::Old(old), translate(&reason)),
             },
             (PasswordChange::New { old, new }, Some(again)) if new == again => {
-                let text = "Password changed. Your other devices must log in again.";
-                let change = ChangePassword { old, new };
-                return session.request_feature(
-                    conv,
-                    RequestPurpose::Renewed(text.to_owned()),
-                    &change,
+                let text = tr!(
+                    "view-password-changed",
+                    "Password changed. Your other devices must log in again."
                 );
+                let change = ChangePassword { old, new };
+                return session.request_feature(conv, RequestPurpose::Renewed(text), &change);
             }
             (PasswordChange::New { .. }, Some(_)) => {
-                let text = "The passwords don't match, so nothing was changed";
                 return conversations.show_note(
                     conv,
                     EntryKind::Error,
-                    format!("{text}. Type /password to try again."),
+                    tr!("view-passwords-differ", "The passwords don't match, so nothing was changed. Type /password to try again."),
                     session,
                 );
             }
@@ -323,7 +346,11 @@ impl Account {
         password: Secret,
         session: &mut Session,
     ) {
-        let text = format!("You registered {name}. Use /login {name} on other devices.");
+        let text = tr!(
+            "view-registered",
+            "You registered {name}. Use /login {name} on other devices.",
+            name
+        );
         let register = RegisterAccount { name, password, device: self.device() };
         session.request_feature(active, RequestPurpose::Renewed(text), &register);
     }
@@ -339,7 +366,7 @@ impl Account {
     ) {
         let login = Login { name, password, device: self.device() };
         if let Err(failure) = composer.log_in(login, conversations, session) {
-            conversations.show_note(active, EntryKind::Error, failure.to_string(), session);
+            conversations.show_note(active, EntryKind::Error, translate(&failure), session);
         }
     }
 }
@@ -361,18 +388,22 @@ fn show_whois(
             reason = given.as_str();
         }
     }
-    let reason = if reason.is_empty() { String::new() } else { format!("; away: {reason}") };
-    let account = person.account;
-    let text = format!("{}{reason}\naccount {account}", people(vec![person]).trim_start());
+    let reason = if reason.is_empty() {
+        String::new()
+    } else {
+        format!("; {}", tr!("view-away-with-reason", "away: {reason}", reason))
+    };
+    let account = tr!("view-account-id", "account {id}", id = person.account.to_string());
+    let text = format!("{}{reason}\n{account}", people(vec![person]).trim_start());
     conversations.show_note(conv, EntryKind::Info, text, session);
 }
 
 fn describe_device(device: &DeviceSummary, now_ms: u64) -> String {
     let since = match (device.is_current, now_ms.saturating_sub(device.since_ms) / DAY_MS) {
-        (true, _) => "this device".to_owned(),
-        (false, 0) => "since today".to_owned(),
-        (false, 1) => "for a day".to_owned(),
-        (false, days) => format!("for {days} days"),
+        (true, _) => tr!("view-this-device", "this device"),
+        (false, 0) => tr!("view-device-today", "since today"),
+        (false, 1) => tr!("view-device-one-day", "for a day"),
+        (false, days) => tr!("view-device-days", "for {count} days", count = days),
     };
     format!("  {}, {since}", device.name)
 }

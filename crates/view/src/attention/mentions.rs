@@ -11,6 +11,7 @@ use crate::commands::messages::MessageCommand;
 use crate::conversations::state::Conversation;
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};
 use crate::model::{ConversationId, TextSpan};
+use crate::tr;
 
 /// The most members that are notified without a question.
 const UNCONFIRMED_MEMBERS_MAX: u32 = 20;
@@ -75,13 +76,23 @@ impl RoomMentionRules {
         let (name, members) = (&room.name, &room.members);
         Some(match mention {
             // Only the active room's members are kept up to date.
-            _ if conv != active => format!("This notifies everyone in {name}."),
+            _ if conv != active => {
+                tr!("view-notifies-everyone", "This notifies everyone in {name}.", name)
+            }
             _ if members.total <= UNCONFIRMED_MEMBERS_MAX => return None,
-            RoomMention::Here => format!(
-                "This notifies everyone in {name} who is online: {} of {} members.",
-                members.online, members.total
+            RoomMention::Here => tr!(
+                "view-notifies-online",
+                "This notifies everyone in {name} who is online: {online} of {total} members.",
+                name,
+                online = members.online,
+                total = members.total
             ),
-            _ => format!("This notifies all {} members of {name}.", members.total),
+            _ => tr!(
+                "view-notifies-members",
+                "This notifies all {count} members of {name}.",
+                count = members.total,
+                name
+            ),
         })
     }
 }

@@ -26,6 +26,8 @@ use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
 use crate::text::spans;
+use crate::tr;
+use crate::translation::translate;
 
 /// The number of items in a page.
 const PAGE: usize = 30;
@@ -210,7 +212,7 @@ impl Panel {
                 self.is_stale |= before.is_none();
                 self.wants_more |= before.is_some();
             }
-            Some(failure) => self.status = RequestStatus::Failed(failure.to_string()),
+            Some(failure) => self.status = RequestStatus::Failed(translate(&failure)),
             None if self.wants_more => {}
             None => self.status = RequestStatus::Done,
         }
@@ -284,17 +286,24 @@ fn row_of(
 
 fn title(item: &ActivityItem) -> String {
     let what = match (item.kind, item.new_replies) {
-        (ActivityKind::Urgent, _) => "Urgent".to_owned(),
-        (ActivityKind::Mention, _) => "Mention".to_owned(),
+        (ActivityKind::Urgent, _) => tr!("view-activity-urgent", "Urgent"),
+        (ActivityKind::Mention, _) => tr!("view-activity-mention", "Mention"),
         (ActivityKind::RoomMention, _) => "@channel".to_owned(),
-        (ActivityKind::Saved, _) => "Saved".to_owned(),
-        (ActivityKind::Thread, 0) => "Thread".to_owned(),
-        (ActivityKind::Thread, 1) => "1 new reply".to_owned(),
-        (ActivityKind::Thread, 100..) => "99+ new replies".to_owned(),
-        (ActivityKind::Thread, count) => format!("{count} new replies"),
+        (ActivityKind::Saved, _) => tr!("view-activity-saved", "Saved"),
+        (ActivityKind::Thread, 0) => tr!("view-activity-thread", "Thread"),
+        (ActivityKind::Thread, 1) => tr!("view-activity-one-reply", "1 new reply"),
+        (ActivityKind::Thread, 100..) => tr!("view-activity-many-replies", "99+ new replies"),
+        (ActivityKind::Thread, count) => tr!("view-activity-replies", "{count} new replies", count),
     };
     match item.conversation {
-        ConversationId::Room(_) => format!("{what} in {}", item.name),
-        ConversationId::Person(_) => format!("{what} in your messages with {}", item.name),
+        ConversationId::Room(_) => {
+            tr!("view-activity-in-room", "{kind} in {name}", kind = what, name = item.name)
+        }
+        ConversationId::Person(_) => tr!(
+            "view-activity-in-direct",
+            "{kind} in your messages with {name}",
+            kind = what,
+            name = item.name
+        ),
     }
 }

@@ -7,10 +7,7 @@ use crate::conversations::Conversations;
 use crate::conversations::timeline::RawEntry;
 use crate::model::ConversationId;
 use crate::session::Session;
-
-/// Why an urgent message without recipients is not sent.
-pub(crate) const NEEDS_RECIPIENTS: &str =
-    "An urgent message must mention the people who should acknowledge it, as in @ann.";
+use crate::tr;
 
 /// How a message is sent, besides its text and file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -73,4 +70,12 @@ impl Conversations {
             thread.also_sends_to_room &= options.reply.is_none_or(|it| it.root != thread.root);
         }
     }
+}
+
+/// Why an urgent message without recipients is not sent.
+pub(crate) fn needs_recipients() -> String {
+    tr!(
+        "view-urgent-needs-mention",
+        "An urgent message must mention the people who should acknowledge it, as in @ann."
+    )
 }

@@ -2,6 +2,7 @@
 
 use crate::commands::grammar::{incomplete, split};
 use crate::model::{DoNotDisturb, NotificationSettings};
+use crate::tr;
 
 /// Such a command. `words` chooses the last message that contains them, or the last one if they are empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,26 +77,30 @@ pub(crate) fn parse_hours(text: &str) -> Option<(u16, u16)> {
 
 /// Describes the settings, each with the command that changes it.
 pub(crate) fn describe(settings: &NotificationSettings, now_ms: u64) -> String {
+    let switch = |is_on| if is_on { tr!("view-on", "on") } else { tr!("view-off", "off") };
     let pause = match settings.do_not_disturb {
-        DoNotDisturb::Off => "off".to_owned(),
-        DoNotDisturb::On => "on".to_owned(),
+        DoNotDisturb::Off => switch(false),
+        DoNotDisturb::On => switch(true),
         DoNotDisturb::Until(until_ms) => match until_ms.saturating_sub(now_ms).div_ceil(60_000) {
-            minutes @ ..120 => format!("on for {minutes} min"),
-            minutes => format!("on for {} hours", minutes / 60),
+            minutes @ ..120 => tr!("view-paused-minutes", "on for {count} min", count = minutes),
+            minutes => tr!("view-paused-hours", "on for {count} hours", count = minutes / 60),
         },
     };
     let time = |minutes: u16| format!("{:02}:{:02}", minutes / 60, minutes % 60);
-    let hours = settings.quiet_hours.map_or("off".to_owned(), |(start, end)| {
+    let hours = settings.quiet_hours.map_or(switch(false), |(start, end)| {
         format!("{}-{} {}", time(start), time(end), settings.time_zone).trim_end().to_owned()
     });
-    let switch = |is_on| if is_on { "on" } else { "off" };
-    format!(
+
+    tr!(
+        "view-notification-settings",
         "Do not disturb: {pause} (/dnd)\n\
          Quiet hours: {hours} (/quiet-hours)\n\
-         Your name without @ notifies you: {} (/alerts name)\n\
-         Urgent messages always notify you: {} (/alerts urgent)",
-        switch(!settings.requires_at),
-        switch(!settings.silences_urgent),
+         Your name without @ notifies you: {name} (/alerts name)\n\
+         Urgent messages always notify you: {urgent} (/alerts urgent)",
+        pause,
+        hours,
+        name = switch(!settings.requires_at),
+        urgent = switch(!settings.silences_urgent)
     )
 }
 

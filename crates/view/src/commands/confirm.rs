@@ -18,6 +18,7 @@ use crate::messages::Messages;
 use crate::model::{ConversationId, EntryKind, HistoryState};
 use crate::preferences::Preferences;
 use crate::session::Session;
+use crate::tr;
 use crate::view::PAGE;
 
 /// The most messages that one text becomes without a question.
@@ -26,31 +27,44 @@ const UNCONFIRMED_MESSAGES_MAX: usize = 3;
 /// A warning, if the command can't be undone.
 pub fn irreversible(command: &ParsedInput) -> Option<String> {
     let effect = match command {
-        ParsedInput::Delete(room) => format!("This deletes {room} and all its messages"),
+        ParsedInput::Delete(room) => {
+            tr!("view-deletes-room", "This deletes {room} and all its messages", room)
+        }
         ParsedInput::Message(MessageCommand::Delete { .. }) => {
-            "This deletes the message for everyone".to_owned()
+            tr!("view-deletes-message", "This deletes the message for everyone")
         }
         ParsedInput::Moderation(ModerationCommand::Transfer(nick)) => {
-            format!("This makes {nick} the founder of this room instead of you")
+            tr!(
+                "view-transfers-room",
+                "This makes {nick} the founder of this room instead of you",
+                nick
+            )
         }
         ParsedInput::Moderation(ModerationCommand::Room(Some(RoomSetting::Join(Door::Open)))) => {
-            "This lets everyone read this room, including its earlier messages".to_owned()
+            tr!(
+                "view-makes-room-public",
+                "This lets everyone read this room, including its earlier messages"
+            )
         }
         ParsedInput::Account(AccountCommand::ClusterRole(nick, Rank::Founder)) => {
-            format!("This transfers ownership of the cluster to {nick}")
+            tr!("view-transfers-chat", "This transfers ownership of the cluster to {nick}", nick)
         }
         ParsedInput::Account(AccountCommand::Delete(deletion)) => deletion.effect(),
         ParsedInput::Account(AccountCommand::FreeName(nick)) => {
-            format!("This lets anyone take the name {nick}")
+            tr!("view-releases-name", "This lets anyone take the name {nick}", nick)
         }
         _ => return None,
     };
-    Some(format!("{effect}. You can't undo it."))
+    Some(tr!("view-irreversible", "{effect}. You can't undo it.", effect))
 }
 
 /// The warning for the last member of a private room who is about to leave it.
 pub fn last_member_warning(room: &str) -> String {
-    format!("You are the last member of {room}. If you leave, nobody can read it or add you again.")
+    tr!(
+        "view-last-member",
+        "You are the last member of {room}. If you leave, nobody can read it or add you again.",
+        room
+    )
 }
 
 /// Whether the user has been asked about this draft already. If not, it records that they are asked now.
@@ -91,9 +105,11 @@ pub(crate) fn warning(
         | ParsedInput::Message(MessageCommand::Reply { text, .. })
         | ParsedInput::Person(_, Some(text)) => {
             let count = message_count(&text).filter(|count| *count > UNCONFIRMED_MESSAGES_MAX)?;
-            Some(format!(
-                "This text is {} KB and will be sent as {count} messages.",
-                text.len() / 1000
+            Some(tr!(
+                "view-long-text",
+                "This text is {kilobytes} KB and will be sent as {count} messages.",
+                kilobytes = text.len() / 1000,
+                count
             ))
         }
         // The question does not repeat the text, which would then outlive the message.
@@ -106,11 +122,27 @@ pub(crate) fn warning(
                 conversations,
                 session,
             )?)?;
-            let whose = if author.is_me { "your".to_owned() } else { format!("{}'s", author.nick) };
-            let which = if words.is_empty() { "" } else { " with that text" };
-            Some(format!(
-                "This deletes {whose} last message{which} for everyone. You can't undo it."
-            ))
+            let nick = &author.nick;
+            Some(match (author.is_me, words.is_empty()) {
+                (true, true) => tr!(
+                    "view-deletes-own-last",
+                    "This deletes your last message for everyone. You can't undo it."
+                ),
+                (true, false) => tr!(
+                    "view-deletes-own-matching",
+                    "This deletes your last message with that text for everyone. You can't undo it."
+                ),
+                (false, true) => tr!(
+                    "view-deletes-their-last",
+                    "This deletes {nick}'s last message for everyone. You can't undo it.",
+                    nick
+                ),
+                (false, false) => tr!(
+                    "view-deletes-their-matching",
+                    "This deletes {nick}'s last message with that text for everyone. You can't undo it.",
+                    nick
+                ),
+            })
         }
         ParsedInput::Delete(name)
             if conversation(conversations.room_named(&name)).is_some_and(is_unused) =>
@@ -126,9 +158,10 @@ pub(crate) fn warning(
             match room.members.total {
                 _ if conversations.removal_reason(id).is_some() => None,
                 // Only the active room's members are kept up to date.
-                _ if id != active => Some(format!(
-                    "{} is private. Unless a member adds you again, you can never read it again.",
-                    room.name
+                _ if id != active => Some(tr!(
+                    "view-leaves-private-room",
+                    "{name} is private. Unless a member adds you again, you can never read it again.",
+                    name = room.name
                 )),
                 1 => Some(last_member_warning(&room.name)),
                 _ => None,

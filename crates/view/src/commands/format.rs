@@ -7,6 +7,7 @@ use chatty_core::id::Slot;
 use chatty_core::session::{Participant, RoomInfo, Status};
 
 use crate::conversations::timeline::RawEntry;
+use crate::tr;
 
 /// The maximum number of list entries that get their own line.
 const LISTED_MAX: usize = 200;
@@ -15,9 +16,13 @@ const LISTED_MAX: usize = 200;
 pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> String {
     let mut lines: Vec<String> = entries.take(LISTED_MAX).collect();
     if all > LISTED_MAX {
-        lines.push(format!("and {} more", all - LISTED_MAX));
+        lines.push(tr!("view-list-more", "and {count} more", count = all - LISTED_MAX));
     }
-    if lines.is_empty() { "  (none)".into() } else { lines.join("\n") }
+    if lines.is_empty() {
+        format!("  {}", tr!("view-list-empty", "(none)"))
+    } else {
+        lines.join("\n")
+    }
 }
 
 /// A room's participants: online first, then by rank and name. In a large room the first get a line
@@ -32,19 +37,31 @@ pub(crate) fn people(mut people: Vec<Participant>) -> String {
         return text;
     }
     let names: Vec<&str> = others.iter().map(|one| one.nick.as_str()).collect();
-    format!("{text}\n  and {} more: {}", others.len(), names.join(", "))
+    format!(
+        "{text}\n  {}",
+        tr!(
+            "view-list-more-names",
+            "and {count} more: {names}",
+            count = others.len(),
+            names = names.join(", ")
+        )
+    )
 }
 
 fn person(person: &Participant) -> String {
     let rank = match person.rank {
-        Rank::Founder => " (founder)",
-        Rank::Op => " (moderator)",
-        Rank::Member => "",
+        Rank::Founder => format!(" ({})", tr!("view-role-founder", "founder")),
+        Rank::Op => format!(" ({})", tr!("view-role-moderator", "moderator")),
+        Rank::Member => String::new(),
     };
     let position = match person.servers.as_slice() {
-        [] => "away".to_owned(),
+        [] => tr!("view-away", "away"),
         servers => {
-            format!("at {}", servers.iter().map(Slot::as_str).collect::<Vec<_>>().join(", "))
+            tr!(
+                "view-online-at",
+                "at {servers}",
+                servers = servers.iter().map(Slot::as_str).collect::<Vec<_>>().join(", ")
+            )
         }
     };
     format!("  {}{rank}, {position}", person.nick)
@@ -53,8 +70,13 @@ fn person(person: &Participant) -> String {
 /// Reports the user's current nickname. `taken` is the requested one, if someone else holds it.
 pub(crate) fn nick_changed(nick: &str, taken: Option<&str>) -> String {
     match taken {
-        Some(taken) => format!("The name {taken} is taken. You are now known as {nick}."),
-        None => format!("You are now known as {nick}."),
+        Some(taken) => tr!(
+            "view-nick-was-taken",
+            "The name {taken} is taken. You are now known as {nick}.",
+            taken,
+            nick
+        ),
+        None => tr!("view-nick-changed", "You are now known as {nick}.", nick),
     }
 }
 
@@ -65,48 +87,65 @@ pub(crate) fn rooms(rooms: &[RoomInfo]) -> String {
 
 fn room(room: &RoomInfo) -> String {
     let topic = if room.topic.is_empty() { String::new() } else { format!(": {}", room.topic) };
-    let people =
-        if room.participants == 1 { "1 person" } else { &format!("{} people", room.participants) };
+    let people = if room.participants == 1 {
+        tr!("view-one-person", "1 person")
+    } else {
+        tr!("view-people", "{count} people", count = room.participants)
+    };
     format!("  {}, {people}{topic}", room.name)
 }
 
 /// A room's topic, with who set it and when (in Unix milliseconds) if known.
 pub(crate) fn topic(room: &str, topic: &str, set: Option<(String, u64)>, now_ms: u64) -> String {
     const HOUR_MS: u64 = 3_600_000;
-    let Some((nick, at_ms)) = set else { return format!("Topic of {room}: {topic}") };
+    let Some((nick, at_ms)) = set else {
+        return tr!("view-topic", "Topic of {room}: {topic}", room, topic);
+    };
     // Use relative times, because the time zone is unknown here.
     let when = match now_ms.saturating_sub(at_ms) / HOUR_MS {
-        0 => "less than an hour ago".to_owned(),
-        1 => "an hour ago".to_owned(),
-        hours @ 2..24 => format!("{hours} hours ago"),
-        24..48 => "a day ago".to_owned(),
-        hours => format!("{} days ago", hours / 24),
+        0 => tr!("view-ago-minutes", "less than an hour ago"),
+        1 => tr!("view-ago-hour", "an hour ago"),
+        hours @ 2..24 => tr!("view-ago-hours", "{count} hours ago", count = hours),
+        24..48 => tr!("view-ago-day", "a day ago"),
+        hours => tr!("view-ago-days", "{count} days ago", count = hours / 24),
     };
-    format!("Topic of {room}, set by {nick} {when}: {topic}")
+    tr!(
+        "view-topic-set-by",
+        "Topic of {room}, set by {nick} {when}: {topic}",
+        room,
+        nick,
+        when,
+        topic
+    )
 }
 
 /// The servers, as one of them sees them.
 pub(crate) fn servers(status: &Status) -> String {
-    let mut lines = vec![format!("  {}: {} (connected)", status.server, status.state)];
+    let mut lines = vec![format!(
+        "  {}: {} ({})",
+        status.server,
+        status.state,
+        tr!("view-server-connected", "connected")
+    )];
     for link in &status.links {
         let behind = if link.behind > 0 {
-            format!(", {} events behind", link.behind)
+            format!(", {}", tr!("view-server-behind", "{count} events behind", count = link.behind))
         } else {
             String::new()
         };
         lines.push(format!("  {}: {}{behind}", link.server, link.state));
     }
-    format!("Servers:\n{}", lines.join("\n"))
+    tr!("view-servers", "Servers:\n{list}", list = lines.join("\n"))
 }
 
 /// The pinned messages.
 pub(crate) fn pinned(entries: &[&RawEntry]) -> String {
     if entries.is_empty() {
-        return "No pinned messages. Moderators can pin one with /pin TEXT.".into();
+        return tr!("view-no-pins", "No pinned messages. Moderators can pin one with /pin TEXT.");
     }
     let one =
         |entry: &&RawEntry| format!("  {}: {}", entry.author_label(), entry.labelled(&entry.text));
-    format!("pinned:\n{}", listed(entries.iter().map(one), entries.len()))
+    tr!("view-pins", "pinned:\n{list}", list = listed(entries.iter().map(one), entries.len()))
 }
 
 #[cfg(test)]

@@ -14,6 +14,7 @@ use crate::commands::attention::{self, AttentionCommand};
 use crate::commands::messages::{self, MessageCommand};
 use crate::commands::moderation::{self, ModerationCommand};
 use crate::commands::nearest::nearest;
+use crate::tr;
 pub(crate) use table::{ALSO, MESSAGES, OPS, OWNER, rows_of, takes_room, unknown_command};
 pub use table::{COMMANDS, Command, commands};
 use table::{all_words, canonical_command, truncated, usage};
@@ -174,10 +175,6 @@ fn is_nickserv(name: &str) -> bool {
     name.trim_end_matches([':', ',']).eq_ignore_ascii_case(NICKSERV)
 }
 
-/// The error for a line that is not a command but may contain a password.
-const PERHAPS_A_PASSWORD: &str = "Not sent, because it may contain a password. To log in: /login \
-                                  NAME PASS. To send it as a message, start with two slashes.";
-
 /// Parses a line of input, in linear time.
 pub fn parse(line: &str) -> ParsedInput {
     let mut input = parse_trimmed(line);
@@ -198,9 +195,8 @@ fn parse_trimmed(line: &str) -> ParsedInput {
     let bare = line.trim_start_matches(is_invisible);
     let input = match bare.strip_prefix('/') {
         // Anything that is not a command is a message, but a typo must not send a password.
-        Some(after) => after_slash(after).or_else(|| {
-            password_at(bare).map(|_| ParsedInput::Invalid(PERHAPS_A_PASSWORD.to_owned()))
-        }),
+        Some(after) => after_slash(after)
+            .or_else(|| password_at(bare).map(|_| ParsedInput::Invalid(perhaps_a_password()))),
         None if bare.is_empty() => Some(ParsedInput::Nothing),
         None => hashtag(bare.trim_end_matches(is_invisible)),
     };
@@ -270,9 +266,11 @@ fn command(after: &str) -> Option<ParsedInput> {
         // Don't suggest a way to send a password.
         return Some(ParsedInput::Invalid(reason));
     }
-    Some(ParsedInput::Invalid(format!(
-        "{reason} To send it as a message, start with two slashes: //{}",
-        truncated(typed)
+    Some(ParsedInput::Invalid(tr!(
+        "view-escape-hint",
+        "{reason} To send it as a message, start with two slashes: //{typed}",
+        reason,
+        typed = truncated(typed)
     )))
 }
 
@@ -410,7 +408,12 @@ pub(crate) fn without_spaces<'a>(command: &str, name: &'a str) -> Result<&'a str
 
 fn spaces_error(command: &str, name: &str) -> String {
     let name = name.split_whitespace().collect::<Vec<&str>>().join("-");
-    format!("Names can't contain spaces. Try /{command} {}", truncated(&name))
+    tr!(
+        "view-name-spaces",
+        "Names can't contain spaces. Try /{command} {suggestion}",
+        command,
+        suggestion = truncated(&name)
+    )
 }
 
 /// A required room argument.
@@ -431,10 +434,11 @@ pub(crate) fn optional_target(command: &str, typed: &str) -> Result<Option<Strin
 pub(crate) fn required_nick(command: &str, typed: &str) -> Result<String, String> {
     let name = typed.trim_matches(is_invisible);
     if name.starts_with('#') {
-        return Err(format!(
-            "{} is a room, not a user. Usage: {}",
-            truncated(name),
-            usage(command)
+        return Err(tr!(
+            "view-room-not-user",
+            "{name} is a room, not a user. Usage: {usage}",
+            name = truncated(name),
+            usage = usage(command)
         ));
     }
     // Other programs complete a name to `bob:` or `bob,`.
@@ -445,7 +449,7 @@ pub(crate) fn required_nick(command: &str, typed: &str) -> Result<String, String
 }
 
 pub(crate) fn incomplete(command: &str) -> String {
-    format!("Usage: {}", usage(command))
+    tr!("view-usage", "Usage: {usage}", usage = usage(command))
 }
 
 /// The first word, and what follows it.
@@ -459,3 +463,12 @@ pub fn split(text: &str) -> (&str, &str) {
 
 #[cfg(test)]
 mod tests;
+
+/// The error for a line that is not a command but may contain a password.
+fn perhaps_a_password() -> String {
+    tr!(
+        "view-perhaps-password",
+        "Not sent, because it may contain a password. To log in: /login \
+                                  NAME PASS. To send it as a message, start with two slashes."
+    )
+}

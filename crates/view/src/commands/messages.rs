@@ -9,6 +9,7 @@ use crate::messages::Messages;
 use crate::model::{ConversationId, EntryId};
 use crate::preferences::Preferences;
 use crate::session::Session;
+use crate::tr;
 
 /// A command about messages. `words` chooses the last message that contains them, or the last one if they are empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -113,9 +114,6 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
     })
 }
 
-pub(crate) const NO_MATCH: &str =
-    "No loaded message fits. Scroll up to it, find it with /search, or wait until it is sent.";
-
 /// The last message that contains these words and fits.
 pub(crate) fn choose(
     words: &str,
@@ -123,7 +121,7 @@ pub(crate) fn choose(
     preferences: &Preferences,
     conversations: &Conversations,
     session: &Session,
-) -> Result<EntryId, &'static str> {
+) -> Result<EntryId, String> {
     let words = words.to_lowercase();
     let has_words = |entry: &RawEntry| entry.labelled(&entry.text).to_lowercase().contains(&words);
     let found = conversations.last_message(
@@ -131,7 +129,7 @@ pub(crate) fn choose(
         preferences,
         session,
     );
-    found.map(|entry| entry.id).ok_or(NO_MATCH)
+    found.map(|entry| entry.id).ok_or_else(no_match)
 }
 
 /// The message that `/delete-message` deletes.
@@ -154,4 +152,11 @@ pub(crate) fn message_to_delete<'a>(
         session,
     );
     conversations.get(&conv)?.entry(id.ok()?)
+}
+
+pub(crate) fn no_match() -> String {
+    tr!(
+        "view-no-matching-message",
+        "No loaded message fits. Scroll up to it, find it with /search, or wait until it is sent."
+    )
 }

@@ -20,10 +20,7 @@ use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
-
-/// The notice for a user who makes a room public.
-const NOW_PUBLIC_NOTICE: &str =
-    "Everyone can now read this room, including its earlier messages. /room private undoes this.";
+use crate::tr;
 
 /// A command about the active room, except for [`ModerationCommand::Group`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -128,20 +125,27 @@ pub fn parse_duration_ms(text: &str) -> Option<u64> {
 /// Describes a room's settings.
 fn describe_rules(name: &str, rules: RoomRules) -> String {
     let join_policy = match rules.door {
-        Door::Open => "public",
-        Door::Invited => "private",
+        Door::Open => tr!("view-rule-public", "public"),
+        Door::Invited => tr!("view-rule-private", "private"),
     };
     let listing = match rules.listing {
-        Listing::Listed => "listed",
-        Listing::Hidden => "hidden",
+        Listing::Listed => tr!("view-rule-listed", "listed"),
+        Listing::Hidden => tr!("view-rule-hidden", "hidden"),
     };
     let writers = match rules.writers {
-        Writers::All => "anyone in it can post",
-        Writers::Members => "only members can post",
-        Writers::Registered => "only registered users can post",
-        Writers::Ops => "only moderators can post",
+        Writers::All => tr!("view-writers-all", "anyone in it can post"),
+        Writers::Members => tr!("view-writers-members", "only members can post"),
+        Writers::Registered => tr!("view-writers-registered", "only registered users can post"),
+        Writers::Ops => tr!("view-writers-moderators", "only moderators can post"),
     };
-    format!("{name} is {join_policy} and {listing}; {writers}")
+    tr!(
+        "view-room-rules",
+        "{name} is {visibility} and {listing}; {writers}",
+        name,
+        visibility = join_policy,
+        listing,
+        writers
+    )
 }
 
 pub(crate) fn run_moderation(
@@ -159,22 +163,27 @@ pub(crate) fn run_moderation(
     };
     match command {
         ModerationCommand::Ban(nick, for_ms, reason) => {
-            let text = format!("Banned {nick}. Use /unban {nick} to lift the ban.");
+            let text =
+                tr!("view-user-banned", "Banned {nick}. Use /unban {nick} to lift the ban.", nick);
             let action = BanAction::Banned { for_ms, reason };
             let ban = Ban { room, whom: UserRef::Nick(nick), sentence: action };
             session.request_feature(active, RequestPurpose::Done(text), &ban);
         }
         ModerationCommand::Unban(nick) => {
-            let text = format!("Unbanned {nick}.");
+            let text = tr!("view-user-unbanned", "Unbanned {nick}.", nick);
             let ban = Ban { room, whom: UserRef::Nick(nick), sentence: BanAction::Lifted };
             session.request_feature(active, RequestPurpose::Done(text), &ban);
         }
         ModerationCommand::Quiet(nick, to) => {
             let text = match to {
                 Switch::On => {
-                    format!("{nick} is now read-only. Use /unquiet {nick} to undo this.")
+                    tr!(
+                        "view-user-read-only",
+                        "{nick} is now read-only. Use /unquiet {nick} to undo this.",
+                        nick
+                    )
                 }
-                Switch::Off => format!("{nick} can post again."),
+                Switch::Off => tr!("view-user-can-post", "{nick} can post again.", nick),
             };
             let quiet = SetReadOnly { room, whom: UserRef::Nick(nick), to };
             session.request_feature(active, RequestPurpose::Done(text), &quiet);
@@ -193,7 +202,10 @@ pub(crate) fn run_moderation(
                 RoomSetting::Join(join_policy) => {
                     set.door = Some(join_policy);
                     if join_policy == Door::Open && !conversations.is_public(active) {
-                        purpose = RequestPurpose::Done(NOW_PUBLIC_NOTICE.into());
+                        purpose = RequestPurpose::Done(tr!(
+                            "view-room-now-public",
+                            "Everyone can now read this room, including its earlier messages. /room private undoes this."
+                        ));
                     }
                 }
                 RoomSetting::Listing(listing) => set.listing = Some(listing),
@@ -216,14 +228,14 @@ pub(crate) fn run_moderation(
                 RequestPurpose::Group,
                 &CreateGroup { name: None, people },
             );
-            composer.type_ahead("the new room".into(), conversations, session);
+            composer.type_ahead(tr!("view-the-new-room", "the new room"), conversations, session);
         }
     }
 }
 
 /// Admits a user to a room, and confirms in the conversation where it was requested.
 pub(crate) fn admit(active: ConversationId, room: RoomId, nick: String, session: &mut Session) {
-    let text = format!("{nick} can now join, and is notified if online.");
+    let text = tr!("view-user-admitted", "{nick} can now join, and is notified if online.", nick);
     let request = AdmitUser { room, whom: UserRef::Nick(nick) };
     session.request_feature(active, RequestPurpose::Done(text), &request);
 }
@@ -231,7 +243,10 @@ pub(crate) fn admit(active: ConversationId, room: RoomId, nick: String, session:
 fn show_rules(conv: ConversationId, conversations: &mut Conversations, session: &Session) {
     let Some(conversation) = conversations.get(&conv) else { return };
     let text = describe_rules(&conversation.name, conversation.rules.unwrap_or_default());
-    let how = "To change it: /room public, private, listed, hidden, all, members, registered or moderated";
+    let how = tr!(
+        "view-room-rules-hint",
+        "To change it: /room public, private, listed, hidden, all, members, registered or moderated"
+    );
     conversations.show_note(conv, EntryKind::Info, format!("{text}. {how}"), session);
 }
 
@@ -246,7 +261,7 @@ pub(crate) fn on_room_details(
         RoomRelation::Joinable { by } => {
             conversations.show_in_active(
                 EntryKind::Info,
-                format!("{by} invited you to {name}: /join {name}"),
+                tr!("view-invited", "{by} invited you to {name}: /join {name}", by, name),
                 session,
             );
         }

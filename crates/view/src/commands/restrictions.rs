@@ -11,6 +11,7 @@ use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind, RestrictionKind};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
 
 const USAGE: &str = "/room [no] key KEY, limit NUMBER, topic-lock, voice NICK, ban-mask MASK, except-mask MASK or invite-mask MASK";
 
@@ -38,7 +39,7 @@ pub(crate) fn parse(arguments: &str) -> Result<Option<RoomMode>, String> {
 
 /// The mode that adds or removes a restriction, or the error message for an invalid value.
 pub(crate) fn mode(kind: RestrictionKind, value: &str, on: bool) -> Result<RoomMode, String> {
-    let usage = || format!("Usage: {USAGE}");
+    let usage = || tr!("view-usage", "Usage: {usage}", usage = USAGE);
     let text = || if value.is_empty() { Err(usage()) } else { Ok(value.to_owned()) };
     Ok(match kind {
         RestrictionKind::Key => RoomMode::Key(if on { Some(text()?) } else { None }),
@@ -85,9 +86,15 @@ pub(crate) fn show(
 ) {
     let Some(restrictions) = &account.state().restrictions else { return };
     let text = match restrictions.lines().join("\n") {
-        lines if lines.is_empty() => format!("No other restrictions. To add one: {USAGE}"),
+        lines if lines.is_empty() => {
+            tr!("view-no-restrictions", "No other restrictions. To add one: {usage}", usage = USAGE)
+        }
         // Preformatted, because masks contain asterisks.
-        lines => format!("Restrictions (to remove one: /room no …):\n```\n{lines}\n```"),
+        lines => tr!(
+            "view-restrictions",
+            "Restrictions (to remove one: /room no …):\n```\n{list}\n```",
+            list = lines
+        ),
     };
     conversations.show_note(conversation, EntryKind::Info, text, session);
 }

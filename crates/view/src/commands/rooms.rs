@@ -5,7 +5,7 @@
 
 use chatty_core::chat::features::room::naming::{MakeRoom, RenameRoom};
 use chatty_core::id::RoomId;
-use chatty_core::session::check_room;
+use chatty_core::session::validate_room;
 use chatty_core::types::strings::name::composed;
 
 use crate::composer::Composer;
@@ -13,9 +13,8 @@ use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
-
-/// The error for naming a conversation that must be opened first.
-pub(crate) const UNLISTED: &str = "That conversation is not in your list. Open it first.";
+use crate::tr;
+use crate::translation::translate;
 
 pub(crate) fn run_new_room(
     active: ConversationId,
@@ -24,7 +23,7 @@ pub(crate) fn run_new_room(
     conversations: &mut Conversations,
     session: &mut Session,
 ) {
-    match check_room(&name) {
+    match validate_room(&name).map_err(|error| translate(&error)) {
         Ok(()) => {
             session.request_feature(
                 active,
@@ -44,4 +43,9 @@ pub(crate) fn rename_room(active: ConversationId, room: RoomId, name: &str, sess
         RequestPurpose::Renamed(name.clone()),
         &RenameRoom { room, name },
     );
+}
+
+/// The error for naming a conversation that must be opened first.
+pub(crate) fn unlisted() -> String {
+    tr!("view-conversation-unlisted", "That conversation is not in your list. Open it first.")
 }

@@ -13,6 +13,7 @@ use crate::conversations::state::join_drafts;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
 
 /// The maximum number of lines submitted ahead. Further ones stay in the composer.
 const ENTERED_MAX: usize = 32;
@@ -77,8 +78,8 @@ impl Composer {
     /// Describes what the input is waiting for, if anything.
     pub(crate) fn awaits(&self) -> Option<String> {
         Some(match &self.type_ahead.as_ref()?.awaits {
-            Awaits::Lookup(_, target) => format!("Looking for {target}"),
-            Awaits::Login(name) => format!("Logging in as {name}"),
+            Awaits::Lookup(_, target) => tr!("view-looking-for", "Looking for {target}", target),
+            Awaits::Login(name) => tr!("view-logging-in", "Logging in as {name}", name),
         })
     }
 
@@ -120,7 +121,7 @@ impl Composer {
             // After other text, the password would be sent as a message.
             conversations.show_in_active(
                 EntryKind::Info,
-                format!("Unfinished draft: {existing}"),
+                tr!("view-unfinished-draft", "Unfinished draft: {text}", text = existing),
                 session,
             );
             return self.set_draft(more, conversations, session);
@@ -151,7 +152,7 @@ impl Composer {
             (None, Some(text)) => {
                 conversations.show_in_active(
                     EntryKind::Error,
-                    format!("Not sent: {text}"),
+                    tr!("view-not-sent", "Not sent: {text}", text),
                     session,
                 );
             }
@@ -188,11 +189,20 @@ impl Composer {
         let shown = entered.iter().filter(|line| password_at(line).is_none());
         let typed = shown.map(|line| line.trim()).collect::<Vec<_>>().join("\n");
         if !typed.trim().is_empty() {
-            let when = match awaits {
-                Awaits::Lookup(_, target) => format!("to {target}"),
-                Awaits::Login(_) => "while logging in".to_owned(),
+            let typed = typed.trim();
+            let text = match awaits {
+                Awaits::Lookup(_, target) => tr!(
+                    "view-typed-not-sent-to",
+                    "What you typed to {target} was not sent: {typed}",
+                    target,
+                    typed
+                ),
+                Awaits::Login(_) => tr!(
+                    "view-typed-not-sent-login",
+                    "What you typed while logging in was not sent: {typed}",
+                    typed
+                ),
             };
-            let text = format!("What you typed {when} was not sent: {}", typed.trim());
             conversations.show_in_active(EntryKind::Error, text, session);
         }
     }

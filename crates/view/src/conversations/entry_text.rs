@@ -13,6 +13,7 @@ use crate::attention::sending::SendOptions;
 use crate::conversations::timeline::RawEntry;
 use crate::markup::{self, Markup, Tables};
 use crate::model::{DeliveryState, EntryId, EntryKind, author_label, author_tag};
+use crate::tr;
 
 /// The maximum length of a preview, in characters.
 const PREVIEW_CHARS_MAX: usize = 200;
@@ -30,8 +31,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
             (kind(manner), nick, display_text(manner, details.caption(bare)))
         }
         body => {
-            let (nick, text) = describe_event(body, event.is_ban())?;
-            let text = format!("{} {text}", author_label(event.actor, &nick));
+            let (nick, text) = describe_event(body, event.actor, event.is_ban())?;
             (EntryKind::Event, nick, text)
         }
     };
@@ -177,38 +177,50 @@ pub(crate) fn note(id: EntryId, kind: EntryKind, text: String, time_ms: u64) -> 
     RawEntry { id, kind, time_ms, text, ..RawEntry::default() }
 }
 
-/// An event's actor, and a description that follows their name.
-fn describe_event(body: Body, is_ban: bool) -> Option<(String, String)> {
+/// The nick of an event's actor, and a sentence that describes the event.
+fn describe_event(body: Body, actor: AccountId, is_ban: bool) -> Option<(String, String)> {
+    let by = |nick: String, describe: &dyn Fn(String) -> String| {
+        let text = describe(author_label(actor, &nick));
+        (nick, text)
+    };
     Some(match body {
-        Body::Join(body) => (body.nick, "joined".into()),
-        Body::Leave(body) => (body.nick, "left".into()),
-        Body::Kick(body) => {
-            let reason =
-                if body.reason.is_empty() { String::new() } else { format!(": {}", body.reason) };
-            let target = body.account_nick;
-            (
-                body.nick,
-                if is_ban {
-                    format!("banned {target}{reason}")
-                } else {
-                    format!("removed {target}{reason}")
-                },
-            )
-        }
-        Body::Role(body) => {
-            let what = match body.role {
-                Rank::Member => "is no longer a moderator",
-                Rank::Op | Rank::Founder => "is now a moderator",
+        Body::Join(body) => by(body.nick, &|name| tr!("view-event-joined", "{name} joined", name)),
+        Body::Leave(body) => by(body.nick, &|name| tr!("view-event-left", "{name} left", name)),
+        Body::Kick(body) => by(body.nick, &|name| {
+            let target = &body.account_nick;
+            let text = if is_ban {
+                tr!("view-event-banned", "{name} banned {target}", name, target)
+            } else {
+                tr!("view-event-removed", "{name} removed {target}", name, target)
             };
-            (body.nick, format!("changed a role: {} {what}", body.account_nick))
-        }
-        Body::Topic(body) if body.text.is_empty() => (body.nick, "cleared the topic".into()),
-        Body::Topic(body) => (body.nick, format!("set the topic: {}", body.text)),
-        Body::Keep(body) => {
-            (body.nick, format!("set message retention: {}", describe_retention(body.keep)))
-        }
+            if body.reason.is_empty() { text } else { format!("{text}: {}", body.reason) }
+        }),
+        Body::Role(body) => by(body.nick, &|name| match body.role {
+            Rank::Member => tr!(
+                "view-event-demoted",
+                "{name} changed a role: {target} is no longer a moderator",
+                name,
+                target = body.account_nick
+            ),
+            Rank::Op | Rank::Founder => tr!(
+                "view-event-promoted",
+                "{name} changed a role: {target} is now a moderator",
+                name,
+                target = body.account_nick
+            ),
+        }),
+        Body::Topic(body) => by(body.nick, &|name| match body.text.as_str() {
+            "" => tr!("view-event-topic-cleared", "{name} cleared the topic", name),
+            topic => tr!("view-event-topic", "{name} set the topic: {topic}", name, topic),
+        }),
+        Body::Keep(body) => by(body.nick, &|name| {
+            let limit = describe_retention(body.keep);
+            tr!("view-event-retention", "{name} set message retention: {limit}", name, limit)
+        }),
         Body::Nick(body) if body.before.is_empty() => return None,
-        Body::Nick(body) => (body.before, format!("is now known as {}", body.nick)),
+        Body::Nick(body) => by(body.before, &|name| {
+            tr!("view-event-nick", "{name} is now known as {nick}", name, nick = body.nick)
+        }),
         Body::Boot(_)
         | Body::Msg(_)
         | Body::Direct(_)
@@ -222,14 +234,18 @@ fn describe_event(body: Body, is_ban: bool) -> Option<(String, String)> {
 pub(crate) fn describe_retention(keep: Retention) -> String {
     const DAY_MS: u64 = 24 * 60 * 60 * 1000;
     let days = (keep.age_ms > 0).then(|| match keep.age_ms.div_ceil(DAY_MS) {
-        1 => "a day".to_owned(),
-        days => format!("{days} days"),
+        1 => tr!("view-retention-day", "a day"),
+        days => tr!("view-retention-days", "{count} days", count = days),
     });
-    let messages = (keep.messages > 0).then(|| format!("the last {} messages", keep.messages));
+    let messages = (keep.messages > 0).then(|| {
+        tr!("view-retention-messages", "the last {count} messages", count = keep.messages)
+    });
     match (days, messages) {
-        (None, None) => "forever".into(),
+        (None, None) => tr!("view-retention-forever", "forever"),
         (Some(one), None) | (None, Some(one)) => one,
-        (Some(days), Some(messages)) => format!("{days}, and {messages}"),
+        (Some(days), Some(messages)) => {
+            tr!("view-retention-both", "{days}, and {messages}", days, messages)
+        }
     }
 }
 

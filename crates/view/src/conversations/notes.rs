@@ -7,14 +7,18 @@ use crate::conversations::timeline::RawEntry;
 use crate::conversations::{Conversations, entry_text};
 use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::session::Session;
+use crate::tr;
 
 /// The maximum number of notes held until the first conversation opens.
 const EARLY_MAX: usize = 8;
 
 impl Conversations {
     pub(crate) fn show_needs_room(&mut self, active: ConversationId, session: &Session) {
-        let text = "That command only works in a room. Open one first (Ctrl-K, or /join ROOM).";
-        self.show_note(active, EntryKind::Error, text.into(), session);
+        let text = tr!(
+            "view-needs-room",
+            "That command only works in a room. Open one first (Ctrl-K, or /join ROOM)."
+        );
+        self.show_note(active, EntryKind::Error, text, session);
     }
 
     /// Removes local responses and errors from the timeline. Messages stay.
@@ -37,7 +41,12 @@ impl Conversations {
             return;
         };
         let before = std::mem::replace(&mut known.name, name.to_owned());
-        self.show_note(conv, EntryKind::Info, format!("{before} was renamed to {name}."), session);
+        self.show_note(
+            conv,
+            EntryKind::Info,
+            tr!("view-room-renamed", "{before} was renamed to {name}.", before, name),
+            session,
+        );
     }
 
     pub(crate) fn show_early_notes(&mut self, conv: ConversationId, session: &Session) {

@@ -16,6 +16,7 @@ use crate::preferences::Preferences;
 use crate::reading::Reading;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::translation::translate;
 use crate::view::PAGE;
 
 impl Conversations {
@@ -52,7 +53,7 @@ impl Conversations {
             self.retry_open(conv, session);
         } else {
             // Report a missing read permission once, not on every scroll.
-            self.show_note(conv, EntryKind::Error, failure.to_string(), session);
+            self.show_note(conv, EntryKind::Error, translate(&failure), session);
         }
     }
 

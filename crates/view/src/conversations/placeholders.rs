@@ -7,9 +7,7 @@ use crate::conversations::Conversations;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, EntryId, EntryKind};
-
-const DELETED: &str = "This message was deleted.";
-const UNAVAILABLE: &str = "This message is unavailable.";
+use crate::tr;
 
 impl RawEntry {
     /// The thread that it starts or stands for, if that has replies.
@@ -45,7 +43,7 @@ impl Conversations {
     pub(crate) fn keep_thread_of(&mut self, conv: ConversationId, root: MessageRef) {
         let entry = self.get(&conv).and_then(|c| c.timeline.message(root));
         if let Some(&RawEntry { key: Some(key), time_ms, replies: replies @ 1.., .. }) = entry {
-            let entry = RawEntry { time_ms, replies, ..placeholder(root, DELETED) };
+            let entry = RawEntry { time_ms, replies, ..placeholder(root, deleted_text()) };
             self.insert_placeholder(conv, key, entry);
         }
     }
@@ -66,8 +64,8 @@ impl Conversations {
             let (Some(root), Some(key)) = (reply.only_in_thread(), reply.key) else { continue };
             let text = match conversation.referenced.get(&root) {
                 _ if standing.contains(&root) || conversation.message(root).is_some() => continue,
-                _ if is_deleted(root) => DELETED,
-                Some(_) => UNAVAILABLE,
+                _ if is_deleted(root) => deleted_text(),
+                Some(_) => tr!("view-thread-root-unavailable", "This message is unavailable."),
                 None => continue,
             };
             missing.retain(|(_, later)| later.stands_for != Some(root));
@@ -96,7 +94,16 @@ impl Conversations {
     }
 }
 
-fn placeholder(root: MessageRef, text: &str) -> RawEntry {
-    let (kind, text) = (EntryKind::Event, text.to_owned());
-    RawEntry { kind, text, stands_for: Some(root), replies: 1, ..RawEntry::default() }
+fn placeholder(root: MessageRef, text: String) -> RawEntry {
+    RawEntry {
+        kind: EntryKind::Event,
+        text,
+        stands_for: Some(root),
+        replies: 1,
+        ..RawEntry::default()
+    }
+}
+
+fn deleted_text() -> String {
+    tr!("view-thread-root-deleted", "This message was deleted.")
 }

@@ -10,8 +10,7 @@ use crate::conversations::Conversations;
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::model::{ConversationId, EntryKind};
 use crate::session::Session;
-
-const NEEDS_INVITATION: &str = "To return, ask a moderator to add you.";
+use crate::tr;
 
 impl Conversations {
     pub(crate) fn on_closed(&mut self, closed: &RoomClosed, session: &Session) {
@@ -21,34 +20,54 @@ impl Conversations {
         let is_private = conversation.join_policy == Door::Invited;
         let (cause, advice) = match &closed.why {
             ClosedWhy::Kicked { by, reason } if reason == DELETED_REASON => {
-                let cause =
-                    if by.is_empty() { reason.clone() } else { format!("{by} deleted the room") };
+                let cause = if by.is_empty() {
+                    tr!("view-room-was-deleted", DELETED_REASON)
+                } else {
+                    tr!("view-room-deleted-by", "{by} deleted the room", by)
+                };
                 // Joining never creates a room under the name of a private one.
                 let command = if is_private { "/new" } else { "/join" };
-                (cause, Some(format!("{command} {name} creates a new one.")))
+                (
+                    cause,
+                    Some(tr!(
+                        "view-recreate-hint",
+                        "{command} {name} creates a new one.",
+                        command,
+                        name
+                    )),
+                )
             }
             ClosedWhy::Kicked { by, reason } => {
                 let (what, advice) = match rejoin {
-                    Rejoin::Banned => (format!("banned you from {name}"), None),
-                    Rejoin::Allowed if !is_private => {
-                        (format!("removed you from {name}"), Some(join_again(name)))
+                    Rejoin::Banned => {
+                        (tr!("view-you-were-banned", "{by} banned you from {name}", by, name), None)
                     }
-                    _ => (format!("removed you from {name}"), Some(NEEDS_INVITATION.into())),
+                    Rejoin::Allowed if !is_private => (
+                        tr!("view-you-were-removed", "{by} removed you from {name}", by, name),
+                        Some(join_again(name)),
+                    ),
+                    _ => (
+                        tr!("view-you-were-removed", "{by} removed you from {name}", by, name),
+                        Some(needs_invitation()),
+                    ),
                 };
                 let cause = match (by.is_empty(), reason.is_empty()) {
                     // Nobody removed the user: the server did not open the room.
                     (true, _) => reason.clone(),
-                    (false, true) => format!("{by} {what}"),
-                    (false, false) => format!("{by} {what}: {reason}"),
+                    (false, true) => what,
+                    (false, false) => format!("{what}:  {reason}"),
                 };
                 (cause, advice)
             }
-            ClosedWhy::Left => {
-                ("You left on another device".into(), Some(advice_after_leaving(conversation)))
-            }
+            ClosedWhy::Left => (
+                tr!("view-left-elsewhere", "You left on another device"),
+                Some(advice_after_leaving(conversation)),
+            ),
         };
-        let text =
-            advice.map_or_else(|| format!("{cause}."), |advice| format!("{cause}. {advice}"));
+        let text = advice.map_or_else(
+            || tr!("view-closed", "{cause}.", cause),
+            |advice| tr!("view-closed-with-advice", "{cause}. {advice}", cause, advice),
+        );
         conversation.status = ConversationStatus::Removed(cause);
         self.show_note(id, EntryKind::Error, text, session);
     }
@@ -57,11 +76,15 @@ impl Conversations {
 /// How a user gets back into a room that they left. Only moderators can rejoin a private room on their own.
 pub(crate) fn advice_after_leaving(conversation: &Conversation) -> String {
     if conversation.join_policy == Door::Invited && conversation.rank < Some(Rank::Op) {
-        return NEEDS_INVITATION.into();
+        return needs_invitation();
     }
     join_again(&conversation.name)
 }
 
 fn join_again(name: &str) -> String {
-    format!("Use /join {name} to rejoin.")
+    tr!("view-rejoin-hint", "Use /join {name} to rejoin.", name)
+}
+
+fn needs_invitation() -> String {
+    tr!("view-rejoin-needs-moderator", "To return, ask a moderator to add you.")
 }

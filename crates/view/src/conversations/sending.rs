@@ -11,6 +11,8 @@ use crate::files::Files;
 use crate::messages::Messages;
 use crate::model::{ConversationId, DeliveryState, EntryKind};
 use crate::session::Session;
+use crate::tr;
+use crate::translation::translate;
 
 /// The maximum number of messages that one text is split into: 1 MB.
 pub(crate) const PARTS_MAX: usize = 64;
@@ -73,10 +75,23 @@ impl Conversations {
     ) {
         files.uploads.on_message_failed(ticket, failure);
         if let Some(left) = self.outbox.take_orphaned(ticket) {
-            let not = if failure.is_certain() { "was not sent" } else { "may not have been sent" };
             return self.show_in_active(
                 EntryKind::Error,
-                format!("{failure}. This message {not} to {left}"),
+                if failure.is_certain() {
+                    tr!(
+                        "view-send-failed",
+                        "{failure}. This message was not sent to {name}",
+                        failure,
+                        name = left
+                    )
+                } else {
+                    tr!(
+                        "view-send-unsure",
+                        "{failure}. This message may not have been sent to {name}",
+                        failure,
+                        name = left
+                    )
+                },
                 session,
             );
         }
@@ -85,7 +100,7 @@ impl Conversations {
         if let Some(mut entry) = conversation.timeline.take_outgoing(ticket) {
             entry.state = match failure {
                 Failure::Refused(_, reason) => DeliveryState::Rejected(reason.clone()),
-                failure => DeliveryState::Unconfirmed(failure.to_string()),
+                failure => DeliveryState::Unconfirmed(translate(&failure)),
             };
             entry.mid = mid;
             entry.who = entry.who.map(|(_, nick)| (me, nick));
@@ -93,8 +108,19 @@ impl Conversations {
             let is_hidden = entry.only_in_thread().is_some_and(|root| Some(root) != open);
             conversation.timeline.note(entry);
             if is_hidden && session.has_activity() {
-                let not = if failure.is_certain() { "was not" } else { "may not have been" };
-                let text = format!("Your reply {not} sent: {failure}. Open its thread to retry.");
+                let text = if failure.is_certain() {
+                    tr!(
+                        "view-reply-failed",
+                        "Your reply was not sent: {failure}. Open its thread to retry.",
+                        failure
+                    )
+                } else {
+                    tr!(
+                        "view-reply-unsure",
+                        "Your reply may not have been sent: {failure}. Open its thread to retry.",
+                        failure
+                    )
+                };
                 self.show_note(conv, EntryKind::Error, text, session);
             }
         }

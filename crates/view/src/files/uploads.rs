@@ -21,6 +21,8 @@ use crate::model::{
 };
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
+use crate::translation::translate;
 
 /// The maximum number of unfinished uploads, and of remembered checks.
 const UPLOADS_MAX: usize = 100;
@@ -126,7 +128,7 @@ impl Uploads {
 
     pub(crate) fn on_message_failed(&mut self, ticket: Ticket, failure: &Failure) {
         if let Some(upload) = self.sent_with(ticket) {
-            upload.error = Some(failure.to_string());
+            upload.error = Some(translate(&failure));
         }
     }
 
@@ -262,7 +264,12 @@ impl Files {
         match report {
             UploadReport::Progress(bytes) => upload.sent_bytes = bytes.min(upload.file.size),
             UploadReport::Failed(reason) => {
-                let text = format!("The upload of {} failed: {reason}", upload.file.name);
+                let text = tr!(
+                    "view-upload-failed",
+                    "The upload of {name} failed: {reason}",
+                    name = upload.file.name,
+                    reason
+                );
                 upload.error = Some(reason);
                 // Its own conversation shows the error with the file.
                 if conversations.active_id() != Some(upload.conv) {

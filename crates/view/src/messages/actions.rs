@@ -19,9 +19,7 @@ use crate::offline::changes::{ChangeQueue, QUEUED_MAX};
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
-
-/// The confirmation of a pin.
-pub(crate) const PINNED: &str = "Message pinned. /pins lists all pins.";
+use crate::tr;
 
 /// A change to a message. Browsers store it, so add new variants last.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,7 +99,7 @@ impl Messages {
         let Some((conv, message)) = self.editable(id, conversations, session) else {
             conversations.show_in_active(
                 EntryKind::Error,
-                format!("You can't edit that message: {text}"),
+                tr!("view-cannot-edit", "You can't edit that message: {text}", text),
                 session,
             );
             return false;
@@ -120,9 +118,16 @@ pub(crate) fn edit_message(
     let text = text.trim_end().trim_start_matches(['\r', '\n']);
     let held = conversations.get(&conv).and_then(|c| c.message(message));
     let problem = match held.map_or(text.len(), |held| held.labelled(text).len()) {
-        0 => Some("A message can't be empty. To remove it, delete it instead.".to_owned()),
+        0 => Some(tr!(
+            "view-edit-empty",
+            "A message can't be empty. To remove it, delete it instead."
+        )),
         1..=TEXT_BYTES_MAX => conversations.read_only_reason(conv),
-        _ => Some(format!("An edit can have at most {} KB.", TEXT_BYTES_MAX / 1000)),
+        _ => Some(tr!(
+            "view-edit-too-long",
+            "An edit can have at most {kilobytes} KB.",
+            kilobytes = TEXT_BYTES_MAX / 1000
+        )),
     };
     if let Some(problem) = problem {
         conversations.show_note(conv, EntryKind::Error, problem, session);
@@ -145,7 +150,7 @@ pub(crate) fn delete_entry(id: EntryId, conversations: &mut Conversations, sessi
 pub(crate) fn pin_entry(id: EntryId, conversations: &Conversations, session: &mut Session) {
     if let Some((conv @ ConversationId::Room(room), message, _)) = conversations.target(id) {
         let pin = Pin { room, author: message.author, line: message.mid, place: Place::Up };
-        session.request_feature(conv, RequestPurpose::Done(PINNED.into()), &pin);
+        session.request_feature(conv, RequestPurpose::Done(pinned_text()), &pin);
     }
 }
 
@@ -162,8 +167,11 @@ pub(crate) fn react(
     let is_shown = entry.reactions.iter().any(|reaction| reaction.emoji == typed);
     let emoji = emoji::lookup(typed).filter(|_| !is_shown).unwrap_or(typed).to_owned();
     if check_emoji(&emoji).is_err() {
-        let text = "A reaction must be one emoji, such as 👍. Type : and a name to find one.";
-        return conversations.show_note(conv, EntryKind::Error, text.into(), session);
+        let text = tr!(
+            "view-reaction-invalid",
+            "A reaction must be one emoji, such as 👍. Type : and a name to find one."
+        );
+        return conversations.show_note(conv, EntryKind::Error, text, session);
     }
     let pending = pending_changes(conv, message, session).filter_map(|change| match change {
         Change::React { emoji: other, add } if *other == emoji => Some(*add),
@@ -179,8 +187,10 @@ pub(crate) fn react(
 pub(crate) fn show_link(id: EntryId, conversations: &mut Conversations, session: &Session) {
     let Some((conv, message, _)) = conversations.target(id) else { return };
     let link = link::format(session.identity(conv, message));
-    let text = format!(
-        "To open that message, add this to the web app's address, or pass it to /goto:\n#{link}"
+    let text = tr!(
+        "view-permalink",
+        "To open that message, add this to the web app's address, or pass it to /goto:\n#{link}",
+        link
     );
     conversations.show_note(conv, EntryKind::Info, text, session);
 }
@@ -210,7 +220,11 @@ fn change(
     session: &mut Session,
 ) -> bool {
     if session.changes.as_ref().is_some_and(ChangeQueue::is_full) {
-        let text = format!("{QUEUED_MAX} changes are waiting. Try again once you are connected.");
+        let text = tr!(
+            "view-changes-waiting",
+            "{count} changes are waiting. Try again once you are connected.",
+            count = QUEUED_MAX
+        );
         conversations.show_note(conv, EntryKind::Error, text, session);
         return false;
     }
@@ -249,4 +263,9 @@ pub(crate) fn send_change(
             session.request_with_id(conv, purpose, &React::new(identity, emoji, add), id);
         }
     }
+}
+
+/// The confirmation of a pin.
+pub(crate) fn pinned_text() -> String {
+    tr!("view-pinned", "Message pinned. /pins lists all pins.")
 }

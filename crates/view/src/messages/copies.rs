@@ -21,6 +21,7 @@ use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::navigation::Navigation;
 use crate::search::Searcher;
 use crate::session::Session;
+use crate::tr;
 
 /// How many deleted messages are remembered, and how many erased accounts.
 const DELETED_MAX: usize = 16_384;
@@ -305,8 +306,9 @@ fn remove_copies(
     if matches!(&conversation.composer_mode, Some(Mode::Edit(edit)) if edit.message == Some(message))
     {
         conversation.end_composer_mode();
-        let text = "The message that you were editing was deleted.";
-        conversations.show_note(conv, EntryKind::Info, text.into(), session);
+        let text =
+            tr!("view-edited-message-deleted", "The message that you were editing was deleted.");
+        conversations.show_note(conv, EntryKind::Info, text, session);
     }
     if has_lost_position {
         navigation.jump_to_latest(conv, conversations, session);

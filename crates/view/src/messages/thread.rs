@@ -11,6 +11,7 @@ use crate::conversations::timeline::{KeepEnd, OlderEntries, RawEntry, Timeline};
 use crate::messages::{MessageRequest, Messages, read_messages};
 use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::session::Session;
+use crate::tr;
 use crate::view::PAGE;
 
 /// The maximum number of loaded replies. Beyond it, loading older ones evicts the newest.
@@ -106,9 +107,12 @@ pub(crate) fn load_older_replies(conversations: &mut Conversations, session: &mu
     };
     if replies.newest_first().count() + PAGE as usize > REPLIES_MAX && !session.has_activity() {
         replies.set_above(OlderEntries::Nothing);
-        let text = "This thread is too long to show in full. Scroll up in the conversation \
-                        to read its older replies.";
-        return conversations.show_note(conv, EntryKind::Info, text.into(), session);
+        let text = tr!(
+            "view-thread-too-long",
+            "This thread is too long to show in full. Scroll up in the conversation \
+                        to read its older replies."
+        );
+        return conversations.show_note(conv, EntryKind::Info, text, session);
     }
     replies.set_above(OlderEntries::Loading);
     let before = replies.oldest();

@@ -13,6 +13,7 @@ use super::{
     NewCredential, Presence, RestrictionKind, Role, RoomRestrictions,
 };
 use crate::account::user_commands::PasswordChange;
+use crate::tr;
 
 /// A request about the user's account, or about the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -254,7 +255,10 @@ pub struct ResetSummary {
 
 impl From<PasswordReset> for ResetSummary {
     fn from(reset: PasswordReset) -> Self {
-        Self { by: reset.maker().to_owned(), at_ms: reset.at_ms }
+        Self {
+            by: reset.by.clone().unwrap_or_else(|| tr!("view-an-operator", "a server operator")),
+            at_ms: reset.at_ms,
+        }
     }
 }
 

@@ -1,7 +1,10 @@
 //! The settings that the owner can change.
 
 use chatty_core::chat::features::admin::cluster_settings::SettingInfo;
+use chatty_core::node::setting_table::Setting;
 use serde::Serialize;
+
+use crate::translation::translate;
 
 /// A setting of the whole chat.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -25,6 +28,8 @@ pub struct ChatSetting {
 impl From<SettingInfo> for ChatSetting {
     fn from(info: SettingInfo) -> Self {
         let SettingInfo { key, label, description, is_switch, value, default, .. } = info;
+        let label = translate(&Setting::label_text(&key, &label));
+        let description = translate(&Setting::description_text(&key, &description));
         Self { key, label, description, is_switch, value, default }
     }
 }

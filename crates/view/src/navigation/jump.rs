@@ -20,8 +20,7 @@ use crate::model::{ConversationId, EntryKind, Focus};
 use crate::navigation::Navigation;
 use crate::preferences::Preferences;
 use crate::session::Session;
-
-const DELETED: &str = "That message was deleted.";
+use crate::tr;
 
 /// A message that is being opened.
 #[derive(Clone, Debug)]
@@ -69,8 +68,11 @@ impl Navigation {
             is_to_thread: false,
         });
         if self.jump.is_none() {
-            let text = "That is not a link to a message. Check that you copied all of it.";
-            conversations.show_in_active(EntryKind::Error, text.into(), session);
+            let text = tr!(
+                "view-jump-bad-link",
+                "That is not a link to a message. Check that you copied all of it."
+            );
+            conversations.show_in_active(EntryKind::Error, text, session);
         }
     }
 
@@ -98,7 +100,7 @@ impl Navigation {
         let active = conversations.active_id()?;
         let Jump { message, stage, is_to_thread } = self.jump.take()?;
         if messages.deleted().contains(&message) {
-            conversations.show_in_active(EntryKind::Error, DELETED.into(), session);
+            conversations.show_in_active(EntryKind::Error, deleted_text(), session);
             return None;
         }
         let reply = match &stage {
@@ -196,14 +198,21 @@ impl Navigation {
             return Some(conv);
         }
         let text = match page {
-            _ if messages.deleted().contains(&message) => DELETED.to_owned(),
-            Ok(page) if page.complete => "That message has expired, or does not exist.".to_owned(),
-            Ok(_) => "That message has expired, or has not reached this server yet.".to_owned(),
-            Err(Some(failure)) if is_temporary(failure) || !session.has_annotations() => {
-                format!("That message could not be opened: {failure}")
+            _ if messages.deleted().contains(&message) => deleted_text(),
+            Ok(page) if page.complete => {
+                tr!("view-jump-missing", "That message has expired, or does not exist.")
             }
-            Err(_) => "That message is in a conversation that you can't read, or that was deleted."
-                .to_owned(),
+            Ok(_) => tr!(
+                "view-jump-not-synced",
+                "That message has expired, or has not reached this server yet."
+            ),
+            Err(Some(failure)) if is_temporary(failure) || !session.has_annotations() => {
+                tr!("view-jump-failed", "That message could not be opened: {failure}", failure)
+            }
+            Err(_) => tr!(
+                "view-jump-forbidden",
+                "That message is in a conversation that you can't read, or that was deleted."
+            ),
         };
         conversations.show_in_active(EntryKind::Error, text, session);
         None
@@ -232,7 +241,7 @@ impl Navigation {
             conversations.show_note(
                 conv,
                 EntryKind::Error,
-                "That message is from a user you blocked.".into(),
+                tr!("view-jump-blocked", "That message is from a user you blocked."),
                 session,
             );
             return None;
@@ -264,4 +273,8 @@ impl Navigation {
             conversations.load_page(conv, None, session);
         }
     }
+}
+
+fn deleted_text() -> String {
+    tr!("view-jump-deleted", "That message was deleted.")
 }

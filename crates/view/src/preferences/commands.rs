@@ -7,13 +7,14 @@ use chatty_core::chat::features::members::authors::FindAuthors;
 use chatty_core::id::AccountId;
 use chatty_core::session::Participant;
 
-use crate::commands::rooms::UNLISTED;
+use crate::commands::rooms::unlisted;
 use crate::conversations::Conversations;
 use crate::conversations::state::room_of;
 use crate::model::{ConversationId, EntryKind};
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
 
 /// The maximum number of ignored users listed by name. Each takes a request to the server.
 const NAMED_MAX: usize = 50;
@@ -37,24 +38,43 @@ impl Preferences {
         session: &mut Session,
     ) {
         let Some(name) = conversations.get(&conv).map(|c| c.name.clone()) else {
-            return conversations.show_in_active(EntryKind::Error, UNLISTED.into(), session);
+            return conversations.show_in_active(EntryKind::Error, unlisted(), session);
         };
         let text = match (switch, conv) {
             (Switch::On, ConversationId::Room(_)) => {
-                format!("Muted {name} on all your devices. Only mentions of your name notify you.")
+                tr!(
+                    "view-room-muted",
+                    "Muted {name} on all your devices. Only mentions of your name notify you.",
+                    name
+                )
             }
             (Switch::On, ConversationId::Person(_)) => {
-                format!("Muted {name} on all your devices. Their messages no longer notify you.")
+                tr!(
+                    "view-user-muted",
+                    "Muted {name} on all your devices. Their messages no longer notify you.",
+                    name
+                )
             }
-            (Switch::Off, _) => format!("Unmuted {name}."),
+            (Switch::Off, _) => tr!("view-unmuted", "Unmuted {name}.", name),
         };
         let others = conversations.iter().filter(|(other, _)| **other != conv);
         let muted = others.filter(|(other, _)| self.is_muted(**other, session));
         let muted: Vec<&str> = muted.map(|(_, c)| c.name.as_str()).collect();
-        let as_well = if switch == Switch::On { "also" } else { "still" };
+
         let text = match muted.as_slice() {
             [] => text,
-            muted => format!("{text}\n{as_well} muted: {}", muted.join(", ")),
+            muted if switch == Switch::On => tr!(
+                "view-also-muted",
+                "{text}\nalso muted: {names}",
+                text,
+                names = muted.join(", ")
+            ),
+            muted => tr!(
+                "view-still-muted",
+                "{text}\nstill muted: {names}",
+                text,
+                names = muted.join(", ")
+            ),
         };
         let shown_in = conversations.active_id().unwrap_or(conv);
         set(shown_in, Setting::Muted(room_of(conv, session.me())), switch, text, session);
@@ -67,17 +87,30 @@ impl Preferences {
         all: Option<bool>,
         conversations: &mut Conversations,
         session: &mut Session,
-    ) -> Result<(), &'static str> {
-        let name = &conversations.get(&conv).ok_or(UNLISTED)?.name;
+    ) -> Result<(), String> {
+        let name = &conversations.get(&conv).ok_or_else(unlisted)?.name;
         let ConversationId::Room(room) = conv else {
-            return Err("Every direct message notifies you, unless you /mute the conversation.");
+            return Err(tr!(
+                "view-direct-always-notifies",
+                "Every direct message notifies you, unless you /mute the conversation."
+            ));
         };
-        let what = match all {
-            None if self.is_muted(conv, session) => "mentions of your name, because it is muted",
-            _ if all.unwrap_or(self.notifies_all(conv, session)) => "all messages",
-            _ => "mentions and highlight words",
+        let text = match all {
+            None if self.is_muted(conv, session) => tr!(
+                "view-notified-muted",
+                "In {name}, you are notified of mentions of your name, because it is muted.",
+                name
+            ),
+            _ if all.unwrap_or(self.notifies_all(conv, session)) => {
+                tr!("view-notified-all", "In {name}, you are notified of all messages.", name)
+            }
+            _ => tr!(
+                "view-notified-mentions",
+                "In {name}, you are notified of mentions and highlight words.",
+                name
+            ),
         };
-        let text = format!("In {name}, you are notified of {what}.");
+
         let shown_in = conversations.active_id().unwrap_or(conv);
         let Some(all) = all else {
             conversations.show_note(shown_in, EntryKind::Info, text, session);
@@ -122,8 +155,13 @@ impl Preferences {
     ) {
         let words: Vec<&str> = self.highlight_words().collect();
         let text = match words.as_slice() {
-            [] => "You have no highlight words. Add one with /highlight WORD.".to_owned(),
-            words => format!("Your highlight words: {}", words.join(", ")),
+            [] => tr!(
+                "view-no-highlights",
+                "You have no highlight words. Add one with /highlight WORD."
+            ),
+            words => {
+                tr!("view-highlights", "Your highlight words: {words}", words = words.join(", "))
+            }
         };
         conversations.show_note(conv, EntryKind::Info, text, session);
     }
@@ -137,9 +175,13 @@ pub(crate) fn ignore(
 ) {
     let text = match switch {
         Switch::On => {
-            format!("Blocked {}. Their messages are hidden until you /unignore them.", person.nick)
+            tr!(
+                "view-user-blocked",
+                "Blocked {nick}. Their messages are hidden until you /unignore them.",
+                nick = person.nick
+            )
         }
-        Switch::Off => format!("Unblocked {}.", person.nick),
+        Switch::Off => tr!("view-user-unblocked", "Unblocked {nick}.", nick = person.nick),
     };
     set(conv, Setting::Ignored(person.account), switch, text, session);
 }
@@ -158,12 +200,19 @@ fn resolve_next_ignored(
     let IgnoreListLookup { mut names, more, .. } = ignored;
     names.sort_by_cached_key(|name| name.to_lowercase());
     if more > 0 {
-        names.push(format!("and {more} more"));
+        names.push(tr!("view-list-more", "and {count} more", count = more));
     }
     let text = match names.as_slice() {
-        [] => "You haven't blocked anyone. Use /ignore NICK to block someone.".to_owned(),
+        [] => tr!(
+            "view-nobody-blocked",
+            "You haven't blocked anyone. Use /ignore NICK to block someone."
+        ),
         names => {
-            format!("Blocked users: {}. Use /unignore NICK to unblock someone.", names.join(", "))
+            tr!(
+                "view-blocked-users",
+                "Blocked users: {names}. Use /unignore NICK to unblock someone.",
+                names = names.join(", ")
+            )
         }
     };
     conversations.show_note(conv, EntryKind::Info, text, session);
@@ -185,8 +234,10 @@ pub(crate) fn on_ignored(
 
 pub(crate) fn highlight(conv: ConversationId, word: String, switch: Switch, session: &mut Session) {
     let text = match switch {
-        Switch::On => format!("{word:?} now notifies you on all your devices."),
-        Switch::Off => format!("{word:?} no longer notifies you."),
+        Switch::On => {
+            tr!("view-highlight-added", "{word:?} now notifies you on all your devices.", word)
+        }
+        Switch::Off => tr!("view-highlight-removed", "{word:?} no longer notifies you.", word),
     };
     set(conv, Setting::Word(word), switch, text, session);
 }

@@ -3,6 +3,8 @@
 use chatty_core::chat::features::timeline::search::{QUERY_BYTES_MAX, Search};
 use chatty_core::session::Target;
 
+use crate::tr;
+
 const DAY_MS: i64 = 86_400_000;
 
 /// Parses a query. Dates are in a time zone that is this many minutes ahead of UTC. `after:` includes its day, and
@@ -16,7 +18,13 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
         let filter = word.split_once(':').filter(|_| !is_quoted);
         let (name, value) = filter.unwrap_or_default();
         let midnight = || {
-            let problem = || format!("Write the date as {name}:YYYY-MM-DD.");
+            let problem = || {
+                tr!(
+                    "view-search-date-invalid",
+                    "Write the date as {filter}:YYYY-MM-DD.",
+                    filter = name
+                )
+            };
             let ms =
                 days(value).ok_or_else(problem)? * DAY_MS - i64::from(utc_offset_minutes) * 60_000;
             Ok::<_, String>(Some(u64::try_from(ms).unwrap_or(0)))
@@ -24,7 +32,11 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
         let bare = value.trim_start_matches(['#', '@']).to_owned();
         match name.to_lowercase().as_str() {
             "in" | "from" if bare.is_empty() => {
-                return Err(format!("Write a name right after {name}:, without a space."));
+                return Err(tr!(
+                    "view-search-name-missing",
+                    "Write a name right after {filter}:, without a space.",
+                    filter = name
+                ));
             }
             "in" if value.starts_with('@') => search.within = Some(Target::Nick(bare)),
             "in" => search.within = Some(Target::Room(bare)),
@@ -39,7 +51,7 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
     }
     search.query = words.join(" ");
     if search.query.len() > QUERY_BYTES_MAX {
-        return Err("That search is too long. Use fewer words.".into());
+        return Err(tr!("view-search-too-long", "That search is too long. Use fewer words."));
     }
     Ok(search)
 }

@@ -23,6 +23,7 @@ use crate::attention::threads::position_thread;
 use crate::conversations::state::room_of;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, EntryKind, Visibility};
+use crate::tr;
 use crate::view::{Output, View};
 
 /// After an outage this long, the user returns to the first unread message as if they had opened the conversation.
@@ -298,8 +299,12 @@ impl View {
             }
         }
         if let Some(failure) = failure.filter(|failure| is_refused && **failure != Failure::Ended) {
-            let not = if failure.is_certain() { "was not" } else { "may not have been" };
-            self.show_in_active(EntryKind::Error, format!("Your change {not} saved: {failure}"));
+            let text = if failure.is_certain() {
+                tr!("view-change-failed", "Your change was not saved: {failure}", failure)
+            } else {
+                tr!("view-change-unsure", "Your change may not have been saved: {failure}", failure)
+            };
+            self.show_in_active(EntryKind::Error, text);
         }
     }
 }

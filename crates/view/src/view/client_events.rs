@@ -22,6 +22,7 @@ use crate::commands::moderation::on_room_details;
 use crate::connection;
 use crate::conversations::timeline::ACTIVE_ENTRIES_MAX;
 use crate::model::{ConversationId, EntryKind};
+use crate::tr;
 use crate::view::View;
 
 impl View {
@@ -122,10 +123,13 @@ impl View {
             self.session.set_servers(servers);
         } else if let Some(status) = ChangeStatus::read(update) {
             let text = match status.level {
-                Some(Level::Replicated) => "Your changes are now on a majority of the servers.",
-                _ => STORED_WARNING,
+                Some(Level::Replicated) => tr!(
+                    "view-change-replicated",
+                    "Your changes are now on a majority of the servers."
+                ),
+                _ => tr!("view-change-stored", STORED_WARNING),
             };
-            self.show_in_active(EntryKind::Info, text.into());
+            self.show_in_active(EntryKind::Info, text);
         } else if let Some(is) = RoomDetails::read(update) {
             on_room_details(is, &mut self.conversations, &self.session);
         } else if let Some(pinned) = PinCount::read(update)

@@ -17,12 +17,13 @@ use crate::commands::grammar::{self, ParsedInput};
 use crate::commands::moderation::run_moderation;
 use crate::commands::rooms::{rename_room, run_new_room};
 use crate::commands::{help, restrictions, typed};
-use crate::messages::actions::{PINNED, delete_entry, pin_entry, react, show_link};
+use crate::messages::actions::{delete_entry, pin_entry, pinned_text, react, show_link};
 use crate::messages::thread::load_older_replies;
 use crate::model::{Action, ConversationId, EntryKind};
 use crate::preferences::commands::highlight;
 use crate::reading::send_marks;
 use crate::requests::RequestPurpose;
+use crate::tr;
 use crate::view::View;
 
 impl View {
@@ -349,9 +350,11 @@ impl View {
                 &mut self.session,
             ),
             ParsedInput::Register(_, None) | ParsedInput::Login(_, None) => {
-                let text =
-                    "Type your name, then your password. The password is hidden as you type.";
-                self.show_note(active, EntryKind::Error, text.into());
+                let text = tr!(
+                    "view-enter-name-and-password",
+                    "Type your name, then your password. The password is hidden as you type."
+                );
+                self.show_note(active, EntryKind::Error, text);
             }
             ParsedInput::Quit => self.act(Action::Quit),
             ParsedInput::Invalid(reason) => self.show_note(active, EntryKind::Error, reason),
@@ -458,15 +461,18 @@ impl View {
                     switch,
                     &self.preferences,
                 ) else {
-                    let text = "No loaded message contains that text. Scroll up to it first.";
-                    return self.show_note(active, EntryKind::Error, text.into());
+                    let text = tr!(
+                        "view-pin-no-match",
+                        "No loaded message contains that text. Scroll up to it first."
+                    );
+                    return self.show_note(active, EntryKind::Error, text);
                 };
                 let (position, text) = match switch {
-                    Switch::On => (Place::Up, PINNED),
-                    Switch::Off => (Place::Down, "Message unpinned."),
+                    Switch::On => (Place::Up, pinned_text()),
+                    Switch::Off => (Place::Down, tr!("view-unpinned", "Message unpinned.")),
                 };
                 let pin = Pin { room: id, author, line: mid, place: position };
-                self.session.request_feature(active, RequestPurpose::Done(text.into()), &pin);
+                self.session.request_feature(active, RequestPurpose::Done(text), &pin);
             }
             _ => {}
         }

@@ -2,7 +2,7 @@
 
 use chatty_core::chat::features::room::entry::JoinRoom;
 use chatty_core::client::Ask;
-use chatty_core::session::{CloseMode, Line, Mode, check_room};
+use chatty_core::session::{CloseMode, Line, Mode, validate_room};
 
 #[cfg(chatty_bugs)]
 use crate::composer::take_draft_along;
@@ -13,6 +13,8 @@ use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::navigation::jump::JumpStep;
 use crate::reading::send_marks;
 use crate::requests::RequestPurpose;
+use crate::tr;
+use crate::translation::translate;
 use crate::view::{PAGE, View};
 
 impl View {
@@ -128,7 +130,7 @@ impl View {
 
     pub(super) fn go_to_room(&mut self, name: &str) {
         self.composer.cancel_lookup(&mut self.conversations, &self.session);
-        if let Err(reason) = check_room(name) {
+        if let Err(reason) = validate_room(name).map_err(|error| translate(&error)) {
             return self.show_in_active(EntryKind::Error, reason);
         }
         let conv = self.conversations.room_named(name);
@@ -171,8 +173,11 @@ impl View {
 
     pub(super) fn leave(&mut self, conv: ConversationId) {
         let Some(conversation) = self.conversations.get(&conv) else {
-            let text = "You can't leave a conversation that is not in your list.";
-            return self.show_in_active(EntryKind::Error, text.into());
+            let text = tr!(
+                "view-leave-unlisted",
+                "You can't leave a conversation that is not in your list."
+            );
+            return self.show_in_active(EntryKind::Error, text);
         };
         let active = self.conversations.active_id();
         match conv {
@@ -180,8 +185,11 @@ impl View {
                 if self.conversations.iter().len() == 1
                     && conv == self.navigation.landing_room(&self.conversations) =>
             {
-                let text = "This is your only conversation. /join another room first, or /quit.";
-                self.show_in_active(EntryKind::Error, text.into());
+                let text = tr!(
+                    "view-leave-only-conversation",
+                    "This is your only conversation. /join another room first, or /quit."
+                );
+                self.show_in_active(EntryKind::Error, text);
             }
             ConversationId::Room(room) if self.conversations.removal_reason(conv).is_none() => {
                 let room = conversation.room_reference(room);
@@ -220,9 +228,14 @@ impl View {
         let Some(conversation) = written else { return self.remove_conversation(conv) };
         conversation.listed_at = None;
         if !matches!(conversation.status, ConversationStatus::Removed(_)) {
-            conversation.status = ConversationStatus::Removed("You left this room".to_owned());
-            let text =
-                format!("You left {}. {}", conversation.name, advice_after_leaving(conversation));
+            conversation.status =
+                ConversationStatus::Removed(tr!("view-you-left", "You left this room"));
+            let text = tr!(
+                "view-you-left-room",
+                "You left {name}. {advice}",
+                name = conversation.name,
+                advice = advice_after_leaving(conversation)
+            );
             self.show_note(conv, EntryKind::Error, text);
         }
     }

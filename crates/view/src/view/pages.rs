@@ -11,6 +11,8 @@ use crate::conversations::topic::RoomTopic;
 use crate::messages::refresh::is_temporary;
 use crate::messages::thread::{REPLIES_MAX, load_replies};
 use crate::model::{ConversationId, EntryKind};
+use crate::tr;
+use crate::translation::translate;
 use crate::view::{PAGE, View};
 
 /// A page can be short because it reached the size limit. Such a page has more bytes than this.
@@ -43,7 +45,11 @@ impl View {
         conversation.timeline.lower_notes();
         if is_created {
             let name = &opened.room.name;
-            let text = format!("Created the room {name}. Use /delete {name} to undo this.");
+            let text = tr!(
+                "view-room-created-by-joining",
+                "Created the room {name}. Use /delete {name} to undo this.",
+                name
+            );
             self.show_note(conv, EntryKind::Info, text);
         }
         self.conversations.fill_page(conv, &mut self.session);
@@ -141,7 +147,7 @@ impl View {
                         &mut self.navigation,
                         &mut self.session,
                     ),
-                    Some(failure) => self.show_note(conv, EntryKind::Error, failure.to_string()),
+                    Some(failure) => self.show_note(conv, EntryKind::Error, translate(&failure)),
                     None => {}
                 }
             }
@@ -175,8 +181,9 @@ impl View {
                 let above = if can_retry { OlderEntries::Unloaded } else { OlderEntries::Nothing };
                 thread.replies.drop_cached(&[]);
                 thread.replies.set_above(above);
-                let reason = failure.map(ToString::to_string).unwrap_or_default();
-                let text = format!("The thread could not be loaded: {reason}");
+                let reason = failure.map(|it| translate(it)).unwrap_or_default();
+                let text =
+                    tr!("view-thread-failed", "The thread could not be loaded: {reason}", reason);
                 return self.show_note(conv, EntryKind::Error, text);
             }
         };

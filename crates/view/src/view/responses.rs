@@ -9,7 +9,7 @@ use crate::account::Refresh;
 use crate::account::admin::suspend;
 use crate::account::cluster_rooms::ClusterRoomAction;
 use crate::account::directory::NewRoom;
-use crate::commands::rooms::UNLISTED;
+use crate::commands::rooms::unlisted;
 use crate::commands::{format, restrictions};
 use crate::composer::type_ahead::TypeAhead;
 use crate::conversations::state::{ConversationStatus, join_drafts};
@@ -20,6 +20,8 @@ use crate::messages::actions::Change;
 use crate::model::{ConversationId, EntryKind};
 use crate::preferences::commands::{ignore, on_ignored};
 use crate::requests::RequestPurpose;
+use crate::tr;
+use crate::translation::translate;
 use crate::view::View;
 
 impl View {
@@ -32,7 +34,10 @@ impl View {
         if origin
             != (self.conversations.active_id(), self.composer.draft(&self.conversations).to_owned())
         {
-            return self.show_in_active(EntryKind::Info, format!("Created the room {name}."));
+            return self.show_in_active(
+                EntryKind::Info,
+                tr!("view-room-created", "Created the room {name}.", name),
+            );
         }
         match answer {
             Answer::Opened(opened) => self.activate(ConversationId::Room(opened.room.id)),
@@ -61,19 +66,59 @@ impl View {
             }
             return;
         };
-        let not = if failure.is_certain() { "was not" } else { "may not have been" };
+
         let text = match change {
             // A queued edit may have been written long before the deletion.
             Change::Edit(text)
                 if self.session.changes.is_some()
                     || !self.messages.deleted().contains(&identity) =>
             {
-                let text = format!("Your edit {not} saved ({failure}): {text}");
+                let text = if failure.is_certain() {
+                    tr!(
+                        "view-edit-text-failed",
+                        "Your edit was not saved ({failure}): {text}",
+                        failure,
+                        text
+                    )
+                } else {
+                    tr!(
+                        "view-edit-text-unsure",
+                        "Your edit may not have been saved ({failure}): {text}",
+                        failure,
+                        text
+                    )
+                };
                 return self.conversations.show_unsaved_text(text, &self.session);
             }
-            Change::Edit(_) => format!("Your edit {not} saved: {failure}"),
-            Change::Delete => format!("The message {not} deleted: {failure}"),
-            Change::React { .. } => format!("Your reaction {not} saved: {failure}"),
+            Change::Edit(_) => {
+                if failure.is_certain() {
+                    tr!("view-edit-failed", "Your edit was not saved: {failure}", failure)
+                } else {
+                    tr!("view-edit-unsure", "Your edit may not have been saved: {failure}", failure)
+                }
+            }
+            Change::Delete => {
+                if failure.is_certain() {
+                    tr!("view-delete-failed", "The message was not deleted: {failure}", failure)
+                } else {
+                    tr!(
+                        "view-delete-unsure",
+                        "The message may not have been deleted: {failure}",
+                        failure
+                    )
+                }
+            }
+            Change::React { .. } => {
+                if failure.is_certain() {
+                    tr!("view-reaction-failed", "Your reaction was not saved: {failure}", failure)
+                } else {
+                    tr!(
+                        "view-reaction-unsure",
+                        "Your reaction may not have been saved: {failure}",
+                        failure
+                    )
+                }
+            }
         };
         self.show_in_active(EntryKind::Error, text);
     }
@@ -154,7 +199,11 @@ impl View {
                 }
                 None => self.show_in_active(
                     EntryKind::Info,
-                    format!("Room created. Use /join {name} to open it."),
+                    tr!(
+                        "view-room-created-unopened",
+                        "Room created. Use /join {name} to open it.",
+                        name
+                    ),
                 ),
             },
             (RequestPurpose::JoinWithKey(name, key), _) => {
@@ -215,16 +264,19 @@ impl View {
                     self.activate(ConversationId::Room(opened.room.id));
                 } else {
                     // Do not switch away from a user who is typing.
-                    let text = format!(
-                        "You joined {}. It is in your conversation list.",
-                        opened.room.name
+                    let text = tr!(
+                        "view-room-joined",
+                        "You joined {name}. It is in your conversation list.",
+                        name = opened.room.name
                     );
                     self.show_in_active(EntryKind::Info, text);
                 }
             }
-            (RequestPurpose::Accept, _) => {
-                self.show_note(conv, EntryKind::Info, "Invitation accepted.".into())
-            }
+            (RequestPurpose::Accept, _) => self.show_note(
+                conv,
+                EntryKind::Info,
+                tr!("view-invitation-accepted", "Invitation accepted."),
+            ),
             (RequestPurpose::Suspend(reason), Answer::Who(found)) => {
                 if let Some(person) = found.people.into_iter().next() {
                     suspend(conv, &person, reason, &mut self.session);
@@ -246,16 +298,28 @@ impl View {
             ),
             (RequestPurpose::Leave, _) => self.on_left(conv),
             (RequestPurpose::Who, Answer::Who(list)) => {
-                let text = format!("Members of {}:\n{}", list.room, format::people(list.people));
+                let text = tr!(
+                    "view-room-members",
+                    "Members of {name}:\n{list}",
+                    name = list.room,
+                    list = format::people(list.people)
+                );
                 self.show_note(conv, EntryKind::Info, text);
             }
             (RequestPurpose::Rooms, Answer::Rooms(list)) => {
-                let text =
-                    format!("Rooms (/join NAME to join one):\n{}", format::rooms(&list.rooms));
+                let text = tr!(
+                    "view-rooms",
+                    "Rooms (/join NAME to join one):\n{list}",
+                    list = format::rooms(&list.rooms)
+                );
                 self.show_note(conv, EntryKind::Info, text);
             }
             (RequestPurpose::Topic, Answer::Topic(topic)) if topic.topic.is_empty() => {
-                self.show_note(conv, EntryKind::Info, format!("{} has no topic", topic.room));
+                self.show_note(
+                    conv,
+                    EntryKind::Info,
+                    tr!("view-no-topic", "{name} has no topic", name = topic.room),
+                );
             }
             (RequestPurpose::Topic, Answer::Topic(TopicIs { room: name, topic, .. })) => match conv
             {
@@ -352,7 +416,7 @@ impl View {
                 return;
             }
             RequestPurpose::Open => {
-                let reason = failure.to_string();
+                let reason = translate(&failure);
                 if let Some(conversation) = self.conversations.get_mut(&conv) {
                     conversation.is_newly_created = false;
                     conversation.status = match failure {
@@ -393,8 +457,11 @@ impl View {
             RequestPurpose::JoinWithKey(name, key)
                 if is_too_old || reason == Some(Why::NoSuchRoom) =>
             {
-                let text = format!(
-                    "There is no room {name}. Names can't contain spaces: to create one, try /join {name}-{key}"
+                let text = tr!(
+                    "view-no-such-room-spaces",
+                    "There is no room {name}. Names can't contain spaces: to create one, try /join {name}-{key}",
+                    name,
+                    key
                 );
                 return self.show_note(conv, EntryKind::Error, text);
             }
@@ -422,12 +489,12 @@ impl View {
             RequestPurpose::ClusterRooms { action: ClusterRoomAction::Delete(_), .. }
                 if is_too_old || reason == Some(Why::Forbidden) =>
             {
-                return self.show_note(conv, EntryKind::Error, UNLISTED.into());
+                return self.show_note(conv, EntryKind::Error, unlisted());
             }
             RequestPurpose::Leave if reason == Some(Why::NotIn) => return self.on_left(conv),
             // The conversation may not be the active one.
             RequestPurpose::Leave => {
-                return self.show_in_active(EntryKind::Error, failure.to_string());
+                return self.show_in_active(EntryKind::Error, translate(&failure));
             }
             // Older servers do not support member lists, away status or room read markers. Or the
             // room is already closed.
@@ -436,8 +503,8 @@ impl View {
         }
         let kind = EntryKind::Error;
         match self.conversations.contains_key(&conv) {
-            true => self.show_note(conv, kind, failure.to_string()),
-            false => self.show_in_active(kind, failure.to_string()),
+            true => self.show_note(conv, kind, translate(&failure)),
+            false => self.show_in_active(kind, translate(&failure)),
         }
         if !failure.is_certain() {
             self.conversations.retry_open(conv, &mut self.session);

@@ -9,7 +9,7 @@ use chatty_core::types::file::Attachment;
 use chatty_core::types::message::{Extras, Reply};
 use chatty_core::types::message_style::Manner;
 
-use crate::attention::sending::{NEEDS_RECIPIENTS, SendOptions};
+use crate::attention::sending::{SendOptions, needs_recipients};
 use crate::commands::grammar::ParsedInput;
 use crate::conversations::entry_text;
 use crate::conversations::sending::{PARTS_MAX, split_message};
@@ -17,6 +17,7 @@ use crate::conversations::timeline::RawEntry;
 use crate::files::Destination;
 use crate::messages::thread::jump_to_latest_reply;
 use crate::model::{ConversationId, DeliveryState, EntryId, EntryKind, FileMessage};
+use crate::tr;
 use crate::view::View;
 
 impl View {
@@ -42,17 +43,23 @@ impl View {
         mut options: SendOptions,
     ) -> bool {
         if options.lacks_recipients(conv, text) {
-            self.show_note(conv, EntryKind::Error, NEEDS_RECIPIENTS.into());
+            self.show_note(conv, EntryKind::Error, needs_recipients());
             return false;
         }
         if self.composer.is_logging_in() {
-            let reason = "Not sent, because you are still logging in. Try again in a moment.";
-            self.show_note(conv, EntryKind::Error, reason.into());
+            let reason = tr!(
+                "view-still-logging-in",
+                "Not sent, because you are still logging in. Try again in a moment."
+            );
+            self.show_note(conv, EntryKind::Error, reason);
             return false;
         }
         let Some(pieces) = split_message(text, PARTS_MAX) else {
-            let reason = "That message is too long (the limit is 1 MB). It is saved as a draft.";
-            self.show_note(conv, EntryKind::Error, reason.into());
+            let reason = tr!(
+                "view-message-too-long",
+                "That message is too long (the limit is 1 MB). It is saved as a draft."
+            );
+            self.show_note(conv, EntryKind::Error, reason);
             return false;
         };
         self.conversations.use_send_options(conv, options);
@@ -156,7 +163,10 @@ impl View {
     /// # Errors
     /// Why the user can't send a message now.
     pub fn take_destination(&mut self) -> Result<Destination, String> {
-        let conv = self.conversations.active_id().ok_or("No conversation is open yet")?;
+        let conv = self
+            .conversations
+            .active_id()
+            .ok_or_else(|| tr!("view-no-conversation", "No conversation is open yet"))?;
         if let Some(reason) =
             self.composer.awaits().or_else(|| self.conversations.read_only_reason(conv))
         {
@@ -172,7 +182,10 @@ impl View {
 
     pub(super) fn send_prepared(&mut self, message: &FileMessage) {
         let Some(file) = message.file.to_attachment() else {
-            return self.trouble("The file was not sent, because its hash is malformed.".into());
+            return self.trouble(tr!(
+                "view-file-hash-invalid",
+                "The file was not sent, because its hash is malformed."
+            ));
         };
         let caption = match self.parse(&message.caption) {
             ParsedInput::Text(text) | ParsedInput::Marked(Manner::Said, text) => text,
@@ -180,11 +193,11 @@ impl View {
                 message.caption.clone()
             }
             _ => {
-                return self.trouble(
+                return self.trouble(tr!(
+                    "view-caption-is-command",
                     "The file was not sent, because its caption is a command. Start it with \
                  two slashes to send it as text."
-                        .into(),
-                );
+                ));
             }
         };
         let conv = message.conversation;
@@ -201,19 +214,23 @@ impl View {
     pub(super) fn start_upload(&mut self, to: Destination, file: Attachment, caption: &str) {
         let (Destination { conv, options }, caption) = (to, caption.trim());
         let problem = if self.composer.is_logging_in() {
-            Some("you are still logging in")
+            Some(tr!("view-because-logging-in", "you are still logging in"))
         } else if !self.conversations.contains_key(&conv) {
-            Some("its conversation was closed")
+            Some(tr!("view-because-closed", "its conversation was closed"))
         } else if options.lacks_recipients(conv, caption) {
-            Some("an urgent message must mention someone with @")
+            Some(tr!("view-because-no-mention", "an urgent message must mention someone with @"))
         } else if self.files.uploads.is_full() {
-            Some("too many uploads are unfinished")
+            Some(tr!("view-because-many-uploads", "too many uploads are unfinished"))
         } else {
             None
         };
         if let Some(problem) = problem {
-            return self
-                .trouble(format!("Not sent, because {problem}: {}", file.text_with(caption)));
+            return self.trouble(tr!(
+                "view-file-not-sent",
+                "Not sent, because {problem}: {text}",
+                problem,
+                text = file.text_with(caption)
+            ));
         }
         if let Some(message) =
             self.files.unfinished_copy(conv, &file, caption, &self.conversations, &self.session)
@@ -237,7 +254,11 @@ impl View {
 
     pub(super) fn send_reply(&mut self, to: Option<(ConversationId, Reply)>, text: &str) -> bool {
         let Some((conv, reply)) = to else {
-            let text = format!("The message that you replied to is gone. Not sent: {text}");
+            let text = tr!(
+                "view-reply-target-gone",
+                "The message that you replied to is gone. Not sent: {text}",
+                text
+            );
             self.show_in_active(EntryKind::Error, text);
             return false;
         };

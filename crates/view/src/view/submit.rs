@@ -7,6 +7,7 @@ use crate::composer::thread_drafts::ThreadDraft;
 use crate::composer::type_ahead::TypeAhead;
 use crate::messages::actions::edit_message;
 use crate::model::{Action, ConversationId, EntryKind};
+use crate::tr;
 use crate::view::View;
 
 impl View {
@@ -37,8 +38,11 @@ impl View {
             if !self.attention.is_in_thread && self.room_mention_warning(active).is_some() {
                 self.navigation.jump_to_latest(active, &mut self.conversations, &mut self.session);
             }
-            let question =
-                format!("{warning} Press Enter again to confirm, or clear the text to cancel.");
+            let question = tr!(
+                "view-confirm-with-enter",
+                "{warning} Press Enter again to confirm, or clear the text to cancel.",
+                warning
+            );
             return self.show_note(active, EntryKind::Error, question);
         }
         self.submit_draft();
@@ -84,7 +88,11 @@ impl View {
         if let ParsedInput::Text(_) | ParsedInput::Marked(..) = input
             && let Some(reason) = self.conversations.read_only_reason(active)
         {
-            let text = format!("{reason}. Your message was not sent and is saved as a draft.");
+            let text = tr!(
+                "view-read-only-draft",
+                "{reason}. Your message was not sent and is saved as a draft.",
+                reason
+            );
             return self.show_note(active, EntryKind::Error, text);
         }
         let message = match &input {
@@ -111,9 +119,11 @@ impl View {
         let (entry, message) = (editing.entry, editing.message);
         let text = self.composer.draft(&self.conversations).to_owned();
         if password_at(&text).is_some() {
-            let reason =
-                "Not saved, because that looks like a password. Cancel the edit to use a command.";
-            self.show_note(conv, EntryKind::Error, reason.into());
+            let reason = tr!(
+                "view-edit-looks-like-password",
+                "Not saved, because that looks like a password. Cancel the edit to use a command."
+            );
+            self.show_note(conv, EntryKind::Error, reason);
             return true;
         }
         let is_saved = match message {

@@ -9,6 +9,7 @@ use crate::composer::modes::Mode;
 use crate::conversations::entry_text;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{EntryId, EntryKind};
+use crate::tr;
 use crate::view::View;
 
 impl View {
@@ -53,13 +54,23 @@ impl View {
                 return true;
             }
             Some(_) => {
-                format!("A message must have a text of at most {} KB.", TEXT_BYTES_MAX / 1000)
+                tr!(
+                    "view-unsent-too-long",
+                    "A message must have a text of at most {kilobytes} KB.",
+                    kilobytes = TEXT_BYTES_MAX / 1000
+                )
             }
             None if is_outgoing => {
-                "That message is being sent. Save your edit once it has arrived.".to_owned()
+                tr!(
+                    "view-unsent-being-sent",
+                    "That message is being sent. Save your edit once it has arrived."
+                )
             }
             None => {
-                "That message is no longer here. Copy your text, and cancel the edit.".to_owned()
+                tr!(
+                    "view-unsent-gone",
+                    "That message is no longer here. Copy your text, and cancel the edit."
+                )
             }
         };
         self.show_in_active(EntryKind::Error, problem);

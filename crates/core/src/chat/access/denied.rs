@@ -4,7 +4,9 @@ use super::{AccessLevel, Permission};
 use crate::chat::rooms::Refusal;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::rules::{Door, Writers};
+use crate::text;
 use crate::types::id::{RoomId, Slot};
+use crate::types::translatable::{Arg, ToArg};
 use crate::wire::session::Why;
 
 /// The details of a kick or ban.
@@ -29,18 +31,22 @@ impl BanRemaining {
     }
 }
 
-impl std::fmt::Display for BanRemaining {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl ToArg for BanRemaining {
+    fn to_arg(&self) -> Arg {
         const MINUTE: u64 = 60_000;
-        let (count, unit) = match self {
-            Self::Permanent => return f.write_str("permanently"),
+        Arg::Text(match self {
+            Self::Permanent => text!("ban-permanent", "permanently"),
             Self::Ms(ms) => match ms.div_ceil(MINUTE) {
-                minutes @ 0..120 => (minutes.max(1), "minute"),
-                minutes @ 120..2880 => (minutes.div_ceil(60), "hour"),
-                minutes => (minutes.div_ceil(1440), "day"),
+                0 | 1 => text!("ban-last-minute", "for 1 more minute"),
+                count @ 2..120 => text!("ban-minutes-left", "for {count} more minutes", count),
+                minutes @ 120..2880 => {
+                    text!("ban-hours-left", "for {count} more hours", count = minutes.div_ceil(60))
+                }
+                minutes => {
+                    text!("ban-days-left", "for {count} more days", count = minutes.div_ceil(1440))
+                }
             },
-        };
-        write!(f, "for {count} more {unit}{}", if count == 1 { "" } else { "s" })
+        })
     }
 }
 
@@ -79,84 +85,153 @@ pub(crate) enum Denied {
 
 /// The refusal for a room that does not exist.
 pub(crate) fn no_such_room(name: &str) -> Refusal {
-    let message = format!("there is no room {name:?}; join it or send a message to create it");
+    let message = text!(
+        "no-such-room-name",
+        "there is no room {name:?}; join it or send a message to create it",
+        name
+    );
     (Why::NoSuchRoom, message)
 }
 
 /// The refusal for a room ID that does not exist.
 pub(crate) fn no_such_room_id() -> Refusal {
-    (Why::NoSuchRoom, "there is no such room".into())
+    (Why::NoSuchRoom, text!("no-such-room", "there is no such room"))
 }
 
 /// The refusal for a room whose events this server may lack. The unreachable servers in `away` may
 /// know it.
 pub(crate) fn room_not_replicated(name: &str, away: &[Slot]) -> Refusal {
     let away: Vec<&str> = away.iter().map(Slot::as_str).collect();
-    let then = if away.is_empty() {
-        " yet: try again in a moment".to_owned()
+    let reason = if away.is_empty() {
+        text!(
+            "room-not-synced",
+            "this server has no record of room {name} yet: try again in a moment",
+            name
+        )
     } else {
-        format!(", and cannot reach {} to check: try again later", away.join(", "))
+        text!(
+            "room-unreachable",
+            "this server has no record of room {name}, and cannot reach {servers} to check: try again later",
+            name,
+            servers = away.join(", ")
+        )
     };
-    (Why::NotHere, format!("this server has no record of room {name}{then}"))
+    (Why::NotHere, reason)
 }
 
 impl Denied {
     /// Builds the refusal. `name` is the room name that the requester used.
-    pub(crate) fn to_refusal(&self, name: &str, permission: Permission) -> Refusal {
+    pub(crate) fn to_refusal(&self, name: impl ToArg, permission: Permission) -> Refusal {
         let reason = match self {
             Self::Unknown
                 if matches!(permission, Permission::Join | Permission::Watch | Permission::Say) =>
             {
-                format!(
-                    "you may not go to {name}; ask a moderator to add you, or choose another name"
+                text!(
+                    "room-not-allowed",
+                    "you may not go to {name}; ask a moderator to add you, or choose another name",
+                    name
                 )
             }
-            Self::Unknown => return no_such_room(name),
-            Self::Uninvited => format!("{name} is private; ask a moderator to add you"),
-            Self::Unjoined => format!("join {name} first"),
+            Self::Unknown => return no_such_room(&name.to_arg().to_string()),
+            Self::Uninvited => {
+                text!("room-is-private", "{name} is private; ask a moderator to add you", name)
+            }
+            Self::Unjoined => text!("join-first", "join {name} first", name),
             Self::Removal(Removal { by, reason, ban }, join_policy) => {
                 let reason = if reason.is_empty() { "" } else { &format!(" ({reason})") };
                 match (ban, join_policy) {
-                    (Some(left), _) => format!("{by} banned you from {name} {left}{reason}"),
+                    (Some(left), _) => text!(
+                        "banned-from-room",
+                        "{by} banned you from {name} {duration}{reason}",
+                        by,
+                        name,
+                        duration = left,
+                        reason
+                    ),
                     (None, Door::Open) => {
-                        format!("{by} removed you from {name}{reason}; rejoin it first")
+                        text!(
+                            "removed-from-room",
+                            "{by} removed you from {name}{reason}; rejoin it first",
+                            by,
+                            name,
+                            reason
+                        )
                     }
                     (None, Door::Invited) => {
-                        format!(
-                            "{by} removed you from {name}{reason}; only a moderator can add you again"
+                        text!(
+                            "removed-from-private-room",
+                            "{by} removed you from {name}{reason}; only a moderator can add you again",
+                            by,
+                            name,
+                            reason
                         )
                     }
                 }
             }
-            Self::AddressBanned => format!(
+            Self::AddressBanned => text!(
+                "address-banned",
                 "someone at your IP address was banned from {name}; new accounts from that \
-                 address must wait a day, unless a moderator adds them"
+                 address must wait a day, unless a moderator adds them",
+                name
             ),
-            Self::BelowLevel(level) => {
-                format!("only {} of {name} can do that", level.description())
+            Self::BelowLevel(AccessLevel::Founder) => {
+                text!("founder-only", "only the founder of {name} can do that", name)
             }
-            Self::Quiet => format!("you can only read in {name}; a moderator can change that"),
-            Self::Writers(Writers::All) => format!("you can't post in {name}"),
+            Self::BelowLevel(AccessLevel::Op) => {
+                text!("moderators-only", "only moderators of {name} can do that", name)
+            }
+            Self::BelowLevel(level) => text!(
+                "members-only",
+                "only {who} of {name} can do that",
+                who = level.description(),
+                name
+            ),
+            Self::Quiet => text!(
+                "you-are-read-only",
+                "you can only read in {name}; a moderator can change that",
+                name
+            ),
+            Self::Writers(Writers::All) => text!("cannot-post", "you can't post in {name}", name),
             Self::Writers(Writers::Members) => {
-                format!("only members can post in {name}; join it first")
+                text!("only-members-post", "only members can post in {name}; join it first", name)
             }
             Self::Writers(Writers::Registered) => {
-                format!("only registered users can post in {name}")
+                text!("only-registered-post", "only registered users can post in {name}", name)
             }
-            Self::Writers(Writers::Ops) => format!("only the founder and ops write in {name}"),
-            Self::MaskBanned => format!("you match a ban in {name}; a moderator can change that"),
+            Self::Writers(Writers::Ops) => {
+                text!("only-moderators-post", "only the founder and ops write in {name}", name)
+            }
+            Self::MaskBanned => {
+                text!("mask-banned", "you match a ban in {name}; a moderator can change that", name)
+            }
             Self::Silenced => {
-                format!(
-                    "you match a ban in {name}, so you can only read; a moderator can change that"
+                text!(
+                    "mask-silenced",
+                    "you match a ban in {name}, so you can only read; a moderator can change that",
+                    name
                 )
             }
             Self::NeedsKey => {
-                format!("{name} needs a key; join it with /join {name} KEY, or `chatty join --key`")
+                text!(
+                    "room-needs-key",
+                    "{name} needs a key; join it with /join {name} KEY, or `chatty join --key`",
+                    name
+                )
             }
-            Self::WrongKey => format!("that is not the key of {name}; ask a member for it"),
-            Self::Full => format!("{name} is full; try again later, or ask a moderator to add you"),
+            Self::WrongKey => {
+                text!("wrong-room-key", "that is not the key of {name}; ask a member for it", name)
+            }
+            Self::Full => text!(
+                "room-is-full",
+                "{name} is full; try again later, or ask a moderator to add you",
+                name
+            ),
             Self::SteppedDown => {
-                format!("you stopped moderating {name}; make yourself a moderator again with /op")
+                text!(
+                    "stepped-down",
+                    "you stopped moderating {name}; make yourself a moderator again with /op",
+                    name
+                )
             }
         };
         (self.reason_code(permission), reason)
@@ -187,10 +262,12 @@ impl Denied {
         room: RoomId,
         permission: Permission,
     ) -> Refusal {
-        match self {
-            Self::Unknown => no_such_room_id(),
-            Self::Removal(..) => self.to_refusal("the room", permission),
-            _ => self.to_refusal(rooms.name(room).unwrap_or("the room"), permission),
+        match (self, rooms.name(room)) {
+            (Self::Unknown, _) => no_such_room_id(),
+            (Self::Removal(..), _) | (_, None) => {
+                self.to_refusal(text!("unnamed-room", "the room"), permission)
+            }
+            (_, Some(name)) => self.to_refusal(name, permission),
         }
     }
 }

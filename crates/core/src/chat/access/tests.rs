@@ -5,6 +5,7 @@ use crate::chat::features::{moderation::admit, moderation::ban, room::policy};
 use crate::store::register::{Register, RegisterKey};
 use crate::types::event::Merge;
 use crate::types::time::Key;
+use crate::types::translatable::ToArg as _;
 use crate::wire::session::Why;
 
 const ROOM: RoomId = RoomId::new(7);
@@ -111,7 +112,8 @@ fn hidden_room_is_refused_as_nonexistent() {
 
 #[test]
 fn ban_reports_remaining_time() {
-    let texts = [1, 60_001, 7_200_000, 172_800_000, 0].map(|ms| BanRemaining::of(ms).to_string());
+    let texts =
+        [1, 60_001, 7_200_000, 172_800_000, 0].map(|ms| BanRemaining::of(ms).to_arg().to_string());
     let expected = [
         "for 1 more minute",
         "for 2 more minutes",

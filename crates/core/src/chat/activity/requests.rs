@@ -85,7 +85,7 @@ pub(crate) fn get_threads(
     get: &GetThreads,
 ) -> Result<(), Refusal> {
     if get.roots.len() > ITEMS_MAX {
-        return Err((Why::Invalid, format!("request at most {ITEMS_MAX} threads at once")));
+        return Err((Why::Invalid, format!("request at most {ITEMS_MAX} threads at once").into()));
     }
     context.authorize_conversation(get.room, Permission::Read)?;
     read(context, Some(get.room), Detail::Threads(get.roots.clone()), Step::Summarize(get.room));
@@ -94,7 +94,10 @@ pub(crate) fn get_threads(
 
 pub(crate) fn set_flags(context: &mut RequestContext<'_>, set: &SetFlags) -> Result<(), Refusal> {
     if set.changes.len() > CHANGES_MAX {
-        return Err((Why::Invalid, format!("a request can contain at most {CHANGES_MAX} changes")));
+        return Err((
+            Why::Invalid,
+            format!("a request can contain at most {CHANGES_MAX} changes").into(),
+        ));
     }
     context.authorize_conversation(set.room, Permission::Read)?;
     let threads = set.changes.iter().filter_map(|change| match change {

@@ -13,7 +13,9 @@ use crate::chat::rooms::bans::StoredBan;
 use crate::chat::rooms::masks::StoredMask;
 use crate::chat::rooms::{Rooms, members, modes};
 use crate::store::register::FeatureKey;
+use crate::text;
 use crate::types::id::{AccountId, DeviceId, RoomId};
+use crate::types::translatable::Text;
 use crate::wire::session::Why;
 
 /// How long an ended register counts.
@@ -65,7 +67,7 @@ pub(crate) fn check(
     now_ms: u64,
     register: FeatureKey,
     max: usize,
-    full: String,
+    full: Text,
 ) -> Result<(), Refusal> {
     let FeatureKey { feature, room, about } = register;
     if rooms.feature(feature, room, about).is_some()
@@ -84,7 +86,11 @@ pub(crate) fn check(
     if ended >= ENDED_MAX {
         return Err((
             Why::Full,
-            format!("{ENDED_MAX} of these were added and removed within 30 days; try again later"),
+            text!(
+                "limit-recent-changes",
+                "{max} of these were added and removed within 30 days; try again later",
+                max = ENDED_MAX
+            ),
         ));
     }
     if active >= max { Err((Why::Full, full)) } else { Ok(()) }
@@ -98,7 +104,7 @@ impl RequestContext<'_> {
         room: RoomId,
         about: u128,
         max: usize,
-        full: String,
+        full: Text,
     ) -> Result<(), Refusal> {
         check(self.rooms(), self.clock_ms(), FeatureKey::new(feature, room, about), max, full)
     }

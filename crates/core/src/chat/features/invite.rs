@@ -31,6 +31,7 @@ use crate::chat::access::Permission;
 use crate::chat::register_kinds::{INVITATION, USED};
 use crate::chat::rooms::Rooms;
 use crate::store::register::{Membership, RegisterKey};
+use crate::text;
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
 use crate::types::secret::Secret;
@@ -171,34 +172,44 @@ impl Invitation {
     pub(crate) fn check(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
         let is_full = usize::try_from(self.people).is_ok_and(|users| uses >= users);
         let reason = if self.until_ms <= now_ms {
-            "this invitation has expired; ask for a new one"
+            text!("invitation-expired", "this invitation has expired; ask for a new one")
         } else if is_full && !bug!(InvitationsUncounted) {
-            "this invitation has been used up; ask for a new one"
+            text!("invitation-used-up", "this invitation has been used up; ask for a new one")
         } else {
             return Ok(());
         };
-        Err((Why::BadLink, reason.into()))
+        Err((Why::BadLink, reason))
     }
 
     /// Like `check`, for a user who has no account yet.
     pub(crate) fn check_newcomer(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
         if self.lets_in == InvitationAudience::Accounts {
-            let reason = "this invitation is for existing accounts only; ask the cluster's owner \
-                       for one that allows new users";
-            return Err((Why::BadLink, reason.into()));
+            let reason = text!(
+                "invitation-needs-account",
+                "this invitation is for existing accounts only; ask the cluster's owner \
+                       for one that allows new users"
+            );
+            return Err((Why::BadLink, reason));
         }
         self.check(now_ms, uses)
     }
 }
 
 fn unknown(away: &[Slot]) -> Refusal {
-    let then = if away.is_empty() {
-        "; copy the whole link, or ask for a new one".to_owned()
+    let reason = if away.is_empty() {
+        text!(
+            "invitation-unknown",
+            "this server has no record of that invitation; copy the whole link, or ask for a new one"
+        )
     } else {
         let away: Vec<&str> = away.iter().map(Slot::as_str).collect();
-        format!(", and cannot reach {} to check: try again later", away.join(", "))
+        text!(
+            "invitation-unreachable",
+            "this server has no record of that invitation, and cannot reach {servers} to check: try again later",
+            servers = away.join(", ")
+        )
     };
-    (Why::BadLink, format!("this server has no record of that invitation{then}"))
+    (Why::BadLink, reason)
 }
 
 /// The ID under which the invitation with this secret is stored.
@@ -221,13 +232,22 @@ pub(crate) const fn invitation_of_use(about: u128, account: AccountId) -> u128 {
 impl Invite {
     fn check(&self, now_ms: u64) -> Result<(), Refusal> {
         let reason = if !(1..=PEOPLE_MAX).contains(&self.people) {
-            format!("an invitation is for 1 to {PEOPLE_MAX} people")
+            text!(
+                "invitation-people-range",
+                "an invitation is for 1 to {max} people",
+                max = PEOPLE_MAX
+            )
         } else if self.until_ms <= now_ms {
-            "by the servers' clock this invitation has already expired; check your computer's \
+            text!(
+                "invitation-expiry-past",
+                "by the servers' clock this invitation has already expired; check your computer's \
              clock, or choose a later expiry"
-                .into()
+            )
         } else if self.until_ms - now_ms > VALIDITY_MS_MAX {
-            "an invitation can be valid for at most a year, by the servers' clock".into()
+            text!(
+                "invitation-expiry-far",
+                "an invitation can be valid for at most a year, by the servers' clock"
+            )
         } else {
             return Ok(());
         };
@@ -242,9 +262,12 @@ impl Invite {
             Some(room) => context.authorize(room, Permission::LetIn)?,
             None if invites_all => {}
             None => {
-                let reason = "only the owner and inviters can invite people to the cluster; \
-                           moderators can invite people to their rooms";
-                return Err((Why::Forbidden, reason.into()));
+                let reason = text!(
+                    "inviters-only",
+                    "only the owner and inviters can invite people to the cluster; \
+                           moderators can invite people to their rooms"
+                );
+                return Err((Why::Forbidden, reason));
             }
         }
         Ok(if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts })
@@ -273,17 +296,23 @@ fn check_capacity(
         }
     }
     let reason = if good >= ACTIVE_PER_ACCOUNT_MAX {
-        format!(
-            "you have reached the limit of {ACTIVE_PER_ACCOUNT_MAX} active invitations; wait for one to \
-             expire, or use one for several people"
+        text!(
+            "limit-active-invitations",
+            "you have reached the limit of {max} active invitations; wait for one to \
+             expire, or use one for several people",
+            max = ACTIVE_PER_ACCOUNT_MAX
         )
     } else if own >= STORED_PER_ACCOUNT_MAX {
-        format!(
-            "you have reached the limit of {STORED_PER_ACCOUNT_MAX} invitations; ask someone else to create this one"
+        text!(
+            "limit-invitations",
+            "you have reached the limit of {max} invitations; ask someone else to create this one",
+            max = STORED_PER_ACCOUNT_MAX
         )
     } else if audience == InvitationAudience::Accounts && all >= ROOM_INVITATIONS_MAX {
-        format!(
-            "the limit of {ROOM_INVITATIONS_MAX} room invitations has been reached; people can still join by room name"
+        text!(
+            "limit-room-invitations",
+            "the limit of {max} room invitations has been reached; people can still join by room name",
+            max = ROOM_INVITATIONS_MAX
         )
     } else {
         return Ok(());
@@ -362,18 +391,24 @@ fn check_not_banned(context: &RequestContext<'_>, id: u128, room: RoomId) -> Res
     let (code, reason) = if context.is_banned(room, context.account()) {
         (
             Why::Banned,
-            "you are banned from the room this link is for; ask a moderator to lift the ban",
+            text!(
+                "invitation-banned",
+                "you are banned from the room this link is for; ask a moderator to lift the ban"
+            ),
         )
     } else if context.address_banned_since(room).is_some_and(|since_ms| since_ms >= made_ms)
         && !was_admitted(context.rooms(), room, context.account())
     {
-        let reason = "someone at your IP address was banned from this link's room; new accounts \
-                      from that address must wait a day, unless a moderator adds them";
+        let reason = text!(
+            "invitation-address-banned",
+            "someone at your IP address was banned from this link's room; new accounts \
+                      from that address must wait a day, unless a moderator adds them"
+        );
         (Why::AddressBanned, reason)
     } else {
         return Ok(());
     };
-    Err((code, reason.into()))
+    Err((code, reason))
 }
 
 impl FeatureHandler for UseInvitation {

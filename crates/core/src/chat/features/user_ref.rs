@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Refusal, RequestContext, TextField};
+use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::Why;
 
@@ -32,7 +33,9 @@ impl UserRef {
                 Ok(*account)
             }
             Self::Account(account) if context.rooms().is_account_deleted(*account) => Ok(*account),
-            Self::Account(_) => Err((Why::NoSuchPerson, "there is no such account".into())),
+            Self::Account(_) => {
+                Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")))
+            }
         }
     }
 }

@@ -32,6 +32,7 @@ use crate::bugs::bug;
 use crate::io::Severity;
 use crate::node::Node;
 use crate::store::{Batch, Committed, LoadedState, Outcome};
+use crate::text;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid, RequestId, SessionId, Slot};
 use crate::types::push::{
@@ -378,14 +379,25 @@ pub(crate) fn on_sent(
                 return chat.answer(node, session, Item::Done(Plain { request }));
             }
             PushOutcome::Gone => {
-                "the push service no longer knows this browser; turn notifications off and on"
+                text!(
+                    "push-gone",
+                    "the push service no longer knows this browser; turn notifications off and on"
+                )
             }
-            PushOutcome::RetryAfter(_) => "the push service is busy; try again later",
+            PushOutcome::RetryAfter(_) => {
+                text!("push-busy", "the push service is busy; try again later")
+            }
             PushOutcome::Failed => {
-                "the server can't reach the push service; ask the operator to read its log"
+                text!(
+                    "push-unreachable",
+                    "the server can't reach the push service; ask the operator to read its log"
+                )
             }
             PushOutcome::Rejected => {
-                "the push service rejected it; ask the operator to read the server's log"
+                text!(
+                    "push-rejected",
+                    "the push service rejected it; ask the operator to read the server's log"
+                )
             }
         };
         return chat.refuse(node, session, refusal(request, Why::Conflict, reason));

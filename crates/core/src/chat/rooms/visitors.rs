@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::bans::ADDRESS_BAN_MS;
 use super::{Refusal, Rooms, members, rules};
 use crate::store::register::{Membership, RegisterKey};
+use crate::text;
 use crate::types::id::{AccountId, Origin, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key};
@@ -94,7 +95,11 @@ impl Rooms {
             let nick = self.display_name(account);
             return Err((
                 Why::Forbidden,
-                format!("{nick} has no account; ask them to register first"),
+                text!(
+                    "user-has-no-account",
+                    "{nick} has no account; ask them to register first",
+                    nick
+                ),
             ));
         }
         Ok(())

@@ -12,6 +12,9 @@
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
+use crate::text;
+use crate::types::translatable::Text;
+
 /// The canonical form of a name, used for comparison and never displayed.
 pub fn fold(name: &str) -> String {
     if name.is_ascii() {
@@ -40,7 +43,7 @@ const fn is_rtl(c: char) -> bool {
 ///
 /// # Errors
 /// What is wrong with the name and how to fix it.
-pub fn check_direction(name: &str) -> Result<(), String> {
+pub fn check_direction(name: &str) -> Result<(), Text> {
     let is_letter = |c: char| c.is_alphabetic() && is_rtl(c);
     if !name.chars().any(is_letter) {
         return Ok(());
@@ -53,9 +56,11 @@ pub fn check_direction(name: &str) -> Result<(), String> {
     let is_framed = name.chars().next().is_some_and(is_letter)
         && last.is_some_and(|c| is_letter(c) || c.is_numeric());
     if is_mixed || !is_framed || has_both_digits {
-        return Err(format!(
+        return Err(text!(
+            "name-mixed-directions",
             "{name:?} mixes text directions; a right-to-left name must start with a letter, end \
-             with a letter or digit, and not mix scripts or kinds of digits"
+             with a letter or digit, and not mix scripts or kinds of digits",
+            name
         ));
     }
     Ok(())

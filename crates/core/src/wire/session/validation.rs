@@ -1,9 +1,11 @@
 //! Validates names and texts with user-facing error messages, and encodes references to rooms by
 //! id.
 
+use crate::text;
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::id::RoomId;
 use crate::types::strings::invisible::is_invisible;
+use crate::types::translatable::Text;
 
 /// The maximum length of a nick, in characters.
 pub const NICK_CHARS_MAX: usize = 32;
@@ -17,13 +19,20 @@ pub const TOPIC_BYTES_MAX: usize = 1024;
 
 /// Validates a message's text and returns a user-facing error if it is empty or too long.
 pub fn check_text(text: &str) -> Result<(), String> {
+    Ok(validate_text(text)?)
+}
+
+/// Like [`check_text`], with an error that can be translated.
+pub fn validate_text(text: &str) -> Result<(), Text> {
     if text.is_empty() {
-        return Err("the text is empty".into());
+        return Err(text!("text-empty", "the text is empty"));
     }
     if text.len() > TEXT_BYTES_MAX {
-        return Err(format!(
-            "the text is {} bytes long; the limit is {TEXT_BYTES_MAX}",
-            text.len()
+        return Err(text!(
+            "text-too-long",
+            "the text is {length} bytes long; the limit is {max}",
+            length = text.len(),
+            max = TEXT_BYTES_MAX
         ));
     }
     Ok(())
@@ -34,22 +43,39 @@ pub fn check_text(text: &str) -> Result<(), String> {
 /// # Errors
 /// What is wrong with it and how to fix it.
 pub fn check_room(name: &str) -> Result<(), String> {
+    Ok(validate_room(name)?)
+}
+
+/// Like [`check_room`], with an error that can be translated.
+pub fn validate_room(name: &str) -> Result<(), Text> {
     let chars = name.chars().count();
     if chars == 0 {
-        return Err("the room name is empty".into());
+        return Err(text!("room-name-empty", "the room name is empty"));
     }
     if chars > ROOM_CHARS_MAX {
-        return Err(format!("the room name has {chars} characters; the limit is {ROOM_CHARS_MAX}"));
+        return Err(text!(
+            "room-name-too-long",
+            "the room name has {length} characters; the limit is {max}",
+            length = chars,
+            max = ROOM_CHARS_MAX
+        ));
     }
     if let Some(mark) = name.chars().next().filter(|c| matches!(c, '#' | '@' | '/' | '-')) {
         let rest = &name[mark.len_utf8()..];
         if mark == '@' {
-            return Err(format!(
+            return Err(text!(
+                "room-name-is-user",
                 "{name:?} is a user, not a room; use dm to message them, and the history of \
-                 {name:?} to read the conversation"
+                 {name:?} to read the conversation",
+                name
             ));
         }
-        return Err(format!("a room name can't start with '{mark}'; try {rest:?}"));
+        return Err(text!(
+            "room-name-bad-start",
+            "a room name can't start with '{mark}'; try {rest:?}",
+            mark,
+            rest
+        ));
     }
     name_chars(name, "room")
 }
@@ -79,27 +105,42 @@ pub fn id_and_name(room_ref: &str) -> (Option<RoomId>, &str) {
 /// # Errors
 /// What is wrong with it and how to fix it.
 pub fn check_nick(nick: &str) -> Result<(), String> {
+    Ok(validate_nick(nick)?)
+}
+
+/// Like [`check_nick`], with an error that can be translated.
+pub fn validate_nick(nick: &str) -> Result<(), Text> {
     let chars = nick.chars().count();
     if chars == 0 {
-        return Err("the nick is empty".into());
+        return Err(text!("nick-empty", "the nick is empty"));
     }
     if chars > NICK_CHARS_MAX {
-        return Err(format!("the nick has {chars} characters; the limit is {NICK_CHARS_MAX}"));
+        return Err(text!(
+            "nick-too-long",
+            "the nick has {length} characters; the limit is {max}",
+            length = chars,
+            max = NICK_CHARS_MAX
+        ));
     }
     if nick.contains('~') {
-        return Err("a nick can't contain '~', which marks a nick that was taken".into());
+        return Err(text!(
+            "nick-has-tilde",
+            "a nick can't contain '~', which marks a nick that was taken"
+        ));
     }
     if nick.starts_with(['#', '@', '/', '-']) {
-        return Err("a nick can't start with # @ / or -".into());
+        return Err(text!("nick-bad-start", "a nick can't start with # @ / or -"));
     }
     name_chars(nick, "nick")
 }
 
-fn name_chars(name: &str, label: &str) -> Result<(), String> {
+fn name_chars(name: &str, label: &str) -> Result<(), Text> {
     match name.chars().find(|c| is_invisible(*c)) {
-        Some(c) => Err(format!(
-            "a {label} name can't contain spaces, control characters or invisible characters (found U+{:04X})",
-            u32::from(c)
+        Some(c) => Err(text!(
+            "name-invisible",
+            "a {label} name can't contain spaces, control characters or invisible characters (found {found})",
+            label,
+            found = format!("U+{:04X}", u32::from(c))
         )),
         None => Ok(()),
     }

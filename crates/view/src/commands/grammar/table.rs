@@ -3,6 +3,7 @@
 use chatty_core::event::Rank;
 
 use crate::commands::nearest::nearest;
+use crate::tr;
 
 /// One command, or several related ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -395,8 +396,13 @@ pub(crate) fn unknown_command(typed: &str) -> String {
     let typed = truncated(typed);
     match (instead, near) {
         (Some((_, how)), _) => format!("Unknown command /{typed}. {how}."),
-        (None, Some(near)) => format!("Unknown command /{typed}. Did you mean /{near}?"),
-        (None, None) => format!("Unknown command /{typed}. See /help."),
+        (None, Some(near)) => tr!(
+            "view-unknown-command-near",
+            "Unknown command /{typed}. Did you mean /{near}?",
+            typed,
+            near
+        ),
+        (None, None) => tr!("view-unknown-command", "Unknown command /{typed}. See /help.", typed),
     }
 }
 

@@ -24,10 +24,8 @@ use crate::model::{
     ActivityFilter, ActivityKind, AttentionAction, ConversationId, DoNotDisturb, EntryId, EntryKind,
 };
 use crate::requests::RequestPurpose;
+use crate::tr;
 use crate::view::View;
-
-const NO_THREAD: &str = "No thread is open. /thread opens one.";
-const OFFLINE: &str = "You're offline. Try again when you are connected.";
 
 impl View {
     pub(super) fn act_on_attention(&mut self, action: AttentionAction) {
@@ -39,10 +37,15 @@ impl View {
     fn require_activity(&self) -> Result<(), String> {
         let problem = match self.session.wants_activity() {
             _ if self.session.has_activity() => return Ok(()),
-            true => "This server is too old for that. Ask its operator to upgrade it.",
-            false => "That only works in the web app and in the full-screen terminal client.",
+            true => tr!(
+                "view-server-too-old",
+                "This server is too old for that. Ask its operator to upgrade it."
+            ),
+            false => {
+                "That only works in the web app and in the full-screen terminal client.".to_owned()
+            }
         };
-        Err(problem.to_owned())
+        Err(problem)
     }
 
     fn try_attention_action(&mut self, action: AttentionAction) -> Result<(), String> {
@@ -91,12 +94,12 @@ impl View {
                 }
             }
             AttentionAction::SetFollowing(follows) => {
-                let (_, reply) = self.conversations.thread_reply().ok_or(NO_THREAD)?;
+                let (_, reply) = self.conversations.thread_reply().ok_or_else(no_thread)?;
                 self.set_flag(conv, FlagChange::Follow(reply.root, follows));
             }
             AttentionAction::SetAlsoSendToRoom(is_on) => {
                 let thread = self.conversations.active_mut().and_then(|c| c.thread.as_mut());
-                thread.ok_or(NO_THREAD)?.also_sends_to_room = is_on;
+                thread.ok_or_else(no_thread)?.also_sends_to_room = is_on;
             }
             AttentionAction::JumpToLatestReply => {
                 jump_to_latest_reply(conv, &mut self.conversations, &mut self.session);
@@ -127,9 +130,10 @@ impl View {
             })?,
             AttentionAction::SetQuietHours(hours) => {
                 if hours.is_some_and(|(start, end)| start == end || start.max(end) >= DAY_MINUTES) {
-                    return Err(
-                        "Quiet hours must start and end at two different times of day.".into()
-                    );
+                    return Err(tr!(
+                        "view-quiet-hours-invalid",
+                        "Quiet hours must start and end at two different times of day."
+                    ));
                 }
                 let zone = self.preferences.notifications.time_zone.clone();
                 self.change_notifications(|it| {
@@ -158,19 +162,19 @@ impl View {
     fn change_notifications(
         &mut self,
         change: impl FnOnce(&mut NotificationPreferences),
-    ) -> Result<(), &'static str> {
+    ) -> Result<(), String> {
         // The request replaces all preferences, so the stored ones must be known.
         if !self.session.can_use_activity() || self.follower.is_waiting() {
-            return Err(OFFLINE);
+            return Err(offline_text());
         }
         self.preferences.notifications.change(change, &mut self.session);
         Ok(())
     }
 
     /// This is never queued, because it would cover messages that arrive before it is sent.
-    fn mark_all_read(&mut self, scope: MarkAllRead) -> Result<(), &'static str> {
+    fn mark_all_read(&mut self, scope: MarkAllRead) -> Result<(), String> {
         if !self.session.can_use_activity() {
-            return Err(OFFLINE);
+            return Err(offline_text());
         }
         let (me, active) = (self.session.me(), self.conversations.active_id());
         for (conv, conversation) in self.conversations.iter_mut() {
@@ -191,10 +195,10 @@ impl View {
         Ok(())
     }
 
-    fn mark_unread(&mut self, id: EntryId) -> Result<(), &'static str> {
+    fn mark_unread(&mut self, id: EntryId) -> Result<(), String> {
         let Some((conv, message, entry)) = self.conversations.target(id) else { return Ok(()) };
         let key = entry.key.filter(|_| !entry.attention.is_thread_only);
-        let key = key.ok_or("A reply that is only in its thread can't be marked as unread. Save it for later instead.")?;
+        let key = key.ok_or_else(|| tr!("view-unread-thread-reply", "A reply that is only in its thread can't be marked as unread. Save it for later instead."))?;
         let Some(conversation) = self.conversations.get_mut(&conv) else { return Ok(()) };
         let later = conversation.timeline.newest_first().filter(|it| it.key >= Some(key));
         let count = later.filter(|it| it.mid.is_some() && self.preferences.is_wanted(it)).count();
@@ -207,10 +211,15 @@ impl View {
     }
 
     /// The ID of the open panel's item with this number, counting from 1.
-    pub(super) fn activity_item(&self, number: &str) -> Result<String, &'static str> {
+    pub(super) fn activity_item(&self, number: &str) -> Result<String, String> {
         let items = self.render_activity().and_then(|it| it.panel).unwrap_or_default().items;
         let item = number.parse::<usize>().ok().and_then(|it| items.get(it.checked_sub(1)?));
-        Ok(item.ok_or("No item has that number. /activity lists them.")?.id.clone())
+        Ok(item
+            .ok_or_else(|| {
+                tr!("view-no-such-item", "No item has that number. /activity lists them.")
+            })?
+            .id
+            .clone())
     }
 
     /// Runs a command. If it fails, `draft` returns to the composer.
@@ -265,46 +274,66 @@ impl View {
         };
         let settings = self.preferences.notifications.render(&self.session);
         let (action, answer) = match command {
-            AttentionCommand::Activity(arguments) => (self.activity_action(&arguments)?, ""),
+            AttentionCommand::Activity(arguments) => {
+                (self.activity_action(&arguments)?, String::new())
+            }
             AttentionCommand::Acknowledge { words } => {
                 let id = chosen(&words, &|_, entry| entry.awaits_acknowledgement_by(me));
-                let id = id.map_err(|_| "No loaded message waits for your acknowledgement.")?;
-                (Action::Acknowledge(id), "")
+                let id = id.map_err(|_| {
+                    tr!(
+                        "view-nothing-to-acknowledge",
+                        "No loaded message waits for your acknowledgement."
+                    )
+                })?;
+                (Action::Acknowledge(id), String::new())
             }
             AttentionCommand::MarkRead(scope) => match scope.as_str() {
-                "" => (Action::MarkConversationRead(conv), ""),
-                "all" => (Action::MarkEverythingRead, ""),
+                "" => (Action::MarkConversationRead(conv), String::new()),
+                "all" => (Action::MarkEverythingRead, String::new()),
                 _ => return Err(incomplete("markread")),
             },
-            AttentionCommand::MarkUnread { words } => {
-                (Action::MarkUnread(chosen(&words, &|message, _| message.author != me)?), "")
-            }
+            AttentionCommand::MarkUnread { words } => (
+                Action::MarkUnread(chosen(&words, &|message, _| message.author != me)?),
+                String::new(),
+            ),
             AttentionCommand::Later { words } => {
                 let id = chosen(&words, &|_, _| true)?;
                 let is_saved = self.conversations.target(id).is_some_and(|(_, message, _)| {
                     self.attention.items.is_saved(room_of(conv, me), message)
                 });
                 let answer = match is_saved {
-                    true => "Removed from your saved messages.",
-                    false => "Saved for later. /saved lists your saved messages.",
+                    true => tr!("view-unsaved", "Removed from your saved messages."),
+                    false => {
+                        tr!("view-saved", "Saved for later. /saved lists your saved messages.")
+                    }
                 };
                 (Action::SetSaved(id, !is_saved), answer)
             }
             AttentionCommand::Follow(true) => {
-                (Action::SetFollowing(true), "You follow this thread.")
+                (Action::SetFollowing(true), tr!("view-thread-followed", "You follow this thread."))
             }
-            AttentionCommand::Follow(false) => {
-                (Action::SetFollowing(false), "You no longer follow this thread.")
-            }
+            AttentionCommand::Follow(false) => (
+                Action::SetFollowing(false),
+                tr!("view-thread-unfollowed", "You no longer follow this thread."),
+            ),
             AttentionCommand::Broadcast => {
                 let thread = self.conversations.active().and_then(|c| c.thread.as_ref());
-                (Action::SetAlsoSendToRoom(thread.is_some_and(|it| !it.also_sends_to_room)), "")
+                (
+                    Action::SetAlsoSendToRoom(thread.is_some_and(|it| !it.also_sends_to_room)),
+                    String::new(),
+                )
             }
             AttentionCommand::RoomMentions(who) => match who.as_str() {
-                "" => return Ok(describe_rule(self.attention.rules.is_restricted(conv)).into()),
-                "all" | "everyone" => (Action::RestrictRoomMentions(false), ""),
-                "moderators" | "ops" => (Action::RestrictRoomMentions(true), ""),
-                _ => return Err("Usage: /room mentions [all|moderators]".into()),
+                "" => return Ok(describe_rule(self.attention.rules.is_restricted(conv))),
+                "all" | "everyone" => (Action::RestrictRoomMentions(false), String::new()),
+                "moderators" | "ops" => (Action::RestrictRoomMentions(true), String::new()),
+                _ => {
+                    return Err(tr!(
+                        "view-usage",
+                        "Usage: {usage}",
+                        usage = "/room mentions [all|moderators]"
+                    ));
+                }
             },
             AttentionCommand::QuietHours(arguments) | AttentionCommand::Alerts(arguments)
                 if arguments.is_empty() =>
@@ -321,10 +350,10 @@ impl View {
             }
         };
         self.try_attention_action(action)?;
-        Ok(answer.to_owned())
+        Ok(answer)
     }
 
-    fn activity_action(&self, arguments: &str) -> Result<AttentionAction, &'static str> {
+    fn activity_action(&self, arguments: &str) -> Result<AttentionAction, String> {
         Ok(match split(arguments) {
             ("" | "all", "") => AttentionAction::OpenActivity(ActivityFilter::All),
             ("unread", "") => AttentionAction::OpenActivity(ActivityFilter::Unread),
@@ -336,7 +365,11 @@ impl View {
             ("read", "") => AttentionAction::MarkActivityRead,
             ("dismiss", number) => AttentionAction::DismissItem(self.activity_item(number)?),
             _ => {
-                return Err("Usage: /activity [unread|mentions|threads|more|close|read|dismiss N]");
+                return Err(tr!(
+                    "view-usage",
+                    "Usage: {usage}",
+                    usage = "/activity [unread|mentions|threads|more|close|read|dismiss N]"
+                ));
             }
         })
     }
@@ -375,9 +408,22 @@ fn setting_action(
     })
 }
 
-const fn describe_rule(is_restricted: bool) -> &'static str {
+fn describe_rule(is_restricted: bool) -> String {
     match is_restricted {
-        true => "Only moderators can use @channel and @here in this room.",
-        false => "Everyone can use @channel and @here in this room.",
+        true => tr!(
+            "view-room-mentions-moderators",
+            "Only moderators can use @channel and @here in this room."
+        ),
+        false => {
+            tr!("view-room-mentions-everyone", "Everyone can use @channel and @here in this room.")
+        }
     }
+}
+
+fn no_thread() -> String {
+    tr!("view-no-thread", "No thread is open. /thread opens one.")
+}
+
+fn offline_text() -> String {
+    tr!("view-offline", "You're offline. Try again when you are connected.")
 }

@@ -7,6 +7,7 @@ use crate::commands::grammar::split;
 use crate::commands::moderation::admit;
 use crate::conversations::state::join_drafts;
 use crate::model::{ConversationId, EntryKind, Viewport};
+use crate::tr;
 use crate::view::View;
 
 impl View {
@@ -30,7 +31,7 @@ impl View {
             Some(conv) => self.go_to(conv),
             None => self.show_in_active(
                 EntryKind::Error,
-                format!("{to} is not in your conversation list."),
+                tr!("view-not-listed", "{name} is not in your conversation list.", name = to),
             ),
         }
     }
@@ -41,8 +42,11 @@ impl View {
         match active {
             ConversationId::Person(_) => self.leave(active),
             ConversationId::Room(_) => {
-                let text = "/q closes a direct message. Use /leave to leave this room, or /quit to exit chatty.";
-                self.show_note(active, EntryKind::Info, text.into());
+                let text = tr!(
+                    "view-close-hint",
+                    "/q closes a direct message. Use /leave to leave this room, or /quit to exit chatty."
+                );
+                self.show_note(active, EntryKind::Info, text);
             }
         }
     }
@@ -56,7 +60,7 @@ impl View {
             _ => self.show_note(
                 active,
                 EntryKind::Error,
-                format!("{name} is not in your conversation list."),
+                tr!("view-not-listed", "{name} is not in your conversation list.", name),
             ),
         }
     }
@@ -67,14 +71,18 @@ impl View {
         let conv = self.conversations.room_named(name);
         let reason = match self.conversations.contains_key(&conv) {
             true => self.conversations.read_only_reason(conv),
-            false => {
-                Some(format!("{name} is not in your conversation list. Use /join {name} first."))
-            }
+            false => Some(tr!(
+                "view-not-listed-join",
+                "{name} is not in your conversation list. Use /join {name} first.",
+                name
+            )),
         };
         if let Some(reason) = reason {
             self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
-            return self
-                .show_in_active(EntryKind::Error, format!("{reason}. Your message was not sent."));
+            return self.show_in_active(
+                EntryKind::Error,
+                tr!("view-read-only-not-sent", "{reason}. Your message was not sent.", reason),
+            );
         }
         self.go_to(conv);
         if !self.send_message(conv, &text) {

@@ -3,14 +3,12 @@
 use chatty_core::chat::features::timeline::annotations::ClearReaction;
 use chatty_core::types::strings::name::fold;
 
-use crate::commands::messages::{MessageCommand, NO_MATCH, choose, message_to_delete};
+use crate::commands::messages::{MessageCommand, choose, message_to_delete, no_match};
 use crate::messages::actions::{delete_entry, react, show_link};
 use crate::model::{AttentionAction, ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
+use crate::tr;
 use crate::view::View;
-
-const NONE_OF_YOURS: &str =
-    "There is no message of yours here that you can edit, or it is still being sent.";
 
 impl View {
     /// Runs a command. If it fails, `draft` returns to the composer.
@@ -21,8 +19,8 @@ impl View {
         draft: &str,
     ) {
         let result = self.try_message_command(conv, command);
-        if let Err(problem) = result {
-            self.show_note(conv, EntryKind::Error, problem.into());
+        if let Err(problem) = &result {
+            self.show_note(conv, EntryKind::Error, problem.clone());
         }
         if result != Ok(true) {
             self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
@@ -34,14 +32,14 @@ impl View {
         &mut self,
         conv: ConversationId,
         command: MessageCommand,
-    ) -> Result<bool, &'static str> {
+    ) -> Result<bool, String> {
         let me = self.session.me();
         match command {
             MessageCommand::Edit(text) => {
                 let id = self
                     .messages
                     .last_editable(&self.preferences, &self.conversations, &self.session)
-                    .ok_or(NONE_OF_YOURS)?;
+                    .ok_or_else(|| tr!("view-nothing-to-edit", "There is no message of yours here that you can edit, or it is still being sent."))?;
                 if !text.is_empty() {
                     return Ok(self.messages.edit_entry(
                         id,
@@ -66,7 +64,7 @@ impl View {
                     &self.conversations,
                     &self.session,
                 )
-                .ok_or(NO_MATCH)?
+                .ok_or_else(no_match)?
                 .id;
                 delete_entry(id, &mut self.conversations, &mut self.session);
             }
@@ -111,7 +109,7 @@ impl View {
                     &self.conversations,
                     &self.session,
                 )?;
-                let (conv, message, _) = self.conversations.target(id).ok_or(NO_MATCH)?;
+                let (conv, message, _) = self.conversations.target(id).ok_or_else(no_match)?;
                 let request = ClearReaction::new(self.session.identity(conv, message), emoji);
                 self.session.request_feature(conv, RequestPurpose::Nothing, &request);
             }
@@ -126,7 +124,8 @@ impl View {
                         &self.conversations,
                         &self.session,
                     );
-                    let placeholder = self.conversations.last_placeholder(&words, id.ok());
+                    let placeholder =
+                        self.conversations.last_placeholder(&words, id.as_ref().ok().copied());
                     let id = placeholder.map_or(id, Ok)?;
                     self.messages.open_thread(id, &mut self.conversations, &mut self.session);
                 }
@@ -136,16 +135,24 @@ impl View {
                 &mut self.conversations,
                 &self.session,
             ),
-            MessageCommand::Search(query) if query.is_empty() => match self
-                .search
-                .render(&self.preferences)
-            {
-                Some(search) if search.has_more => self.search.load_more(&mut self.session),
-                Some(_) => {
-                    return Err("There are no more results. /search WORDS starts a new search.");
+            MessageCommand::Search(query) if query.is_empty() => {
+                match self.search.render(&self.preferences) {
+                    Some(search) if search.has_more => self.search.load_more(&mut self.session),
+                    Some(_) => {
+                        return Err(tr!(
+                            "view-no-more-results",
+                            "There are no more results. /search WORDS starts a new search."
+                        ));
+                    }
+                    None => {
+                        return Err(tr!(
+                            "view-usage",
+                            "Usage: {usage}",
+                            usage = "/search WORDS [in:ROOM] [from:NICK]"
+                        ));
+                    }
                 }
-                None => return Err("Usage: /search WORDS [in:ROOM] [from:NICK]"),
-            },
+            }
             MessageCommand::Search(query) => {
                 self.search.start(&query, &self.conversations, &mut self.session)
             }
@@ -169,7 +176,10 @@ impl View {
                     let hits = self.search.render(&self.preferences).unwrap_or_default().hits;
                     let hit = number.checked_sub(1).and_then(|index| hits.get(index));
                     self.navigation.open_message(
-                        &hit.ok_or("No search result has that number.")?.link,
+                        &hit.ok_or_else(|| {
+                            tr!("view-no-such-result", "No search result has that number.")
+                        })?
+                        .link,
                         &mut self.conversations,
                         &self.session,
                     );
@@ -179,15 +189,22 @@ impl View {
                 }
             },
             MessageCommand::Upload(_) | MessageCommand::Save(_) => {
-                return Err(
-                    "That command only works in the terminal. In a browser, use the buttons.",
-                );
+                return Err(tr!(
+                    "view-terminal-only",
+                    "That command only works in the terminal. In a browser, use the buttons."
+                ));
             }
             MessageCommand::Cancel => {
                 let last =
-                    self.files.render_uploads().pop().ok_or("There is no transfer to cancel.")?;
+                    self.files.render_uploads().pop().ok_or_else(|| {
+                        tr!("view-no-transfer", "There is no transfer to cancel.")
+                    })?;
                 self.files.cancel_upload(last.id, &mut self.conversations);
-                let text = format!("Cancelled the upload of {}.", last.name);
+                let text = tr!(
+                    "view-upload-cancelled",
+                    "Cancelled the upload of {name}.",
+                    name = last.name
+                );
                 self.show_note(conv, EntryKind::Info, text);
             }
         }

@@ -13,6 +13,7 @@ use crate::model::{
     Thread, TimelineEntry, author_label,
 };
 use crate::text::MentionMatcher;
+use crate::tr;
 use crate::view::View;
 
 impl View {
@@ -80,9 +81,13 @@ impl View {
         let link = link::format(self.session.identity(conv, message));
         let (state, author, text) = match self.referenced(conv, message) {
             Ok(entry) => (MessageStatus::Loaded, self.session.author_of(entry), entry.preview()),
-            Err(state @ MessageStatus::Loading) => (state, None, "Loading…".to_owned()),
-            Err(state @ MessageStatus::Deleted) => (state, None, "Message deleted".to_owned()),
-            Err(state) => (state, None, "Message unavailable".to_owned()),
+            Err(state @ MessageStatus::Loading) => {
+                (state, None, tr!("view-quote-loading", "Loading…"))
+            }
+            Err(state @ MessageStatus::Deleted) => {
+                (state, None, tr!("view-quote-deleted", "Message deleted"))
+            }
+            Err(state) => (state, None, tr!("view-quote-unavailable", "Message unavailable")),
         };
         Quote { state, author, text, link }
     }

@@ -18,6 +18,7 @@ use crate::chat::features::{
 };
 use crate::chat::register_kinds::API_TOKEN;
 use crate::chat::rooms::Rooms;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
@@ -101,17 +102,22 @@ pub(crate) fn check(
         return Err((Why::NotReady, reason.into()));
     };
     let reason = match stored {
-        None if !bug!(RevokedApiTokenWorks) => "this API token was revoked; create a new one",
+        None if !bug!(RevokedApiTokenWorks) => {
+            text!("token-revoked", "this API token was revoked; create a new one")
+        }
         Some(Stored { login, .. })
             if rooms.accepts_token(account, login.as_ref()).is_err()
                 && !bug!(ApiTokenOutlivesLogin) =>
         {
-            "this API token ended when the account's password was changed, or the device that \
+            text!(
+                "token-ended",
+                "this API token ended when the account's password was changed, or the device that \
              created it was logged out; create a new one"
+            )
         }
         stored => return Ok(stored.and_then(|stored| stored.login)),
     };
-    Err((Why::BadToken, reason.into()))
+    Err((Why::BadToken, reason))
 }
 
 fn seal(key: &TokenKey, account: AccountId, id: ApiTokenId) -> Secret {
@@ -201,8 +207,11 @@ impl FeatureHandler for CreateApiToken {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.name.trim().is_empty() || self.name.contains(char::is_control) {
-            let reason = "a token's name can't be empty or contain control characters";
-            return Err((Why::Invalid, reason.into()));
+            let reason = text!(
+                "token-name-invalid",
+                "a token's name can't be empty or contain control characters"
+            );
+            return Err((Why::Invalid, reason));
         }
         let (account, own) = (context.account(), RoomId::own(context.account()));
         // A retry yields the same token on any server.
@@ -210,14 +219,20 @@ impl FeatureHandler for CreateApiToken {
         let id = context.token_key().sign("chatty 1 API token IDs", seed.reveal().as_bytes());
         let id = ApiTokenId::of_subkey(id);
         if let Some(stored) = register(context.rooms(), account, id) {
-            let revoked = || (Why::Conflict, "that token was already revoked".to_owned());
+            let revoked = || {
+                (Why::Conflict, text!("token-already-revoked", "that token was already revoked"))
+            };
             let info = stored.ok_or_else(revoked)?.info(id);
             let secret = seal(context.token_key(), account, id);
             context.answer(Item::Fact(CreatedApiToken { info, secret }.to_fact()));
             context.done();
             return Ok(());
         }
-        let full = format!("you have reached the limit of {ACTIVE_MAX} API tokens; revoke one");
+        let full = text!(
+            "limit-tokens",
+            "you have reached the limit of {max} API tokens; revoke one",
+            max = ACTIVE_MAX
+        );
         context.require_capacity(API_TOKEN, own, id.subkey(), ACTIVE_MAX, full)?;
         let (name, created_ms) = (self.name.clone(), context.clock_ms());
         let stored = Some(Stored { name, created_ms, login: context.login() });
@@ -297,9 +312,10 @@ impl FeatureHandler for RevokeApiToken {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.account();
-        let reason = "your account has no such API token; check the list of tokens";
+        let reason =
+            text!("no-such-token", "your account has no such API token; check the list of tokens");
         let stored = register(context.rooms(), account, self.id);
-        if stored.ok_or((Why::Unknown, reason.to_owned()))?.is_none() {
+        if stored.ok_or((Why::Unknown, reason))?.is_none() {
             context.done();
             return Ok(());
         }

@@ -12,6 +12,7 @@ use crate::chat::register_kinds::DEVICE;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::connect::tokens::seal;
 use crate::node::Node;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::first_sixteen;
 use crate::types::id::{DeviceId, RoomId};
@@ -64,21 +65,37 @@ impl FeatureHandler for AddCertificate {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (account, id) = (context.account(), self.0.device());
         let Some(LoginClaims { password, device: source, .. }) = context.login() else {
-            return Err((Why::Forbidden, "register or log in before adding a certificate".into()));
+            return Err((
+                Why::Forbidden,
+                text!(
+                    "certificate-needs-password",
+                    "register or log in before adding a certificate"
+                ),
+            ));
         };
         let before = context.rooms().device(account, id);
         if before.is_some_and(|(_, device)| device.access == DeviceAccess::TakenBack) {
-            return Err((Why::Conflict, "that certificate was revoked; create a new one".into()));
+            return Err((
+                Why::Conflict,
+                text!("certificate-revoked", "that certificate was revoked; create a new one"),
+            ));
         }
         let mut sources = context.rooms().device_sources(account, source);
         sources.insert(source);
         if sources.len() > SOURCES_MAX {
             return Err((
                 Why::Forbidden,
-                "log in with your password to add another certificate".into(),
+                text!(
+                    "certificate-needs-login",
+                    "log in with your password to add another certificate"
+                ),
             ));
         }
-        let full = format!("your account has reached the limit of {DEVICES_MAX} devices");
+        let full = text!(
+            "limit-certificates",
+            "your account has reached the limit of {max} devices",
+            max = DEVICES_MAX
+        );
         context.require_capacity(DEVICE, RoomId::own(account), id.bits(), DEVICES_MAX, full)?;
         let device =
             StoredDevice { name: self.0.device_name(), password, access: DeviceAccess::Open };

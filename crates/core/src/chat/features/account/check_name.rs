@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::text;
 use crate::types::id::{Mid, RequestId};
 use crate::wire::session::{Asked, Request, Why};
 
@@ -50,7 +51,7 @@ impl FeatureHandler for CheckName {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_before_attach()?;
         if context.admits_newcomer() && context.rooms().account(&self.name).is_some() {
-            return Err((Why::NameTaken, NAME_IN_USE.into()));
+            return Err((Why::NameTaken, text!("name-in-use", NAME_IN_USE)));
         }
         context.done();
         Ok(())

@@ -19,6 +19,7 @@ use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::{granted_by, owners};
 use crate::chat::sessions::request::write::Author;
 use crate::store::register::FeatureKey;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
@@ -66,8 +67,12 @@ pub fn is_deletion(reason: &str) -> bool {
 /// The refusal for an account's sessions, or `None` if it was not deleted.
 pub(crate) fn deletion(rooms: &Rooms, account: AccountId) -> Option<Refusal> {
     rooms.account_deletion(account)?;
-    let reason = if rooms.is_account_erased(account) { DELETED_WITH_MESSAGES } else { DELETED };
-    Some((Why::BadToken, reason.into()))
+    let reason = if rooms.is_account_erased(account) {
+        text!("account-erased", DELETED_WITH_MESSAGES)
+    } else {
+        text!("account-deleted", DELETED)
+    };
+    Some((Why::BadToken, reason))
 }
 
 impl FeatureHandler for DeleteAccount {
@@ -109,15 +114,21 @@ impl DeleteAccount {
     fn check_deletable(self, context: &mut RequestContext<'_>) -> Result<bool, Refusal> {
         let rooms = context.rooms();
         if !rooms.may_be_author(self.account) {
-            return Err((Why::NoSuchPerson, "there is no such account".into()));
+            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
         }
         if owner(rooms) == Some(self.account) {
-            let reason = "the owner's account can't be deleted; transfer ownership first";
-            return Err((Why::Forbidden, reason.into()));
+            let reason = text!(
+                "delete-owner",
+                "the owner's account can't be deleted; transfer ownership first"
+            );
+            return Err((Why::Forbidden, reason));
         }
         if rooms.deleted_accounts() >= DELETED_MAX {
-            let reason =
-                format!("this cluster has reached the limit of {DELETED_MAX} deleted accounts");
+            let reason = text!(
+                "limit-deleted-accounts",
+                "this cluster has reached the limit of {max} deleted accounts",
+                max = DELETED_MAX
+            );
             return Err((Why::Full, reason));
         }
         // A server that has not heard of the current owner could still delete their account, and
@@ -127,9 +138,12 @@ impl DeleteAccount {
         if context.is_everywhere(grant) {
             return Ok(context.has_heard_peers(grant));
         }
-        let reason = "a former owner's account can only be deleted once every server knows the new \
-                   owner; try again when all servers are connected";
-        Err((if context.is_linked_to_all() { Why::Busy } else { Why::Forbidden }, reason.into()))
+        let reason = text!(
+            "delete-former-owner",
+            "a former owner's account can only be deleted once every server knows the new \
+                   owner; try again when all servers are connected"
+        );
+        Err((if context.is_linked_to_all() { Why::Busy } else { Why::Forbidden }, reason))
     }
 }
 

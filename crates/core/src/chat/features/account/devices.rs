@@ -11,6 +11,7 @@ use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
 };
 use crate::chat::register_kinds::DEVICE;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{DeviceId, RoomId};
 use crate::types::strings::hex;
@@ -130,12 +131,14 @@ impl FeatureHandler for RevokeDevice {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.device() == Some(self.device) {
-            let reason = "you are using that device; log it out from another one";
-            return Err((Why::Forbidden, reason.into()));
+            let reason =
+                text!("device-in-use", "you are using that device; log it out from another one");
+            return Err((Why::Forbidden, reason));
         }
         let Some((_, device)) = context.rooms().device(context.account(), self.device) else {
-            let reason = "your account has no such device; check the device list";
-            return Err((Why::Unknown, reason.into()));
+            let reason =
+                text!("no-such-device", "your account has no such device; check the device list");
+            return Err((Why::Unknown, reason));
         };
         if device.access != DeviceAccess::TakenBack || !context.is_caught_up() {
             let room = RoomId::own(context.account());

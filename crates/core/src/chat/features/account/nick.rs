@@ -10,7 +10,7 @@ use crate::chat::sessions::auth::nick_claims::ClaimStatus;
 use crate::chat::sessions::gateway::Progress;
 use crate::types::event;
 use crate::types::id::RequestId;
-use crate::wire::session::{Why, check_nick};
+use crate::wire::session::{Why, validate_nick};
 
 /// Asks for another name. Answered by [`Named`](crate::wire::session::Named).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -31,7 +31,7 @@ impl FeatureHandler for Nick {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_nick(&self.nick).map_err(|error| (Why::Invalid, error))?;
+        validate_nick(&self.nick).map_err(|error| (Why::Invalid, error))?;
         if context.rooms().is_visitor(context.account()) {
             let id = context.id;
             match context.gateway().name_visitor(id, &self.nick)? {

@@ -7,6 +7,7 @@ use crate::chat::features::{
 };
 use crate::chat::register_kinds::NOTIFICATIONS;
 use crate::chat::rooms::Rooms;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{Line, Why};
@@ -81,13 +82,21 @@ impl NotificationPreferences {
         let TimeZone { name, offsets } = &self.time_zone;
         let is_invalid = |(start, end): (u16, u16)| start == end || start.max(end) >= DAY_MINUTES;
         let reason = if self.quiet_hours.is_some_and(is_invalid) {
-            "quiet hours need two different times from 00:00 to 23:59".into()
+            text!("quiet-hours-invalid", "quiet hours need two different times from 00:00 to 23:59")
         } else if !name.bytes().all(|byte| byte.is_ascii_graphic()) {
-            "a time zone needs a name like Europe/Paris".into()
+            text!("time-zone-invalid", "a time zone needs a name like Europe/Paris")
         } else if offsets.len() > OFFSETS_MAX || !offsets.is_sorted_by_key(|(from_ms, _)| from_ms) {
-            format!("a time zone can have up to {OFFSETS_MAX} offsets, oldest first")
+            text!(
+                "time-zone-offsets",
+                "a time zone can have up to {max} offsets, oldest first",
+                max = OFFSETS_MAX
+            )
         } else if offsets.iter().any(|(_, minutes)| minutes.unsigned_abs() > OFFSET_MINUTES_MAX) {
-            format!("a time zone can be at most {} hours from UTC", OFFSET_MINUTES_MAX / 60)
+            text!(
+                "time-zone-too-far",
+                "a time zone can be at most {max} hours from UTC",
+                max = OFFSET_MINUTES_MAX / 60
+            )
         } else {
             return Ok(());
         };

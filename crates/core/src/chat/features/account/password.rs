@@ -9,6 +9,7 @@ use crate::chat::features::{
 };
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::io::PasswordWork;
+use crate::text;
 use crate::types::secret::Secret;
 use crate::wire::session::Why;
 
@@ -41,8 +42,11 @@ impl FeatureHandler for ChangePassword {
         let hash =
             context.rooms().password(context.account()).map(|password| password.hash.to_string());
         let Some(hash) = hash else {
-            let reason = "you are a guest and have no password; register to set one";
-            return Err((Why::Forbidden, reason.into()));
+            let reason = text!(
+                "no-password-yet",
+                "you are a guest and have no password; register to set one"
+            );
+            return Err((Why::Forbidden, reason));
         };
         let (given, new) = (self.old.clone(), self.new.clone());
         if let PasswordCheck::NewHash(hash) =

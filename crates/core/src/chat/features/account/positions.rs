@@ -13,6 +13,7 @@ use crate::chat::positions::{self, Position, PositionKey};
 use crate::chat::register_kinds::READ_TIME;
 use crate::chat::sessions::gateway::replay;
 use crate::node::Node;
+use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::{Key, Now};
 use crate::types::vector::Vector;
@@ -114,7 +115,10 @@ impl FeatureHandler for SaveCursor {
         context.require_gateway()?;
         let key = PositionKey::cursor(context.account(), &self.device);
         if !replay::save_cursor(context.chat, context.node, context.now, key, &self.cursor) {
-            return Err((Why::Full, "you have too many device names; use an earlier one".into()));
+            return Err((
+                Why::Full,
+                text!("limit-device-names", "you have too many device names; use an earlier one"),
+            ));
         }
         context.done();
         Ok(())
@@ -135,7 +139,10 @@ impl FeatureHandler for ReadTime {
         let account = context.account();
         if let Self::Advance(room, time_ms) = *self {
             if !context.advance_read_time(room, time_ms) {
-                return Err((Why::Full, "you have read markers in too many conversations".into()));
+                return Err((
+                    Why::Full,
+                    text!("limit-read-markers", "you have read markers in too many conversations"),
+                ));
             }
         } else {
             let Chat { positions, rooms, .. } = &*context.chat;

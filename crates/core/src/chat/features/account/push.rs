@@ -14,6 +14,7 @@ use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::write::Author;
 use crate::node::Node;
 use crate::store::register::{FeatureKey, RegisterKey};
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, RoomId};
@@ -134,7 +135,10 @@ impl Feature for GetPushKey {
 }
 
 fn turned_off() -> Refusal {
-    (Why::Forbidden, "the server operator has turned off push notifications".into())
+    (
+        Why::Forbidden,
+        text!("push-turned-off", "the server operator has turned off push notifications"),
+    )
 }
 
 impl FeatureHandler for GetPushKey {
@@ -189,7 +193,9 @@ impl FeatureHandler for SubscribePush {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let settings = context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
         let endpoint = &self.subscription.endpoint;
-        Endpoint::parse(endpoint, &settings.extra_hosts).map_err(|error| (Why::Invalid, error))?;
+        Endpoint::parse(endpoint, &settings.extra_hosts).map_err(|details| {
+            (Why::Invalid, text!("push-service-refused", "{details}", details))
+        })?;
         if !self.subscription.has_valid_keys() {
             let reason = "p256dh must be an uncompressed P-256 point, and auth must have 16 bytes";
             return Err((Why::Invalid, reason.into()));
@@ -272,12 +278,18 @@ impl FeatureHandler for TestPush {
         context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
         let found =
             subscriptions(context.rooms(), context.account()).find(|(_, it)| it.endpoint == self.0);
-        let reason = "this browser is not subscribed; turn notifications off and on";
+        let reason = text!(
+            "push-not-subscribed",
+            "this browser is not subscribed; turn notifications off and on"
+        );
         let ((_, subscription), now_ms) =
-            (found.ok_or((Why::Unknown, reason.to_owned()))?, context.clock_ms());
+            (found.ok_or((Why::Unknown, reason))?, context.clock_ms());
         let is_sent =
             context.chat.pushes.send_test(context.id, context.request, subscription, now_ms);
-        is_sent.then_some(()).ok_or((Why::Full, "another test is in progress; try again".into()))
+        is_sent.then_some(()).ok_or((
+            Why::Full,
+            text!("push-test-running", "another test is in progress; try again"),
+        ))
     }
 }
 
@@ -316,8 +328,11 @@ impl FeatureHandler for SetNotifyAll {
         let (own, subkey) = (RoomId::own(context.account()), self.room.bits());
         let was_on = notifies_all(context.rooms(), context.account(), self.room);
         if was_on != is_on || !context.is_caught_up() {
-            let full =
-                format!("all messages of {NOTIFY_ALL_MAX} rooms notify you, which is the limit");
+            let full = text!(
+                "limit-notify-all",
+                "all messages of {max} rooms notify you, which is the limit",
+                max = NOTIFY_ALL_MAX
+            );
             context.require_capacity(NOTIFY_ALL, own, subkey, NOTIFY_ALL_MAX, full)?;
             context.change(NOTIFY_ALL, own, subkey, Merge::Last, &self.to)?;
         }

@@ -9,8 +9,9 @@ use crate::chat::features::{
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::chat::sessions::auth::nick_claims::ClaimStatus;
 use crate::io::PasswordWork;
+use crate::text;
 use crate::types::secret::{PASSWORD_BYTES_MAX, Secret};
-use crate::wire::session::{Why, check_nick};
+use crate::wire::session::{Why, validate_nick};
 
 /// The maximum length of a device name, in bytes.
 pub const DEVICE_BYTES_MAX: usize = 100;
@@ -42,7 +43,7 @@ impl FeatureHandler for RegisterAccount {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_nick(&self.name).map_err(|error| (Why::Invalid, error))?;
+        validate_nick(&self.name).map_err(|error| (Why::Invalid, error))?;
         check_device(&self.device)?;
         context.require_free_nick(&self.name)?;
         let hash =
@@ -83,8 +84,11 @@ pub(crate) fn device_text(device: &str) -> TextField<'_> {
 /// Validates a device name.
 pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
     if device.is_empty() || device.contains(char::is_control) {
-        let reason = "the device name can't be empty or contain control characters";
-        return Err((Why::Invalid, reason.into()));
+        let reason = text!(
+            "device-name-invalid",
+            "the device name can't be empty or contain control characters"
+        );
+        return Err((Why::Invalid, reason));
     }
     Ok(())
 }

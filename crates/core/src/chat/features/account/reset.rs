@@ -21,7 +21,7 @@ use super::login::LoggedIn;
 use super::register::{check_device, device_text, password_text};
 use crate::bugs::bug;
 use crate::chat::accounts::{
-    ACCOUNT, DEVICE_NAME_EXHAUSTED, DeviceAccess, NAME, PASSWORD, StoredDevice,
+    ACCOUNT, DeviceAccess, NAME, PASSWORD, StoredDevice, device_name_exhausted,
 };
 use crate::chat::features::admin::suspend::suspension;
 use crate::chat::features::{
@@ -32,10 +32,12 @@ use crate::chat::rooms::Rooms;
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::io::PasswordWork;
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::secret::Secret;
-use crate::types::strings::calendar::utc_minute;
+use crate::types::translatable::{Arg, Text};
+
 use crate::types::time::Hlc;
 use crate::types::token::{LoginClaims, TokenKey};
 use crate::wire::session::{Item, Why};
@@ -118,8 +120,25 @@ impl PasswordReset {
 
     /// A sentence that says who reset the password and when.
     pub fn describe(&self) -> String {
-        let (at, maker) = (utc_minute(self.at_ms), self.maker());
-        format!("Your password was reset on {at} with a link from {maker}.")
+        self.to_text().into()
+    }
+
+    /// The translatable form of [`Self::describe`].
+    pub fn to_text(&self) -> Text {
+        let at = Arg::Time(self.at_ms);
+        match &self.by {
+            Some(by) => text!(
+                "password-reset-by-user",
+                "Your password was reset on {at} with a link from {by}.",
+                at,
+                by
+            ),
+            None => text!(
+                "password-reset-by-operator",
+                "Your password was reset on {at} with a link from a server operator.",
+                at
+            ),
+        }
     }
 }
 
@@ -202,17 +221,29 @@ impl StoredLink {
         random: &[u8],
     ) -> Result<Self, Refusal> {
         let Some(nick) = rooms.nick(account) else {
-            return Err((Why::NoSuchPerson, "There is no such account.".into()));
+            return Err((
+                Why::NoSuchPerson,
+                text!("reset-no-such-account", "There is no such account."),
+            ));
         };
         rooms.require_account(account)?;
         if suspension(rooms, now_ms, account).is_some() {
             return Err((
                 Why::Forbidden,
-                format!("{nick} is suspended. End the suspension first."),
+                text!(
+                    "reset-user-suspended",
+                    "{nick} is suspended. End the suspension first.",
+                    nick
+                ),
             ));
         }
         if rooms.features(RESET_CLAIM, RoomId::own(account)).count() >= RESETS_MAX {
-            let reason = format!("{nick} has reached the limit of {RESETS_MAX} password resets.");
+            let reason = text!(
+                "limit-resets",
+                "{nick} has reached the limit of {max} password resets.",
+                nick,
+                max = RESETS_MAX
+            );
             return Err((Why::Full, reason));
         }
         let name = rooms.registered_name(account).map_or(nick, str::to_owned);
@@ -247,26 +278,44 @@ impl StoredLink {
 
     fn check(&self, rooms: &Rooms, now_ms: u64, account: AccountId) -> Result<(), Refusal> {
         if rooms.is_account_deleted(account) {
-            let reason = "This password reset link is for an account that was deleted.";
-            return Err((Why::BadLink, reason.into()));
+            let reason = text!(
+                "reset-account-deleted",
+                "This password reset link is for an account that was deleted."
+            );
+            return Err((Why::BadLink, reason));
         }
         let current = rooms.password(account).map(|password| password.event);
         if current != self.replaces && !bug!(ResetLinkReused) {
-            return Err(ended("was already used, or the password has changed since it was made"));
+            return Err(ended(text!(
+                "reset-link-outdated",
+                "This password reset link was already used, or the password has changed since it was made."
+            )));
         }
         if self.expires_ms == REVOKED
             || rooms.predates_keys(LINKS, RoomId::cluster(), account.bits())
         {
-            return Err(ended("was revoked"));
+            return Err(ended(text!(
+                "reset-link-revoked",
+                "This password reset link was revoked."
+            )));
         }
         if self.expires_ms <= now_ms {
-            return Err(ended("has expired"));
+            return Err(ended(text!(
+                "reset-link-expired",
+                "This password reset link has expired."
+            )));
         }
         if self.by.is_some() && self.owners != owners(rooms) {
-            return Err(ended("was made before the chat changed owner"));
+            return Err(ended(text!(
+                "reset-link-former-owner",
+                "This password reset link was made before the chat changed owner."
+            )));
         }
         if is_maker_logged_out(rooms, account) == Some(true) {
-            return Err(ended("was made on a device that has been logged out"));
+            return Err(ended(text!(
+                "reset-link-logged-out",
+                "This password reset link was made on a device that has been logged out."
+            )));
         }
         suspension(rooms, now_ms, account).map_or(Ok(()), |reason| Err((Why::Forbidden, reason)))
     }
@@ -287,8 +336,8 @@ fn digest(key: &TokenKey, secret: &Secret) -> u128 {
     key.sign(DIGESTS, &secret.bytes().unwrap_or_default())
 }
 
-fn ended(how: &str) -> Refusal {
-    (Why::BadLink, format!("This password reset link {how}. Ask the owner for a new one."))
+fn ended(problem: Text) -> Refusal {
+    (Why::BadLink, text!("reset-link-ended", "{problem} Ask the owner for a new one.", problem))
 }
 
 /// The random part of the requester's link. A retry gets the same bytes at any server.
@@ -301,7 +350,10 @@ impl MakeResetLink {
         let stored = link.digest;
         let link = link.reveal(self.account, &random_part(context), &context.link_bases());
         if digest(context.token_key(), &link.secret) != stored {
-            return Err((Why::Conflict, "A newer reset link has replaced this one.".into()));
+            return Err((
+                Why::Conflict,
+                text!("reset-link-replaced", "A newer reset link has replaced this one."),
+            ));
         }
         context.answer(Item::Fact(link.to_fact()));
         context.done();
@@ -318,9 +370,11 @@ impl FeatureHandler for MakeResetLink {
         context.require_owner()?;
         // Otherwise an unattended session would be enough to take the owner's account.
         if self.account == context.account() {
-            let reason =
-                "To reset your own password, run `chatty-server reset-password NICK` on a server.";
-            return Err((Why::Forbidden, reason.into()));
+            let reason = text!(
+                "reset-own-password",
+                "To reset your own password, run `chatty-server reset-password NICK` on a server."
+            );
+            return Err((Why::Forbidden, reason));
         }
         let (key, by, random) =
             (context.token_key(), Some(context.account()), random_part(context));
@@ -353,12 +407,20 @@ impl ResetPassword {
         account: AccountId,
     ) -> Result<StoredLink, Refusal> {
         if !context.has_quorum() {
-            let reason = "a password reset needs a majority of the servers; try again later";
-            return Err((Why::NotReady, reason.into()));
+            let reason = text!(
+                "reset-needs-majority",
+                "a password reset needs a majority of the servers; try again later"
+            );
+            return Err((Why::NotReady, reason));
         }
         let digest = digest(context.token_key(), &self.secret);
         let link = StoredLink::of(context.rooms(), account).filter(|link| link.digest == digest);
-        let link = link.ok_or_else(|| ended("is unknown, or a newer link has replaced it"))?;
+        let link = link.ok_or_else(|| {
+            ended(text!(
+                "reset-link-unknown",
+                "This password reset link is unknown, or a newer link has replaced it."
+            ))
+        })?;
         link.check(context.rooms(), context.clock_ms(), account)?;
         Ok(link)
     }
@@ -373,7 +435,7 @@ impl ResetPassword {
     ) -> Result<(), Refusal> {
         let (rooms, password) = (context.rooms(), self.attempt(context));
         let id = rooms.device_named(account, &self.device);
-        let id = id.ok_or_else(|| (Why::Forbidden, DEVICE_NAME_EXHAUSTED.to_owned()))?;
+        let id = id.ok_or_else(|| (Why::Forbidden, device_name_exhausted()))?;
         // A guest's name is registered too, or it would be freed after a month away.
         let name = rooms.wanted_nick(account).filter(|_| !rooms.has_registered(account));
         let name = name.filter(|name| rooms.is_free_for(account, name)).map(str::to_owned);
@@ -412,8 +474,11 @@ impl FeatureHandler for ResetPassword {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_before_attach()?;
         let Some(ResetTarget { account, .. }) = ResetTarget::of(&self.secret) else {
-            let reason = "This password reset link is incomplete. Copy all of it.";
-            return Err((Why::BadLink, reason.into()));
+            let reason = text!(
+                "reset-link-incomplete",
+                "This password reset link is incomplete. Copy all of it."
+            );
+            return Err((Why::BadLink, reason));
         };
         self.password
             .check_new_with(context.node.config.limits.password_chars)
@@ -435,7 +500,10 @@ impl FeatureHandler for ResetPassword {
             return Ok(());
         };
         if winner != attempt && !bug!(ResetLinkReused) {
-            return Err(ended("was already used"));
+            return Err(ended(text!(
+                "reset-link-used",
+                "This password reset link was already used."
+            )));
         }
         if !context.has_heard_peers(claim) {
             return Ok(());
@@ -447,7 +515,10 @@ impl FeatureHandler for ResetPassword {
         };
         // A server that was cut off a moment ago still counts its links.
         if !context.is_replicated(claim) && !bug!(ResetWithoutQuorum) {
-            return Err((Why::Busy, "the reset has not reached a majority of servers yet".into()));
+            return Err((
+                Why::Busy,
+                text!("reset-pending", "the reset has not reached a majority of servers yet"),
+            ));
         }
         self.write(context, account, &link, &hash)?;
         context.rerun_when_durable();
@@ -492,15 +563,16 @@ pub(crate) fn logout_reason(
     rooms: &Rooms,
     account: AccountId,
     given: Option<&LoginClaims>,
-    otherwise: &str,
-) -> String {
+    otherwise: Text,
+) -> Text {
     let mut resets = history(rooms, account).into_iter();
     match resets.rfind(|(at, _)| given.is_none_or(|given| given.set_at < *at)) {
-        Some((_, reset)) => format!(
-            "{} Log in with the new password. If you did not ask for this, someone else may have \
+        Some((_, reset)) => text!(
+            "password-reset-log-in",
+            "{notice} Log in with the new password. If you did not ask for this, someone else may have \
              your account.",
-            reset.describe()
+            notice = reset.to_text()
         ),
-        None => otherwise.to_owned(),
+        None => otherwise,
     }
 }

@@ -9,6 +9,7 @@ use crate::chat::features::{
 use crate::chat::register_kinds::SETTINGS;
 use crate::chat::rooms::Rooms;
 pub use crate::chat::rooms::members::Switch;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::{first_sixteen, to_bytes};
@@ -86,8 +87,11 @@ impl Setting {
     fn check(&self) -> Result<(), Refusal> {
         match self {
             Self::Word(word) if word.is_empty() || word.contains(char::is_control) => {
-                let reason = "a highlight word can't be empty or contain control characters";
-                Err((Why::Invalid, reason.into()))
+                let reason = text!(
+                    "highlight-invalid",
+                    "a highlight word can't be empty or contain control characters"
+                );
+                Err((Why::Invalid, reason))
             }
             _ => Ok(()),
         }
@@ -111,8 +115,10 @@ impl FeatureHandler for ChangeSetting {
         let (room, about) = (RoomId::own(context.account()), self.what.subkey());
         let Settings { settings } = Settings::of(context.rooms(), context.account());
         let is_made = settings.contains(&self.what);
-        let full = format!(
-            "you have reached the limit of {SETTINGS_MAX} active settings; remove one first"
+        let full = text!(
+            "limit-settings",
+            "you have reached the limit of {max} active settings; remove one first",
+            max = SETTINGS_MAX
         );
         if self.to == Switch::On && !is_made && settings.len() >= SETTINGS_MAX {
             return Err((Why::Full, full));

@@ -8,6 +8,7 @@ use super::suspend::suspension;
 use crate::bugs::bug;
 use crate::chat::features::moderation::roles::set_rank;
 use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
@@ -36,7 +37,7 @@ impl FeatureHandler for Appoint {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_owner()?;
         if context.rooms().nick(self.account).is_none() {
-            return Err((Why::NoSuchPerson, "there is no such account".into()));
+            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
         }
         if self.room == RoomId::cluster() {
             context.rooms().require_account(self.account)?;
@@ -44,9 +45,10 @@ impl FeatureHandler for Appoint {
         if self.rank > Rank::Member
             && suspension(context.rooms(), context.clock_ms(), self.account).is_some()
         {
-            let reason = format!(
-                "{} is suspended; lift the suspension first",
-                context.nick_of(self.account)
+            let reason = text!(
+                "user-is-suspended",
+                "{nick} is suspended; lift the suspension first",
+                nick = context.nick_of(self.account)
             );
             return Err((Why::Forbidden, reason));
         }
@@ -62,8 +64,11 @@ impl FeatureHandler for Appoint {
                 self.write(context, Rank::Op)?;
             }
             (false, _) => {
-                let reason = "in a room without moderators you can only appoint a moderator";
-                return Err((Why::Invalid, reason.into()));
+                let reason = text!(
+                    "appoint-moderator-only",
+                    "in a room without moderators you can only appoint a moderator"
+                );
+                return Err((Why::Invalid, reason));
             }
         }
         context.done();
@@ -81,15 +86,21 @@ impl Appoint {
             .members(self.room)
             .filter(|account| rooms.rank(self.room, *account) > Rank::Member);
         if moderators.any(is_there) && !bug!(OwnerMeddles) {
-            let reason = format!(
-                "{name} still has a moderator, who can appoint others; if they lost their account, suspend it first"
+            let reason = text!(
+                "room-has-moderator",
+                "{name} still has a moderator, who can appoint others; if they lost their account, suspend it first",
+                name
             );
             return Err((Why::Forbidden, reason));
         }
         if !rooms.is_member(self.room, self.account) {
             let nick = context.nick_of(self.account);
-            let reason =
-                format!("{nick} is not a member of {name}; only members can become moderators");
+            let reason = text!(
+                "appoint-non-member",
+                "{nick} is not a member of {name}; only members can become moderators",
+                nick,
+                name
+            );
             return Err((Why::PersonNotIn, reason));
         }
         Ok(())

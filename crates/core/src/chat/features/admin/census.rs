@@ -103,7 +103,7 @@ impl Resident {
             seen: if presence.is_attached(account) { Seen::Now } else { gone() },
             rooms: bounded(rooms.memberships(account).count()),
             rank: cluster_role(rooms, account),
-            suspended: suspension(rooms, context.clock_ms(), account),
+            suspended: suspension(rooms, context.clock_ms(), account).map(String::from),
         }
     }
 }

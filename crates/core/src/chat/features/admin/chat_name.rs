@@ -8,9 +8,11 @@ use crate::chat::features::{
 };
 use crate::chat::register_kinds::CHAT_NAME;
 use crate::chat::rooms::Rooms;
+use crate::text;
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::invisible::{is_invisible, is_layout_control};
+use crate::types::translatable::Text;
 use crate::wire::session::{Item, Why};
 
 /// The most characters in the chat's name.
@@ -64,15 +66,22 @@ pub(crate) fn name(rooms: &Rooms) -> Option<String> {
 }
 
 /// The name as it is stored: on one line, with single spaces between its words.
-fn normalize(name: &str) -> Result<String, String> {
+fn normalize(name: &str) -> Result<String, Text> {
     let name = name.split_whitespace().collect::<Vec<_>>().join(" ");
     if name.chars().count() > CHAT_NAME_CHARS_MAX {
-        return Err(format!("The chat's name can have at most {CHAT_NAME_CHARS_MAX} characters."));
+        return Err(text!(
+            "chat-name-too-long",
+            "The chat's name can have at most {max} characters.",
+            max = CHAT_NAME_CHARS_MAX
+        ));
     }
     // Joiners and variation selectors are allowed: emoji and some scripts need them.
     let has_control = name.chars().any(|c| c.is_control() || is_layout_control(c));
     if has_control || !name.is_empty() && name.chars().all(is_invisible) {
-        return Err("The chat's name can't contain control or invisible characters.".into());
+        return Err(text!(
+            "chat-name-invisible",
+            "The chat's name can't contain control or invisible characters."
+        ));
     }
     Ok(name)
 }

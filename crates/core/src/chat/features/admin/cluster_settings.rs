@@ -14,6 +14,7 @@ use crate::node::Node;
 use crate::node::setting_table::{ALL, GUESTS, Setting, SettingValues};
 use crate::store::Query;
 use crate::store::register::FeatureKey;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::first_sixteen;
 use crate::types::id::RoomId;
@@ -182,20 +183,36 @@ impl FeatureHandler for SetClusterSetting {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_owner()?;
-        let invalid = |reason| (Why::Invalid, reason);
-        let setting = Setting::named(&self.key).map_err(invalid)?;
+        let setting = Setting::named(&self.key).map_err(|reason| (Why::Invalid, reason.into()))?;
         let Some(label) = setting.label else {
             return Err((
                 Why::Forbidden,
-                format!("only an operator can set {}, with `chatty-server config`", setting.key),
+                text!(
+                    "setting-operator-only",
+                    "only an operator can set {key}, with `chatty-server config`",
+                    key = setting.key
+                ),
             ));
+        };
+        let invalid = |value: &str| {
+            let (label, expected) =
+                (Setting::label_text(setting.key, label), setting.kind.expected());
+            (
+                Why::Invalid,
+                text!(
+                    "setting-invalid",
+                    "{label}: {value:?} is not valid; use {expected}",
+                    label,
+                    value,
+                    expected
+                ),
+            )
         };
         let value = self
             .value
             .as_deref()
-            .map(|it| setting.parse(it))
-            .transpose()
-            .map_err(|reason| invalid(reason.replacen(setting.key, label, 1)))?;
+            .map(|it| setting.parse(it).map_err(|_| invalid(it)))
+            .transpose()?;
         if !self.is_confirmed
             && let Some(query) = erasure_query(
                 context.chat,

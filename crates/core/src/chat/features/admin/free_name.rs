@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::chat::accounts::{ACCOUNT, GuestUsage, LAST_USED};
 use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::Why;
 
@@ -37,22 +38,33 @@ impl FeatureHandler for FreeName {
         context.require_owner()?;
         let rooms = context.rooms();
         let Some(nick) = rooms.nick(self.account) else {
-            return Err((Why::NoSuchPerson, "there is no such account".into()));
+            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
         };
         if rooms.has_registered(self.account) {
-            let reason = format!("{nick} is a registered name and can't be released");
+            let reason = text!(
+                "release-registered-name",
+                "{nick} is a registered name and can't be released",
+                nick
+            );
             return Err((Why::Forbidden, reason));
         }
         if context.presence().is_attached(self.account) {
             return Err((
                 Why::Forbidden,
-                format!("{nick} is online, so the name can't be released"),
+                text!(
+                    "release-online-name",
+                    "{nick} is online, so the name can't be released",
+                    nick
+                ),
             ));
         }
         if !context.has_quorum() {
             // The guest may be attached to an unreachable server.
-            let reason = "this server can't reach enough other servers to tell who is online";
-            return Err((Why::NotReady, reason.into()));
+            let reason = text!(
+                "presence-unknown",
+                "this server can't reach enough other servers to tell who is online"
+            );
+            return Err((Why::NotReady, reason));
         }
         if !rooms.is_freed(self.account) || !context.is_caught_up() {
             // Stored in the guest's own room, as if they had given up the name. It overrides their

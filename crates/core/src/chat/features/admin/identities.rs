@@ -12,6 +12,7 @@ use crate::chat::rooms::Rooms;
 pub use crate::chat::rooms::imported::IdentityProfile;
 use crate::chat::rooms::rules::{Door, RoomRules};
 use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{Item, Why};
@@ -162,7 +163,10 @@ impl FeatureHandler for AssignIdentity {
         context.require_owner()?;
         let rooms = context.rooms();
         if rooms.identity(self.identity).is_none() {
-            return Err((Why::NoSuchPerson, "there is no such imported identity".into()));
+            return Err((
+                Why::NoSuchPerson,
+                text!("no-such-identity", "there is no such imported identity"),
+            ));
         }
         let is_unchanged = rooms.identity_holder(self.identity) == self.account;
         if is_unchanged && context.is_caught_up() {
@@ -171,12 +175,19 @@ impl FeatureHandler for AssignIdentity {
         }
         if let Some(account) = self.account {
             let Some(nick) = rooms.nick(account) else {
-                return Err((Why::NoSuchPerson, "there is no such account".into()));
+                return Err((
+                    Why::NoSuchPerson,
+                    text!("no-such-account", "there is no such account"),
+                ));
             };
             rooms.require_account(account)?;
             if !is_unchanged && rooms.identities_of(account).count() >= HELD_MAX {
-                let reason =
-                    format!("{nick} has reached the limit of {HELD_MAX} imported identities");
+                let reason = text!(
+                    "limit-identities",
+                    "{nick} has reached the limit of {max} imported identities",
+                    nick,
+                    max = HELD_MAX
+                );
                 return Err((Why::Full, reason));
             }
         }

@@ -18,6 +18,7 @@ pub(crate) use crate::chat::rooms::ownership::owned_since;
 pub use crate::chat::rooms::ownership::owner;
 use crate::chat::rooms::ownership::{Grant, newest, owners};
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
@@ -60,12 +61,15 @@ impl RequestContext<'_> {
     pub(crate) fn require_owner(&self) -> Result<(), Refusal> {
         let reason = match owner(self.rooms()) {
             Some(owner) if owner == self.account() => return Ok(()),
-            Some(_) => "only the owner of this cluster can do that",
+            Some(_) => text!("owner-only", "only the owner of this cluster can do that"),
             None => {
-                "this cluster has no owner yet; run `chatty-server owner` on a server to get an owner's link"
+                text!(
+                    "no-owner-yet",
+                    "this cluster has no owner yet; run `chatty-server owner` on a server to get an owner's link"
+                )
             }
         };
-        Err((Why::Forbidden, reason.into()))
+        Err((Why::Forbidden, reason))
     }
 
     /// Transfers the cluster to another user.
@@ -87,7 +91,8 @@ impl RequestContext<'_> {
         if self.rooms().features(FEATURE_ID, RoomId::cluster()).count() < max {
             return Ok(());
         }
-        let reason = format!("this cluster has reached the limit of {max} owners");
+        let reason =
+            text!("limit-owners", "this cluster has reached the limit of {max} owners", max);
         Err((Why::Full, reason))
     }
 }
@@ -103,17 +108,22 @@ impl FeatureHandler for ClaimOwnership {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (Some(pass), Some(bytes)) = (context.pass(&self.secret), self.secret.bytes()) else {
-            let reason = "this link is incomplete or belongs to another cluster; copy all of it";
-            return Err((Why::Invalid, reason.into()));
+            let reason = text!(
+                "link-foreign",
+                "this link is incomplete or belongs to another cluster; copy all of it"
+            );
+            return Err((Why::Invalid, reason));
         };
         if is_redeemed(context.rooms(), pass) {
             return answer_claim(context);
         }
         check_unexpired(pass, context.clock_ms())?;
         if !context.has_quorum() {
-            let reason =
-                "this server can't reach enough other servers to tell who opened the link first";
-            return Err((Why::NotReady, reason.into()));
+            let reason = text!(
+                "owner-link-needs-majority",
+                "this server can't reach enough other servers to tell who opened the link first"
+            );
+            return Err((Why::NotReady, reason));
         }
         context.check_owner_limit(OWNERS_STORED_MAX)?;
         let about = context.token_key().sign(REDEEMED_HASH_CONTEXT, &bytes);
@@ -136,17 +146,21 @@ fn check_unexpired(pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
     if pass.is_valid(now_ms) {
         return Ok(());
     }
-    let reason =
-        "this link expired after a day; run `chatty-server owner` on a server to get a new one";
-    Err((Why::BadLink, reason.into()))
+    let reason = text!(
+        "owner-link-expired",
+        "this link expired after a day; run `chatty-server owner` on a server to get a new one"
+    );
+    Err((Why::BadLink, reason))
 }
 
 /// Checks that a user without an account can be admitted to redeem this link.
 pub(crate) fn check_unredeemed(rooms: &Rooms, pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
     if is_redeemed(rooms, pass) {
-        let reason =
-            "someone else opened this link first and owns this cluster; ask for an invitation";
-        return Err((Why::BadLink, reason.into()));
+        let reason = text!(
+            "owner-link-beaten",
+            "someone else opened this link first and owns this cluster; ask for an invitation"
+        );
+        return Err((Why::BadLink, reason));
     }
     check_unexpired(pass, now_ms)
 }
@@ -156,8 +170,10 @@ fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
     let Some((about, grant)) = newest(context.rooms()) else { return Err(not_replicated_yet()) };
     if grant.account != context.account() {
         let owner = context.nick_of(grant.account);
-        let reason = format!(
-            "{owner} opened a link first and owns this cluster; ask {owner} or the server operator"
+        let reason = text!(
+            "owner-link-beaten-by",
+            "{owner} opened a link first and owns this cluster; ask {owner} or the server operator",
+            owner
         );
         return Err((Why::Forbidden, reason));
     }
@@ -170,7 +186,7 @@ fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
 
 /// The client retries with the same change ID until the grant is settled.
 fn not_replicated_yet() -> Refusal {
-    (Why::Busy, "the change has not reached a majority of servers yet".into())
+    (Why::Busy, text!("change-pending", "the change has not reached a majority of servers yet"))
 }
 
 /// Updates the permissions of the new and former owners in all their rooms, and closes rooms that a

@@ -11,8 +11,10 @@ use crate::chat::features::{
 use crate::chat::register_kinds::SUSPENDED;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::visitors::VisitorTrace;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
+use crate::types::translatable::Text;
 use crate::wire::session::{TOPIC_BYTES_MAX, Why};
 
 /// The feature number of its registers.
@@ -49,21 +51,27 @@ impl Feature for Suspend {
 }
 
 /// The message for a currently suspended user, or `None` if not suspended. The owner never is.
-pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<String> {
+pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Text> {
     let (value, _) = rooms.feature(FEATURE_ID, RoomId::cluster(), account.bits())?;
     let (term, reason): (Term, String) = postcard::from_bytes(value).ok()?;
-    let until = match term {
+    let duration = match term {
         Term::Over => return None,
-        Term::Until(until_ms) => {
-            format!(" for {}", format_duration(until_ms.checked_sub(now_ms)?)?)
-        }
-        Term::ForGood => String::new(),
+        Term::Until(until_ms) => Some(format_duration(until_ms.checked_sub(now_ms)?)?),
+        Term::ForGood => None,
     };
     if owner(rooms) == Some(account) || bug!(SuspendedStays) {
         return None;
     }
     let reason = if reason.is_empty() { reason } else { format!(": {reason}") };
-    Some(format!("your account is suspended{until}{reason}"))
+    Some(match duration {
+        Some(duration) => text!(
+            "account-suspended-for",
+            "your account is suspended for {duration}{reason}",
+            duration,
+            reason
+        ),
+        None => text!("account-suspended", "your account is suspended{reason}", reason),
+    })
 }
 
 /// The message for a new visitor who was suspended in an earlier connection.
@@ -72,7 +80,7 @@ pub(crate) fn inherited(
     now_ms: u64,
     visitor: AccountId,
     nick: &str,
-) -> Option<String> {
+) -> Option<Text> {
     let earlier = rooms.restricted_predecessors::<(Term, String)>(
         FEATURE_ID,
         RoomId::cluster(),
@@ -91,13 +99,13 @@ pub(crate) fn visitors(rooms: &Rooms) -> impl Iterator<Item = (AccountId, String
 }
 
 /// Formats a remaining time, or returns `None` if it is zero.
-fn format_duration(ms: u64) -> Option<String> {
+fn format_duration(ms: u64) -> Option<Text> {
     let hours = ms.div_ceil(HOUR_MS);
     match hours {
         0 => None,
-        1 => Some("an hour".into()),
-        2..48 => Some(format!("{hours} hours")),
-        _ => Some(format!("{} days", hours.div_ceil(24))),
+        1 => Some(text!("duration-hour", "an hour")),
+        2..48 => Some(text!("duration-hours", "{count} hours", count = hours)),
+        _ => Some(text!("duration-days", "{count} days", count = hours.div_ceil(24))),
     }
 }
 
@@ -113,11 +121,12 @@ impl FeatureHandler for Suspend {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_owner()?;
         if self.account == context.account() {
-            let reason = "the owner can't be suspended; transfer ownership first";
-            return Err((Why::Forbidden, reason.into()));
+            let reason =
+                text!("suspend-owner", "the owner can't be suspended; transfer ownership first");
+            return Err((Why::Forbidden, reason));
         }
         if context.rooms().nick(self.account).is_none() && !self.account.is_of_visitor() {
-            return Err((Why::NoSuchPerson, "there is no such account".into()));
+            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
         }
         let is_suspended = suspension(context.rooms(), context.clock_ms(), self.account).is_some();
         if self.term == Term::Over && !is_suspended && context.is_caught_up() {
@@ -126,8 +135,11 @@ impl FeatureHandler for Suspend {
             return Ok(());
         }
         let (room, about) = (RoomId::cluster(), self.account.bits());
-        let full =
-            format!("the limit of {SUSPENDED_STORED_MAX} suspended accounts has been reached");
+        let full = text!(
+            "limit-suspensions",
+            "the limit of {max} suspended accounts has been reached",
+            max = SUSPENDED_STORED_MAX
+        );
         context.require_capacity(FEATURE_ID, room, about, SUSPENDED_STORED_MAX, full)?;
         context.change(
             FEATURE_ID,

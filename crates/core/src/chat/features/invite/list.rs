@@ -14,7 +14,9 @@ use crate::chat::features::admin::owner::owner;
 use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::register_kinds::INVITATION;
 use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::text;
 use crate::types::id::RoomId;
+use crate::types::translatable::Text;
 use crate::wire::session::Item;
 
 /// The most invitations in one list. The newest are listed.
@@ -110,12 +112,30 @@ pub struct InvitationInfo {
 /// For example `by ann to lobby, 1 of 5 used`. The ID and the expiry are left to the front end.
 impl fmt::Display for InvitationInfo {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "by {}", self.creator)?;
-        if self.has_room {
-            write!(f, " to {}", self.room.as_deref().unwrap_or("a private room"))?;
+        f.write_str(&self.to_text())
+    }
+}
+
+impl InvitationInfo {
+    /// Describes it on one line.
+    pub fn to_text(&self) -> Text {
+        let Self { creator, used, people, .. } = self;
+        let origin = match &self.room {
+            _ if !self.has_room => text!("invitation-by", "by {creator}", creator),
+            Some(room) => text!("invitation-to-room", "by {creator} to {room}", creator, room),
+            None => text!("invitation-to-private-room", "by {creator} to a private room", creator),
+        };
+        if self.admits_newcomers {
+            text!("invitation-summary", "{origin}, {used} of {people} used", origin, used, people)
+        } else {
+            text!(
+                "invitation-summary-accounts",
+                "{origin}, {used} of {people} used, needs an account",
+                origin,
+                used,
+                people
+            )
         }
-        write!(f, ", {} of {} used", self.used, self.people)?;
-        if self.admits_newcomers { Ok(()) } else { f.write_str(", needs an account") }
     }
 }
 

@@ -13,10 +13,12 @@ use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::register_kinds::{REVOKED, REVOKED_BEFORE};
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::RoomId;
 use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, SECRET_BYTES_MAX, parts};
+use crate::types::translatable::Text;
 use crate::wire::session::Why;
 
 /// Revokes invitations that [`ListInvitations`](super::ListInvitations) would show to the user.
@@ -31,16 +33,21 @@ pub enum RevokeInvitations {
     All,
 }
 
+const ONE_REVOKED: &str = "Invitation revoked. People who have already joined stay.";
+const ALL_REVOKED: &str =
+    "All invitations in your list are revoked. People who have already joined stay.";
+
 impl RevokeInvitations {
     /// What to show the user when it is done.
     pub const fn confirmation(&self) -> &'static str {
+        if matches!(self, Self::All) { ALL_REVOKED } else { ONE_REVOKED }
+    }
+
+    /// The translatable form of [`Self::confirmation`].
+    pub fn confirmation_text(&self) -> Text {
         match self {
-            Self::Id(_) | Self::Link(_) => {
-                "Invitation revoked. People who have already joined stay."
-            }
-            Self::All => {
-                "All invitations in your list are revoked. People who have already joined stay."
-            }
+            Self::Id(_) | Self::Link(_) => text!("invitation-revoked-done", ONE_REVOKED),
+            Self::All => text!("invitations-revoked-done", ALL_REVOKED),
         }
     }
 }
@@ -54,6 +61,13 @@ impl FromStr for RevokeInvitations {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
+        Ok(Self::parse(text)?)
+    }
+}
+
+impl RevokeInvitations {
+    /// Like [`FromStr`], with an error that can be translated.
+    pub fn parse(text: &str) -> Result<Self, Text> {
         let text = text.trim();
         if text.eq_ignore_ascii_case("all") {
             return Ok(Self::All);
@@ -63,9 +77,11 @@ impl FromStr for RevokeInvitations {
         }
         let secret = match parts(text) {
             Some((_, LinkPurpose::Own, _)) => {
-                return Err("This is an owner's link. To cancel it, open a newer one from \
+                return Err(text!(
+                    "revoke-owner-link",
+                    "This is an owner's link. To cancel it, open a newer one from \
                             `chatty-server owner`."
-                    .into());
+                ));
             }
             Some((_, _, secret)) => secret,
             None => Secret::new(text),
@@ -73,7 +89,10 @@ impl FromStr for RevokeInvitations {
         if secret.bytes().is_some_and(|bytes| bytes.len() == SECRET_BYTES) {
             return Ok(Self::Link(secret));
         }
-        Err("That is not an invitation. Use an ID from the list, or paste the whole link.".into())
+        Err(text!(
+            "revoke-not-an-invitation",
+            "That is not an invitation. Use an ID from the list, or paste the whole link."
+        ))
     }
 }
 
@@ -134,7 +153,11 @@ fn revoke_by_id(context: &mut RequestContext<'_>, id: InvitationId) -> Result<()
         if !away.is_empty() {
             return Err(unknown(&away));
         }
-        let reason = format!("There is no invitation {id} that you can revoke. Check the list.");
+        let reason = text!(
+            "no-such-invitation",
+            "There is no invitation {id} that you can revoke. Check the list.",
+            id = id.to_string()
+        );
         return Err((Why::Unknown, reason));
     }
     meant.iter().try_for_each(|stored| revoke(context, stored))
@@ -144,9 +167,11 @@ fn revoke_link(context: &mut RequestContext<'_>, secret: &Secret) -> Result<(), 
     let stored = StoredInvitation::find(context.rooms(), id(secret, context.token_key())?);
     let stored = stored.ok_or_else(|| unknown(&context.unreachable()))?;
     if !can_manage(context, &stored) {
-        let reason =
-            "Only the invitation's creator, a moderator of its room or the owner can revoke it.";
-        return Err((Why::Forbidden, reason.into()));
+        let reason = text!(
+            "revoke-not-allowed",
+            "Only the invitation's creator, a moderator of its room or the owner can revoke it."
+        );
+        return Err((Why::Forbidden, reason));
     }
     revoke(context, &stored)
 }

@@ -15,6 +15,7 @@ use crate::chat::features::{Refusal, admin::suspend};
 use crate::chat::register_kinds::{INVITATION, REVOKED, REVOKED_BEFORE};
 use crate::chat::rooms::Rooms;
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
@@ -87,12 +88,14 @@ impl<'a> Validator<'a> {
     pub(crate) fn check(&self, id: u128, whom: InvitationAudience) -> Result<(), Refusal> {
         let reason = match StoredInvitation::find(self.rooms, id) {
             Some(stored) if stored.is_revoked(self.rooms) => {
-                "this invitation was revoked; ask for a new one"
+                text!("invitation-revoked", "this invitation was revoked; ask for a new one")
             }
             Some(stored) if self.is_authorized(&stored, whom) => return Ok(()),
-            _ => "this invitation is no longer valid; ask for a new one",
+            _ => {
+                text!("invitation-invalid", "this invitation is no longer valid; ask for a new one")
+            }
         };
-        Err((Why::BadLink, reason.into()))
+        Err((Why::BadLink, reason))
     }
 
     /// Whether a valid invitation admits people without an account where guests are not allowed.

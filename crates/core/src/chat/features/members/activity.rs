@@ -88,7 +88,10 @@ impl FeatureHandler for WatchNicks {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.0.len() > WATCHED_NICKS_MAX {
-            return Err((Why::Full, format!("you can watch at most {WATCHED_NICKS_MAX} names")));
+            return Err((
+                Why::Full,
+                format!("you can watch at most {WATCHED_NICKS_MAX} names").into(),
+            ));
         }
         context.watch_nicks(&self.0)?;
         context.done();

@@ -14,6 +14,7 @@ use crate::chat::sessions::request::context::MessageLookup;
 use crate::chat::sessions::request::search::readable_conversations;
 use crate::store::Query;
 use crate::store::search::SearchQuery;
+use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::AccountId;
 use crate::types::pattern::Pattern;
@@ -136,7 +137,12 @@ impl FeatureHandler for FindAuthors {
                 Some(nick) if self.must_be_unique => {
                     return Err((
                         Why::NoSuchPerson,
-                        format!("no user is named {:?}; its last author is now {nick}", self.name),
+                        text!(
+                            "author-renamed",
+                            "no user is named {name:?}; its last author is now {nick}",
+                            name = self.name,
+                            nick
+                        ),
                     ));
                 }
                 _ => vec![account],
@@ -147,7 +153,11 @@ impl FeatureHandler for FindAuthors {
                 .join(", ");
             return Err((
                 Why::Conflict,
-                format!("several authors have that name; use an account ID instead: {ids}"),
+                text!(
+                    "author-ambiguous",
+                    "several authors have that name; use an account ID instead: {ids}",
+                    ids
+                ),
             ));
         }
         let describe = |account| Participant {

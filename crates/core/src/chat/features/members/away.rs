@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::text;
 use crate::wire::session::Why;
 
 /// The maximum length of the reason, in bytes.
@@ -35,8 +36,11 @@ impl FeatureHandler for SetAway {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.why.as_deref().is_some_and(|reason| reason.contains(char::is_control)) {
-            let reason = "the reason can't contain line breaks or control characters";
-            return Err((Why::Invalid, reason.into()));
+            let reason = text!(
+                "away-reason-invalid",
+                "the reason can't contain line breaks or control characters"
+            );
+            return Err((Why::Invalid, reason));
         }
         context.set_away(self.why.clone());
         context.done();

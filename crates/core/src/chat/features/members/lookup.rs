@@ -178,7 +178,7 @@ fn in_room(context: &mut RequestContext<'_>, name: &str) -> Result<Found, Refusa
 
 fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Refusal> {
     if nicks.len() > NAMES_MAX {
-        return Err((Why::Invalid, format!("look up at most {NAMES_MAX} names at a time")));
+        return Err((Why::Invalid, format!("look up at most {NAMES_MAX} names at a time").into()));
     }
     let rooms = context.rooms();
     // A name can also be held by someone who has only reserved or registered it.

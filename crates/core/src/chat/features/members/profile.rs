@@ -38,7 +38,8 @@ impl Profile {
         let is_word = self.user_name.bytes().all(|byte| byte.is_ascii_alphanumeric());
         if !is_word || self.user_name.len() > USER_NAME_BYTES_MAX {
             let reason =
-                format!("a user name can have up to {USER_NAME_BYTES_MAX} letters and digits");
+                format!("a user name can have up to {USER_NAME_BYTES_MAX} letters and digits")
+                    .into();
             return Err((Why::Invalid, reason));
         }
         Ok(())

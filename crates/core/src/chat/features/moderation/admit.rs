@@ -10,6 +10,7 @@ use crate::chat::features::{
 };
 use crate::chat::register_kinds::INVITED;
 pub(crate) use crate::chat::rooms::members::{is_admitted, was_admitted};
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
@@ -59,10 +60,21 @@ pub(crate) fn check_admissible(
 ) -> Result<(), Refusal> {
     let nick = context.nick_of(account);
     if context.is_banned(room, account) {
-        return Err((Why::Conflict, format!("{nick} is banned; lift the ban first")));
+        return Err((
+            Why::Conflict,
+            text!("user-is-banned", "{nick} is banned; lift the ban first", nick),
+        ));
     }
     if context.rooms().is_member(room, account) && context.is_caught_up() {
-        return Err((Why::PersonIn, format!("{nick} is already in {}", context.name_of(room)?)));
+        return Err((
+            Why::PersonIn,
+            text!(
+                "user-already-in-room",
+                "{nick} is already in {name}",
+                nick,
+                name = context.name_of(room)?
+            ),
+        ));
     }
     Ok(())
 }
@@ -85,7 +97,11 @@ pub(crate) fn write_admission(
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    let full = format!("this room has reached the limit of {ADMITTED_STORED_MAX} invited users");
+    let full = text!(
+        "limit-invited-users",
+        "this room has reached the limit of {max} invited users",
+        max = ADMITTED_STORED_MAX
+    );
     context.require_capacity(FEATURE_ID, room, account.bits(), ADMITTED_STORED_MAX, full)?;
     context.change(FEATURE_ID, room, account.bits(), Merge::Last, &())
 }

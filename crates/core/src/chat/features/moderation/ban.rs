@@ -17,6 +17,7 @@ use crate::chat::features::{
 use crate::chat::register_kinds::BANS;
 pub(crate) use crate::chat::rooms::bans::StoredBan;
 use crate::store::register::{Membership, RegisterKey};
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
@@ -124,7 +125,12 @@ impl Ban {
             return Ok(());
         }
         let name = context.name_of(self.room)?;
-        let full = format!("{name} has reached the limit of {BANS_STORED_MAX} banned users");
+        let full = text!(
+            "limit-bans",
+            "{name} has reached the limit of {max} banned users",
+            name,
+            max = BANS_STORED_MAX
+        );
         context.require_capacity(FEATURE_ID, self.room, account.bits(), BANS_STORED_MAX, full)?;
         let kick = kick_event(context, account, reason);
         let member = RegisterKey::Member(self.room, account);
@@ -149,11 +155,15 @@ impl Ban {
         }
         if !context.is_caught_up() {
             // The requester may have seen the ban on another server.
-            let reason = "this server is still syncing recent changes; try again";
-            return Err((Why::Busy, reason.into()));
+            let reason =
+                text!("syncing-changes", "this server is still syncing recent changes; try again");
+            return Err((Why::Busy, reason));
         }
         let (nick, name) = (context.nick_of(account), context.name_of(self.room)?);
-        Err((Why::Unknown, format!("{nick} is not banned from {name}")))
+        Err((
+            Why::Unknown,
+            text!("user-not-banned", "{nick} is not banned from {name}", nick, name),
+        ))
     }
 }
 

@@ -9,6 +9,7 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::store::register::{Membership, RegisterKey};
+use crate::text;
 use crate::types::event::{self, Body};
 use crate::types::id::{AccountId, RequestId, RoomId};
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
@@ -61,7 +62,10 @@ impl FeatureHandler for Kick {
         );
         if membership.is_none() && finds.is_err() && context.is_caught_up() {
             let (nick, name) = (context.nick_of(account), context.name_of(room)?);
-            return Err((Why::PersonNotIn, format!("{nick} is not in {name}")));
+            return Err((
+                Why::PersonNotIn,
+                text!("user-not-in-room", "{nick} is not in {name}", nick, name),
+            ));
         }
         let kick = kick_event(context, account, &self.reason);
         context.write(RegisterKey::Member(room, account), room, &Body::Kick(kick.clone()))?;
@@ -97,11 +101,14 @@ pub(crate) fn check_kickable(
     account: AccountId,
 ) -> Result<(), Refusal> {
     if account == context.account() {
-        return Err((Why::Invalid, "you can't kick yourself; leave the room instead".into()));
+        return Err((
+            Why::Invalid,
+            text!("kick-yourself", "you can't kick yourself; leave the room instead"),
+        ));
     }
     if is_founder(context.rooms(), room, account) {
-        let reason = "the founder of a room can't be removed from it";
-        return Err((Why::Forbidden, reason.into()));
+        let reason = text!("kick-founder", "the founder of a room can't be removed from it");
+        return Err((Why::Forbidden, reason));
     }
     Ok(())
 }

@@ -11,6 +11,7 @@ use crate::chat::features::{
 use crate::chat::register_kinds::QUIET;
 pub(crate) use crate::chat::rooms::members::is_quiet;
 use crate::chat::rooms::members::read_only_predecessors;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{Item, Why};
@@ -90,19 +91,25 @@ impl FeatureHandler for SetReadOnly {
         context.authorize(self.room, Permission::Quiet)?;
         let account = self.whom.resolve(context)?;
         if is_founder(context.rooms(), self.room, account) {
-            let reason = "the founder of a room can't be made read-only";
-            return Err((Why::Forbidden, reason.into()));
+            let reason = text!("quiet-founder", "the founder of a room can't be made read-only");
+            return Err((Why::Forbidden, reason));
         }
         if self.to == Switch::Off
             && account == context.account()
             && is_quiet(context.rooms(), self.room, account)
         {
-            return Err((Why::Forbidden, "only another moderator can let you post again".into()));
+            return Err((
+                Why::Forbidden,
+                text!("unquiet-yourself", "only another moderator can let you post again"),
+            ));
         }
         let is_so = is_quiet(context.rooms(), self.room, account) == (self.to == Switch::On);
         if !is_so || !context.is_caught_up() {
-            let full =
-                format!("this room has reached the limit of {QUIET_STORED_MAX} read-only users");
+            let full = text!(
+                "limit-read-only-users",
+                "this room has reached the limit of {max} read-only users",
+                max = QUIET_STORED_MAX
+            );
             context.require_capacity(
                 FEATURE_ID,
                 self.room,

@@ -9,6 +9,7 @@ use crate::chat::features::{
 };
 use crate::chat::rooms::modes::has_stepped_down;
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::{self, Body, Rank};
 use crate::types::id::{AccountId, RequestId, RoomId};
 use crate::wire::session::{ClosedWhy, Why};
@@ -42,7 +43,10 @@ impl FeatureHandler for Role {
         if self.rank == Rank::Op && has_stepped_down(context.rooms(), room, account) {
             resume_moderating(context, room)?;
         } else if self.rank == Rank::Founder || rank == Rank::Founder {
-            return Err((Why::Invalid, "the founder's role can't be changed".into()));
+            return Err((
+                Why::Invalid,
+                text!("founder-role-fixed", "the founder's role can't be changed"),
+            ));
         } else if rank != self.rank || !context.is_caught_up() {
             set_rank(context, room, account, self.rank)?;
         }

@@ -10,6 +10,7 @@ use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::{Merge, Rank};
 use crate::types::id::RoomId;
 use crate::wire::session::Why;
@@ -50,7 +51,12 @@ impl FeatureHandler for TransferRoom {
         if context.rooms().founder(self.room) != Some(account) || !context.is_caught_up() {
             if !context.rooms().is_member(self.room, account) {
                 let (nick, name) = (context.nick_of(account), context.name_of(self.room)?);
-                let reason = format!("{nick} is not a member of {name}; they must join it first");
+                let reason = text!(
+                    "transfer-non-member",
+                    "{nick} is not a member of {name}; they must join it first",
+                    nick,
+                    name
+                );
                 return Err((Why::PersonNotIn, reason));
             }
             // Both are written, or neither.

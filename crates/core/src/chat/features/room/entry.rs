@@ -15,6 +15,7 @@ use crate::chat::features::{
 use crate::chat::rooms::modes::privileges;
 use crate::chat::sessions::gateway::activity::own_sessions;
 use crate::node::Node;
+use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
 use crate::wire::frame::RawEphemeral;
@@ -172,7 +173,7 @@ pub(super) fn find_as_member(
 }
 
 fn not_in(room_ref: &str) -> Refusal {
-    (Why::NotIn, format!("you are not in {}", id_and_name(room_ref).1))
+    (Why::NotIn, text!("not-in-room", "you are not in {name}", name = id_and_name(room_ref).1))
 }
 
 /// Announces an invitation that a member made on another server.

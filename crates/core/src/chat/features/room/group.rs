@@ -24,6 +24,7 @@ use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::rooms::Naming;
+use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
@@ -85,7 +86,11 @@ impl FeatureHandler for CreateGroup {
         }
         let is_private_room = self.name.is_some() && self.people.is_empty();
         if (users.is_empty() && !is_private_room) || users.len() > GROUP_MAX {
-            let reason = format!("a group needs you and 1 to {GROUP_MAX} other users");
+            let reason = text!(
+                "group-size",
+                "a group needs you and 1 to {max} other users",
+                max = GROUP_MAX
+            );
             return Err((Why::Invalid, reason));
         }
         users.insert(0, me);
@@ -105,13 +110,23 @@ impl FeatureHandler for CreateGroup {
         }
         if !context.is_free(room) {
             // The requester may not be allowed to know of that room, so reveal nothing more.
-            return Err((Why::NameTaken, format!("{name} can't be created; choose another name")));
+            return Err((
+                Why::NameTaken,
+                text!(
+                    "group-name-unavailable",
+                    "{name} can't be created; choose another name",
+                    name
+                ),
+            ));
         }
         if let Some(account) = users.iter().find(|account| ignores(context.rooms(), **account, me))
         {
             let nick = context.nick_of(*account);
-            let reason =
-                format!("{nick} can't be added to a new group; ask them first, then invite them");
+            let reason = text!(
+                "group-user-unavailable",
+                "{nick} can't be added to a new group; ask them first, then invite them",
+                nick
+            );
             return Err((Why::Forbidden, reason));
         }
         let room = if bug!(GroupsMeet) { room } else { own };
@@ -144,7 +159,10 @@ impl CreateGroup {
         }
         Err((
             Why::Conflict,
-            "you already have many groups with these users; give this one a name".into(),
+            text!(
+                "group-needs-name",
+                "you already have many groups with these users; give this one a name"
+            ),
         ))
     }
 }

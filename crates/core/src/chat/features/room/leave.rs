@@ -6,6 +6,7 @@ use crate::chat::access::Permission;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::text;
 use crate::wire::session::{TOPIC_BYTES_MAX, Why, id_and_name};
 
 /// Leaves a room on all of the user's devices. Answered by done.
@@ -36,7 +37,10 @@ impl FeatureHandler for LeaveRoom {
         // The room sees the reason, so it counts as posting.
         let can_post = context.authorize(room, Permission::Say).is_ok();
         if !context.leave(room, if can_post { &self.reason } else { "" })? {
-            return Err((Why::NotIn, format!("you are not in {}", id_and_name(&self.room).1)));
+            return Err((
+                Why::NotIn,
+                text!("not-in-room", "you are not in {name}", name = id_and_name(&self.room).1),
+            ));
         }
         context.done();
         Ok(())

@@ -20,10 +20,11 @@ use crate::chat::features::{
 };
 pub(crate) use crate::chat::rooms::rules::{DELETED, is_name, name_subkey};
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::{Merge, Rank, RoomCreate};
 use crate::types::id::RoomId;
 use crate::types::strings::name::{composed, fold};
-use crate::wire::session::{Why, check_room};
+use crate::wire::session::{Why, validate_room};
 
 /// The feature number of its registers, shared with the room settings.
 pub(crate) const FEATURE_ID: u16 = policy::FEATURE_ID;
@@ -96,7 +97,10 @@ fn check_new(context: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
 }
 
 fn name_taken(name: &str) -> Refusal {
-    (Why::NameTaken, format!("a room named {name} already exists; choose another name"))
+    (
+        Why::NameTaken,
+        text!("room-exists", "a room named {name} already exists; choose another name", name),
+    )
 }
 
 impl FeatureHandler for RenameRoom {
@@ -111,7 +115,7 @@ impl FeatureHandler for RenameRoom {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.authorize(self.room, Permission::Rename)?;
         let before = context.name_of(self.room)?;
-        check_room(&self.name).map_err(|error| (Why::Invalid, error))?;
+        validate_room(&self.name).map_err(|error| (Why::Invalid, error))?;
         let name = composed(&self.name);
         if room_named(context, &name) != Some(self.room) {
             check_new(context, &name)?;
@@ -122,9 +126,12 @@ impl FeatureHandler for RenameRoom {
             let count = names.filter(|(about, ..)| is_name(*about)).count();
             if count >= NAMES_MAX && context.rooms().feature(FEATURE_ID, self.room, about).is_none()
             {
-                let reason = format!(
-                    "{before} has reached the limit of {NAMES_MAX} names; reuse \
-                                   one of its earlier names"
+                let reason = text!(
+                    "limit-room-names",
+                    "{name} has reached the limit of {max} names; reuse \
+                                   one of its earlier names",
+                    name = before,
+                    max = NAMES_MAX
                 );
                 return Err((Why::Full, reason));
             }
@@ -162,8 +169,10 @@ fn check_all_linked(context: &RequestContext<'_>) -> Result<(), Refusal> {
     }
     let away: Vec<String> = context.missing_servers().iter().map(ToString::to_string).collect();
     let away = if away.is_empty() { "one of them".into() } else { away.join(", ") };
-    let reason = format!(
-        "deleting a room needs all servers, and {away} cannot be reached; try again when it is back"
+    let reason = text!(
+        "delete-needs-all-servers",
+        "deleting a room needs all servers, and {servers} cannot be reached; try again when it is back",
+        servers = away
     );
     Err((Why::Forbidden, reason))
 }
@@ -175,7 +184,11 @@ impl DeleteRoom {
         context.require_owner().ok()?;
         context.authorize(self.room, Permission::Find).err()?;
         let name = context.name_of(self.room).ok()?;
-        let reason = format!("{name} still has members; you can delete it once they have left");
+        let reason = text!(
+            "delete-has-members",
+            "{name} still has members; you can delete it once they have left",
+            name
+        );
         Some((Why::Forbidden, reason))
     }
 }
@@ -190,7 +203,7 @@ impl FeatureHandler for MakeRoom {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_room(&self.name).map_err(|error| (Why::Invalid, error))?;
+        validate_room(&self.name).map_err(|error| (Why::Invalid, error))?;
         // This may be a retry after a failover.
         let there = room_named(context, &self.name);
         let is_mine = there

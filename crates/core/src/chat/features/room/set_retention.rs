@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::{self, Body, KEEP_MESSAGES_MAX, Retention};
 use crate::types::id::RequestId;
 use crate::wire::session::Why;
@@ -32,8 +33,11 @@ impl FeatureHandler for Keep {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.authorize_named(&self.room, Permission::Keep)?;
         if self.keep.messages > KEEP_MESSAGES_MAX {
-            let reason =
-                format!("a room keeps at most {KEEP_MESSAGES_MAX} messages, or all of them");
+            let reason = text!(
+                "retention-too-large",
+                "a room keeps at most {max} messages, or all of them",
+                max = KEEP_MESSAGES_MAX
+            );
             return Err((Why::Invalid, reason));
         }
         if context.rooms().retention(room) != Some(self.keep) || !context.is_caught_up() {

@@ -26,11 +26,12 @@ use crate::chat::features::{
 };
 use crate::chat::register_kinds::{WEBHOOK, WEBHOOK_REVOKED};
 use crate::chat::rooms::Rooms;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::strings::name::fold;
-use crate::wire::session::{Item, Why, check_nick};
+use crate::wire::session::{Item, Why, validate_nick};
 
 pub use crate::chat::rooms::authors::NAME_SUFFIX;
 pub use post::{PostUrgentWebhook, PostWebhook, RetryIds};
@@ -170,13 +171,23 @@ impl FeatureHandler for CreateWebhook {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.authorize(self.room, Permission::ManageWebhooks)?;
         let name = self.name_or_default();
-        check_nick(name).map_err(|error| {
-            (Why::Invalid, format!("a webhook's name follows the rules for nicknames: {error}"))
+        validate_nick(name).map_err(|error| {
+            (
+                Why::Invalid,
+                text!(
+                    "webhook-name-invalid",
+                    "a webhook's name follows the rules for nicknames: {error}",
+                    error
+                ),
+            )
         })?;
         if context.chat.listeners.webhook_origins().0.is_empty() {
-            let reason = "webhooks need a web address, and no server has one; the operator can set \
-                       listen and address in the [web] section of server.toml";
-            return Err((Why::Forbidden, reason.into()));
+            let reason = text!(
+                "webhook-needs-address",
+                "webhooks need a web address, and no server has one; the operator can set \
+                       listen and address in the [web] section of server.toml"
+            );
+            return Err((Why::Forbidden, reason));
         }
         if !pay_scan(context) {
             return Ok(());
@@ -259,13 +270,19 @@ impl FeatureHandler for RevokeWebhook {
                 context.rerun_when_settled();
             }
             None if context.is_caught_up() => {
-                let reason = "this room has no webhook with that ID; check its list of webhooks";
-                return Err((Why::Unknown, reason.into()));
+                let reason = text!(
+                    "no-such-webhook",
+                    "this room has no webhook with that ID; check its list of webhooks"
+                );
+                return Err((Why::Unknown, reason));
             }
             // The requester may have seen it on another server.
             None => {
-                let reason = "this server is still syncing recent changes; try again";
-                return Err((Why::Busy, reason.into()));
+                let reason = text!(
+                    "syncing-changes",
+                    "this server is still syncing recent changes; try again"
+                );
+                return Err((Why::Busy, reason));
             }
         }
         Ok(())
@@ -309,16 +326,24 @@ fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refu
     };
     let creators = || StoredWebhook::all(rooms).filter(counts).map(|webhook| webhook.creator);
     let reason = if StoredWebhook::active_in(rooms, room).count() >= WEBHOOKS_PER_ROOM_MAX {
-        format!("this room has reached the limit of {WEBHOOKS_PER_ROOM_MAX} webhooks; revoke one")
+        text!(
+            "limit-room-webhooks",
+            "this room has reached the limit of {max} webhooks; revoke one",
+            max = WEBHOOKS_PER_ROOM_MAX
+        )
     } else if creators().filter(|creator| *creator == user).count() >= STORED_PER_ACCOUNT_MAX {
-        format!(
-            "you have reached the limit of {STORED_PER_ACCOUNT_MAX} active or recent webhooks; ask \
-             another moderator to create this one"
+        text!(
+            "limit-own-webhooks",
+            "you have reached the limit of {max} active or recent webhooks; ask \
+             another moderator to create this one",
+            max = STORED_PER_ACCOUNT_MAX
         )
     } else if creators().count() >= STORED_MAX && owner(rooms) != Some(user) {
-        format!(
-            "the cluster has reached the limit of {STORED_MAX} webhooks; only its owner can \
-             create more"
+        text!(
+            "limit-webhooks",
+            "the cluster has reached the limit of {max} webhooks; only its owner can \
+             create more",
+            max = STORED_MAX
         )
     } else {
         return Ok(());

@@ -11,12 +11,13 @@ use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::sessions::request::context::MessageLookup;
+use crate::text;
 use crate::types::annotation::{AnnotationKind, EMOJI_BYTES_MAX, check_emoji};
 use crate::types::attention::ACKNOWLEDGEMENT;
 use crate::types::event::{Identity, TEXT_BYTES_MAX};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, MessageUpdate, Reaction};
-use crate::wire::session::{Why, check_text};
+use crate::wire::session::{Why, validate_text};
 
 /// The maximum number of reactions to one message.
 pub const REACTIONS_MAX: usize = 10_000;
@@ -147,12 +148,15 @@ impl FeatureHandler for EditMessage {
             |(code, reason)| (if code == Why::CannotWrite { Why::Forbidden } else { code }, reason),
         )?;
         if !context.rooms().is_author(context.account(), self.message.account) {
-            return Err((Why::Forbidden, "you can only edit your own messages".into()));
+            return Err((
+                Why::Forbidden,
+                text!("edit-own-only", "you can only edit your own messages"),
+            ));
         }
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         // A file's caption may be empty.
         let labelled = details.file.map(|file| file.text_with(&self.text));
-        check_text(labelled.as_ref().unwrap_or(&self.text))
+        validate_text(labelled.as_ref().unwrap_or(&self.text))
             .map_err(|reason| (Why::Invalid, reason))?;
         let salt = context.chat.salts.next();
         context.annotate(self.message, AnnotationKind::Edit { text: self.text.clone(), salt })
@@ -170,8 +174,11 @@ impl FeatureHandler for DeleteMessage {
         let permission = if is_own { Permission::Read } else { Permission::DeleteMessages };
         context.authorize_conversation(room, permission)?;
         if !is_own && context.rooms().direct_with(room, account).is_some() {
-            let reason = "in a direct conversation, you can only delete your own messages";
-            return Err((Why::Forbidden, reason.into()));
+            let reason = text!(
+                "delete-own-only",
+                "in a direct conversation, you can only delete your own messages"
+            );
+            return Err((Why::Forbidden, reason));
         }
         if context.lookup == MessageLookup::Deleted {
             context.done();
@@ -195,7 +202,7 @@ impl FeatureHandler for React {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_emoji(&self.emoji).map_err(|error| (Why::Invalid, error))?;
+        check_emoji(&self.emoji).map_err(|error| (Why::Invalid, error.into()))?;
         let (room, account) = (self.message.room, context.account());
         let is_check_mark = bare(&self.emoji) == ACKNOWLEDGEMENT;
         let permitted = context.authorize_conversation(room, Permission::React);
@@ -221,9 +228,11 @@ impl FeatureHandler for React {
         let same =
             same.or_else(|| reactions.iter().find(|it| bare(&it.emoji) == bare(&self.emoji)));
         if self.add && same.is_none() && reactions.len() >= EMOJI_PER_MESSAGE_MAX {
-            let reason = format!(
-                "this message has reached the limit of {EMOJI_PER_MESSAGE_MAX} different emoji; \
-                 use one of those"
+            let reason = text!(
+                "limit-reaction-emoji",
+                "this message has reached the limit of {max} different emoji; \
+                 use one of those",
+                max = EMOJI_PER_MESSAGE_MAX
             );
             return Err((Why::Full, reason));
         }
@@ -231,11 +240,19 @@ impl FeatureHandler for React {
         if self.add && same.is_none() && own >= EMOJI_PER_USER_MAX {
             return Err((
                 Why::Full,
-                format!("you have {own} reactions on this message; remove one first"),
+                text!(
+                    "limit-own-reactions",
+                    "you have {count} reactions on this message; remove one first",
+                    count = own
+                ),
             ));
         }
         if self.add && reactions.iter().map(Reaction::count).sum::<usize>() >= REACTIONS_MAX {
-            let reason = format!("this message has reached the limit of {REACTIONS_MAX} reactions");
+            let reason = text!(
+                "limit-reactions",
+                "this message has reached the limit of {max} reactions",
+                max = REACTIONS_MAX
+            );
             return Err((Why::Full, reason));
         }
         // It is written even if it changes nothing, because an earlier request may still arrive.
@@ -301,13 +318,17 @@ fn find(
     match context.find_message(message) {
         MessageLookup::Unknown => Ok(None),
         MessageLookup::Found(event) => Ok(Some(event.details())),
-        MessageLookup::Deleted => Err((Why::Unknown, "that message was deleted".into())),
-        MessageLookup::Missing if context.is_caught_up() => {
-            Err((Why::Unknown, "that message does not exist, or has expired".into()))
+        MessageLookup::Deleted => {
+            Err((Why::Unknown, text!("message-was-deleted", "that message was deleted")))
         }
+        MessageLookup::Missing if context.is_caught_up() => Err((
+            Why::Unknown,
+            text!("no-such-message", "that message does not exist, or has expired"),
+        )),
         // The requester may have seen it on another server.
-        MessageLookup::Missing => {
-            Err((Why::Busy, "this server is still syncing recent messages; try again".into()))
-        }
+        MessageLookup::Missing => Err((
+            Why::Busy,
+            text!("syncing-messages", "this server is still syncing recent messages; try again"),
+        )),
     }
 }

@@ -12,11 +12,13 @@ use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::rooms::Rooms;
-use crate::chat::sessions::messages::send::RAISE_LIMIT_HINT;
+use crate::text;
+use crate::types::translatable::Arg;
+
 use crate::node::Node;
 use crate::node::files::FILES_MAX;
 use crate::types::event::Msg;
-use crate::types::file::{Attachment, FileState, format_size};
+use crate::types::file::{Attachment, FileState};
 use crate::types::file_ticket::{Bearer, FileTicket};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::message::{Extras, MessageRef, Reply};
@@ -25,8 +27,6 @@ use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
 /// A new message's file counts as being uploaded for this long, even before a piece has arrived.
 const UPLOAD_STARTS_MS: u64 = 60_000;
-const DISK_FULL: &str =
-    "this server's disk is nearly full; ask the server operator to free some space";
 
 /// Sends the message of a file, whose bytes are uploaded afterwards. It is ordered, retried and
 /// acknowledged like [`Send`], and the request's ID for the change is the message's ID.
@@ -55,7 +55,7 @@ impl SendFile {
 
     /// Checks a file and the text of its message.
     pub(super) fn check(file: &Attachment, text: &str) -> Result<(), Refusal> {
-        file.validate().map_err(|error| (Why::Invalid, error.to_owned()))?;
+        file.validate().map_err(|error| (Why::Invalid, error.into()))?;
         if text != file.text_with(file.caption(text)) {
             return Err((Why::Invalid, "the text must start with the file's label".into()));
         }
@@ -116,7 +116,8 @@ impl FeatureHandler for CheckUpload {
             check_limits(context.node, context.rooms(), context.account(), self.size, self.size);
         checked.map_err(|(code, reason)| {
             // This code makes the client try the other servers.
-            let may_fit_elsewhere = reason.ends_with(DISK_FULL) && !context.node.links.is_empty();
+            let may_fit_elsewhere =
+                reason.code() == Some("file-disk-full") && !context.node.links.is_empty();
             (if may_fit_elsewhere { Why::Storage } else { code }, reason)
         })?;
         context.done();
@@ -148,23 +149,52 @@ pub(crate) fn check_limits(
     let problem = if bug!(FileLimitsIgnored) {
         return Ok(());
     } else if limits.file_bytes == 0 {
-        return Err((Why::Forbidden, "the server operator has turned off attachments".into()));
+        return Err((
+            Why::Forbidden,
+            text!("files-turned-off", "the server operator has turned off attachments"),
+        ));
     } else if size > limits.file_bytes {
-        format!("the limit is {}; {RAISE_LIMIT_HINT}", format_size(limits.file_bytes))
+        text!(
+            "file-too-large",
+            "the file is {size}, but the limit is {limit}; the server operator can raise the limit",
+            size = Arg::Bytes(size),
+            limit = Arg::Bytes(limits.file_bytes)
+        )
     } else if bytes > own_left {
-        let (left, limit) = (format_size(own_left), format_size(own));
-        format!("your account has {left} of {limit} left; delete some of your files first")
+        let [size, left, limit] = [size, own_left, own].map(Arg::Bytes);
+        text!(
+            "file-account-full",
+            "the file is {size}, but your account has {left} of {limit} left; delete some of your files first",
+            size,
+            left,
+            limit
+        )
     } else if bytes > all_left {
-        let (left, limit) = (format_size(all_left), format_size(all));
-        format!("the cluster has {left} of {limit} left; {RAISE_LIMIT_HINT}")
+        let [size, left, limit] = [size, all_left, all].map(Arg::Bytes);
+        text!(
+            "file-storage-full",
+            "the file is {size}, but the cluster has {left} of {limit} left; the server operator can raise the limit",
+            size,
+            left,
+            limit
+        )
     } else if ledger.count() >= FILES_MAX {
-        format!("the cluster has reached the limit of {FILES_MAX} files; delete some first")
+        text!(
+            "limit-files",
+            "the file is {size}, but the cluster has reached the limit of {max} files; delete some first",
+            size = Arg::Bytes(size),
+            max = FILES_MAX
+        )
     } else if ledger.free_bytes.is_some_and(|free| bytes > free) {
-        DISK_FULL.to_owned()
+        text!(
+            "file-disk-full",
+            "the file is {size}, but this server's disk is nearly full; ask the server operator to free some space",
+            size = Arg::Bytes(size)
+        )
     } else {
         return Ok(());
     };
-    Err((Why::Full, format!("the file is {}, but {problem}", format_size(size))))
+    Err((Why::Full, problem))
 }
 
 /// Requests tickets for the files of up to [`SELECTED_MAX`] messages of a conversation. Answered by
@@ -235,7 +265,10 @@ impl FeatureHandler for GetFileTickets {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.messages.len() > SELECTED_MAX {
-            return Err((Why::Invalid, format!("request at most {SELECTED_MAX} tickets at once")));
+            return Err((
+                Why::Invalid,
+                format!("request at most {SELECTED_MAX} tickets at once").into(),
+            ));
         }
         context.authorize_conversation(self.room, Permission::Download)?;
         let (bearer, now_ms) =
@@ -282,7 +315,7 @@ pub(crate) fn authorize_transfer(
         return Err(forbidden("this account was deleted"));
     }
     if !bug!(TicketKeepsLogin) {
-        chat.rooms.accepts_token(account, login.as_ref()).map_err(forbidden)?;
+        chat.rooms.accepts_token(account, login.as_ref()).map_err(|reason| forbidden(&reason))?;
     }
     if let Some(reason) = suspension(&chat.rooms, now_ms, account) {
         return Err(forbidden(&reason));

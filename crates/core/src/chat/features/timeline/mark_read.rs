@@ -38,7 +38,7 @@ pub(super) fn check_count(shown: &[(RoomId, Key)]) -> Result<(), Refusal> {
     if shown.len() > MARKS_MAX {
         return Err((
             Why::Invalid,
-            format!("a request can contain at most {MARKS_MAX} read markers"),
+            format!("a request can contain at most {MARKS_MAX} read markers").into(),
         ));
     }
     Ok(())

@@ -13,6 +13,7 @@ use crate::chat::sessions::request::context::MessageLookup;
 use crate::chat::sessions::request::write::Author;
 use crate::store::is_before_cutoff;
 use crate::store::register::FeatureKey;
+use crate::text;
 use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity, Merge};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::wire::session::Why;
@@ -95,8 +96,12 @@ impl FeatureHandler for Pin {
             // Ignore the author, so that a message that no longer exists can also be unpinned.
             Place::Down => pinned.iter().any(|held| held.mid == self.line),
         };
-        let full =
-            format!("{name} has reached the limit of {PINS_MAX} pins; unpin a message first");
+        let full = text!(
+            "limit-pins",
+            "{name} has reached the limit of {max} pins; unpin a message first",
+            name,
+            max = PINS_MAX
+        );
         if self.place == Place::Up && !is_up && pinned.len() >= PINS_MAX {
             return Err((Why::Full, full));
         }
@@ -163,12 +168,15 @@ impl FeatureHandler for ListPins {
 /// The refusal to pin a message that does not exist.
 fn missing(name: &str, context: &RequestContext<'_>) -> Refusal {
     if context.is_caught_up() {
-        let reason =
-            format!("that message is not in {name}, or has expired; pin one from its history");
+        let reason = text!(
+            "pin-no-such-message",
+            "that message is not in {name}, or has expired; pin one from its history",
+            name
+        );
         return (Why::Unknown, reason);
     }
     // The requester may have seen it on another server.
-    (Why::Busy, "this server is still syncing recent changes; try again".into())
+    (Why::Busy, text!("syncing-changes", "this server is still syncing recent changes; try again"))
 }
 
 /// The pinned messages that are still retained.

@@ -43,7 +43,10 @@ impl FeatureHandler for ReadMessages {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if matches!(&self.selection, Selection::These(all) if all.len() > SELECTED_MAX) {
-            return Err((Why::Invalid, format!("request at most {SELECTED_MAX} messages at once")));
+            return Err((
+                Why::Invalid,
+                format!("request at most {SELECTED_MAX} messages at once").into(),
+            ));
         }
         context.authorize_conversation(self.room, Permission::Read)?;
         context.read_selection(self.room, self.selection.clone());

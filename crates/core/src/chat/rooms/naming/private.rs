@@ -16,6 +16,7 @@ use crate::chat::register_kinds as kinds;
 use crate::chat::rooms::rules::{DELETED, Door, RoomRules, name_subkey};
 use crate::chat::rooms::{Refusal, Rooms, bans};
 use crate::store::register::Membership;
+use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::Key;
@@ -48,10 +49,14 @@ impl Rooms {
         let may_reuse = |claim: &Claim| self.is_insider(claim.room, account) || deleted(claim.room);
         let reason = match (private.iter().all(may_reuse), naming) {
             (true, Naming::Explicit) => return Ok(()),
-            (true, Naming::Implicit) => format!(
-                "{name} was a private room; to reuse its name, create a room with `new` or `group`"
+            (true, Naming::Implicit) => text!(
+                "room-name-was-private",
+                "{name} was a private room; to reuse its name, create a room with `new` or `group`",
+                name
             ),
-            (false, _) => format!("the name {name} is taken; choose another name"),
+            (false, _) => {
+                text!("room-name-taken", "the name {name} is taken; choose another name", name)
+            }
         };
         Err((Why::NameTaken, reason))
     }
@@ -65,14 +70,27 @@ impl Rooms {
         may_see: impl Fn(RoomId) -> bool,
     ) -> Result<(), Refusal> {
         let Some(private) = self.confusable_with(account, name, found) else { return Ok(()) };
-        let mut reason =
-            format!("{name} is ambiguous: a private room you have been in has or had that name");
-        for (room, which) in [(private, "that room"), (found, "the other room")] {
+        let mut reason = text!(
+            "room-ambiguous",
+            "{name} is ambiguous: a private room you have been in has or had that name",
+            name
+        );
+        for room in [private, found] {
             let is_visible = RoomRules::of(self, room).door == Door::Open || may_see(room);
             let Some(current) = self.name(room).filter(|_| is_visible) else { continue };
             let is_same = fold(current) == fold(name);
             let suffix = if is_same { format!("~{}", room_suffix(room)) } else { String::new() };
-            reason = format!("{reason}; use {current}{suffix} for {which}");
+            let name = format!("{current}{suffix}");
+            reason = if room == private {
+                text!("room-ambiguous-private", "{reason}; use {name} for that room", reason, name)
+            } else {
+                text!(
+                    "room-ambiguous-other",
+                    "{reason}; use {name} for the other room",
+                    reason,
+                    name
+                )
+            };
         }
         Err((Why::NameTaken, reason))
     }

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::throttle::LoginThrottle;
 use crate::chat::Chat;
-use crate::chat::accounts::{ACCOUNT, DEVICE_NAME_EXHAUSTED, DeviceAccess, PASSWORD, StoredDevice};
+use crate::chat::accounts::{ACCOUNT, DeviceAccess, PASSWORD, StoredDevice, device_name_exhausted};
 use crate::chat::features::account::api_tokens::{self, ApiTokenId};
 use crate::chat::features::account::devices::FEATURE_ID as DEVICE;
 use crate::chat::features::account::reset::{self, logout_reason};
@@ -21,6 +21,7 @@ use crate::chat::sessions::request::write::Author;
 use crate::io::{PasswordDone, PasswordWork};
 use crate::node::Node;
 use crate::store::register::{FeatureKey, RegisterKey};
+use crate::text;
 use crate::types::event::{Event, Merge};
 use crate::types::id::{AccountId, DeviceId, Mid, ReadToken, RoomId, SessionId};
 use crate::types::password::normalize;
@@ -85,8 +86,13 @@ impl RequestContext<'_> {
         self.require_changes_enabled()?;
         if !matches!(work, PasswordWork::Hash(_)) {
             let tried = self.chat.try_password(self.now, account, from, None);
-            let wait =
-                |ms: u32| format!("too many wrong passwords; try again in {} s", ms / 1000 + 1);
+            let wait = |ms: u32| {
+                text!(
+                    "password-throttled-for",
+                    "too many wrong passwords; try again in {seconds} s",
+                    seconds = ms / 1000 + 1
+                )
+            };
             tried.map_err(|ms| (Why::Forbidden, wait(ms)))?;
         }
         // Servers that predate resets do not normalise at login, and would reject the password as it was typed.
@@ -104,7 +110,7 @@ impl RequestContext<'_> {
     /// name.
     pub(crate) fn set_password(&mut self, hash: String, device: &str) -> Result<(), Refusal> {
         let account = self.account();
-        let gone = || (Why::Forbidden, DEVICE_NAME_EXHAUSTED.to_string());
+        let gone = || (Why::Forbidden, device_name_exhausted());
         let id = self.rooms().device_named(account, device).ok_or_else(gone)?;
         let new = || Mid::at(self.now.wall_ms, self.node.rng.bits128());
         let event = self.mid.unwrap_or_else(new);
@@ -188,13 +194,16 @@ impl LoginThrottle {
             }
             PasswordDone::Wrong => {
                 self.record_failure(now, account, from);
-                Err((Why::WrongPassword, "wrong password".into()))
+                Err((Why::WrongPassword, text!("wrong-password", "wrong password")))
             }
             PasswordDone::Busy => {
                 self.refund_attempt(account, from);
-                Err((Why::Busy, "the server is busy checking passwords".into()))
+                Err((
+                    Why::Busy,
+                    text!("password-checks-busy", "the server is busy checking passwords"),
+                ))
             }
-            PasswordDone::Failed(error) => Err((Why::NotReady, error)),
+            PasswordDone::Failed(error) => Err((Why::NotReady, error.into())),
         }
     }
 }

@@ -9,7 +9,7 @@
 
 use super::throttle::Familiar;
 use crate::chat::Chat;
-use crate::chat::accounts::{DEVICE_NAME_EXHAUSTED, DEVICES_MAX, DeviceAccess, StoredDevice};
+use crate::chat::accounts::{DEVICES_MAX, DeviceAccess, StoredDevice, device_name_exhausted};
 use crate::chat::features::account::devices::FEATURE_ID as DEVICE;
 use crate::chat::features::account::login::{LoggedIn, Login};
 use crate::chat::features::account::register::check_device;
@@ -22,11 +22,13 @@ use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size}
 use crate::io::{PasswordDone, PasswordWork, Severity};
 use crate::node::Node;
 use crate::store::register::FeatureKey;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::strings::name::fold;
 use crate::types::time::Now;
 use crate::types::token::{AddressHash, LoginClaims};
+use crate::types::translatable::Text;
 use crate::wire::session::{Item, Request, Why};
 
 /// The hash context for the pseudo-account under which attempts at a name without a password are
@@ -61,7 +63,11 @@ impl Chat {
         session.requests.last = now.time;
         let request_id = features::request_id(request).unwrap_or(RequestId(0));
         let result = if session.requests.reading.is_some() {
-            Err(busy(request_id, "your last password is still being checked", BUSY_MS))
+            Err(busy(
+                request_id,
+                text!("password-check-pending", "your last password is still being checked"),
+                BUSY_MS,
+            ))
         } else {
             self.try_login(node, now, id, request_id, request)
         };
@@ -80,7 +86,7 @@ impl Chat {
     ) -> Result<(), RequestRejection> {
         Self::check_ready(node, request_id)?;
         self.sessions.pay(now, id, request_id, rate_limit::cost(request))?;
-        let invalid = |reason: String| refusal(request_id, Why::Invalid, reason);
+        let invalid = |reason: Text| refusal(request_id, Why::Invalid, reason);
         if let Some(reason) = size::too_long(request) {
             return Err(invalid(reason));
         }
@@ -107,7 +113,13 @@ impl Chat {
             found.push(known_by(AccountId::new(nobody), Mid::default()));
         }
         let from = self.sessions.address_of(id);
-        let slow = |ms| busy(request_id, "too many wrong passwords; wait a moment", ms);
+        let slow = |ms| {
+            busy(
+                request_id,
+                text!("password-throttled", "too many wrong passwords; wait a moment"),
+                ms,
+            )
+        };
         for one in &found {
             self.try_password(now, one.account, from, Some(one.proof)).map_err(slow)?;
         }
@@ -170,11 +182,19 @@ impl Chat {
                 for one in &login.candidates {
                     self.sessions.rates.login_throttle.refund_attempt(one.account, from);
                 }
-                Err(busy(request, "too many users are logging in right now", QUEUE_MS))
+                Err(busy(
+                    request,
+                    text!("logins-busy", "too many users are logging in right now"),
+                    QUEUE_MS,
+                ))
             }
             PasswordDone::Failed(error) => {
                 node.log(Severity::Error, format!("could not check a password: {error}"));
-                Err(refusal(request, Why::NotReady, "this server cannot check passwords now"))
+                Err(refusal(
+                    request,
+                    Why::NotReady,
+                    text!("password-checks-unavailable", "this server cannot check passwords now"),
+                ))
             }
         };
         if let Err(rejection) = result {
@@ -204,7 +224,7 @@ impl Chat {
         self.sessions.rates.login_throttle.record_success(account, from);
         let device = self.rooms.device_named(account, name);
         let device =
-            device.ok_or_else(|| refusal(*request, Why::Forbidden, DEVICE_NAME_EXHAUSTED))?;
+            device.ok_or_else(|| refusal(*request, Why::Forbidden, device_name_exhausted()))?;
         let stored =
             StoredDevice { name: name.clone(), password: event, access: DeviceAccess::Open };
         let before = self.rooms.device(account, device).map(|(_, device)| device);
@@ -213,8 +233,11 @@ impl Chat {
         {
             let by = Author { account, mid: None, seen: self.sessions.seen(id) };
             let register = FeatureKey::new(DEVICE, RoomId::own(account), device.bits());
-            let full =
-                format!("your account has reached the limit of {DEVICES_MAX} devices; log one out");
+            let full = text!(
+                "limit-devices",
+                "your account has reached the limit of {max} devices; log one out",
+                max = DEVICES_MAX
+            );
             features::capacity::check(&self.rooms, now.wall_ms, register, DEVICES_MAX, full)
                 .map_err(refused)?;
             let written = self.write_change(node, now, by, register, Merge::Last, &stored);
@@ -258,5 +281,5 @@ impl Sessions {
 
 /// The refusal for a wrong name or password, which does not say which.
 fn wrong_credentials(request: RequestId) -> RequestRejection {
-    refusal(request, Why::WrongPassword, "wrong name or password")
+    refusal(request, Why::WrongPassword, text!("wrong-name-or-password", "wrong name or password"))
 }

@@ -20,6 +20,7 @@ use crate::chat::sessions::{Session, Sessions};
 use crate::io::PasswordDone;
 use crate::node::Node;
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::{Body, Nick};
 use crate::types::id::{AccountId, EventId, RoomId, SessionId};
 use crate::types::strings::name::fold;
@@ -54,7 +55,7 @@ pub(crate) enum ClaimStatus {
 }
 
 pub(crate) fn nick_taken(name: &str) -> Refusal {
-    (Why::NameTaken, format!("{name:?} is taken; choose another nick"))
+    (Why::NameTaken, text!("nick-taken", "{name:?} is taken; choose another nick", name))
 }
 
 impl RequestContext<'_> {
@@ -186,9 +187,12 @@ impl Chat {
         if let Some(own) = self.rooms.wanted_nick(account).filter(respells)
             && self.rooms.is_contested(account, name)
         {
-            let reason = format!(
+            let reason = text!(
+                "nick-awaited",
                 "someone else is waiting for your name {own:?} and would get it if you changed \
-                 it to {name:?}; register {own:?} first"
+                 it to {name:?}; register {own:?} first",
+                own,
+                name
             );
             return Err((Why::NameTaken, reason));
         }

@@ -109,7 +109,7 @@ pub(crate) fn operator_link(
     nick: &str,
 ) -> Result<ResetLink, Refusal> {
     Chat::check_ready(node, super::super::request::refuse::SESSION)?;
-    let unknown = || (Why::NoSuchPerson, format!("No account is named {nick:?}."));
+    let unknown = || (Why::NoSuchPerson, format!("No account is named {nick:?}.").into());
     let account = chat.rooms.account(nick).ok_or_else(unknown)?;
     let seed = node.rng.bits128().to_be_bytes();
     let (key, now_ms) = (&node.config.token_key, node.clock.client_time_ms(now));

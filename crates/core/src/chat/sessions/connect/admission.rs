@@ -22,6 +22,7 @@ use crate::io::{ClientSource, GuestPolicy};
 use crate::node::Node;
 use crate::node::setting_table::GUESTS;
 use crate::store::register::FeatureKey;
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::secret::Secret;
@@ -115,8 +116,10 @@ impl Chat {
             return Ok(());
         }
         let Some(shown) = session.client.admission.presented_link else {
-            let reason =
-                "guests are not allowed here: log in, or ask the cluster's owner for an invitation";
+            let reason = text!(
+                "invitation-required",
+                "guests are not allowed here: log in, or ask the cluster's owner for an invitation"
+            );
             return Err(refusal(SESSION, Why::Forbidden, reason));
         };
         self.check_newcomer(node, now, shown).map_err(session_refusal)

@@ -21,13 +21,14 @@ use crate::chat::sessions::rooms::legacy_ids::RoomAddressing;
 use crate::chat::sessions::{Phase, Session};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::{Body, Nick};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Now, Time};
 use crate::types::token::{FOREIGN_TOKEN, LoginClaims, Token};
 use crate::types::vector::Vector;
 use crate::wire::session::{
-    Attach, Direct, ROOMS_OPEN_MAX, ServerState, Why, check_nick, check_room,
+    Attach, Direct, ROOMS_OPEN_MAX, ServerState, Why, validate_nick, validate_room,
 };
 
 /// An attach in progress.
@@ -166,17 +167,25 @@ impl Chat {
     ) -> Result<Admitted, RequestRejection> {
         Self::check_ready(node, SESSION)?;
         if self.sessions.len() > node.config.limits.sessions {
-            return Err(busy(SESSION, "this server has too many clients", 1000));
+            return Err(busy(
+                SESSION,
+                text!("server-full", "this server has too many clients"),
+                1000,
+            ));
         }
         if attach.rooms.len() > ROOMS_OPEN_MAX {
-            let reason = format!("a session can have at most {ROOMS_OPEN_MAX} rooms open");
+            let reason = text!(
+                "limit-session-rooms",
+                "a session can have at most {max} rooms open",
+                max = ROOMS_OPEN_MAX
+            );
             return Err(refusal(SESSION, Why::Invalid, reason));
         }
         let invalid = |reason| refusal(SESSION, Why::Invalid, reason);
-        attach.nick.as_deref().map_or(Ok(()), check_nick).map_err(invalid)?;
+        attach.nick.as_deref().map_or(Ok(()), validate_nick).map_err(invalid)?;
         // A suffix can make a room's name longer than users are allowed to type.
         let check = |name: &str| {
-            check_room(name).or_else(|cause| self.rooms.find(name).map(drop).ok_or(cause))
+            validate_room(name).or_else(|cause| self.rooms.find(name).map(drop).ok_or(cause))
         };
         attach.rooms.iter().try_for_each(|r| check(&r.room)).map_err(invalid)?;
         let horizon = now.wall_ms.saturating_add(node.clock.lead_max_ms());
@@ -194,12 +203,20 @@ impl Chat {
                 return Ok(Admitted { account, given: None, api_token: None, seen, need });
             }
             if self.rooms.accounts() >= node.config.limits.accounts {
-                let reason =
-                    "this cluster has reached its account limit; log in with an existing account";
+                let reason = text!(
+                    "limit-accounts",
+                    "this cluster has reached its account limit; log in with an existing account"
+                );
                 return Err(refusal(SESSION, Why::Full, reason));
             }
             let guests = &mut self.sessions.rates.guests;
-            let too_fast = |ms| busy(SESSION, "too many new guests are joining at once", ms);
+            let too_fast = |ms| {
+                busy(
+                    SESSION,
+                    text!("newcomers-busy", "too many new guests are joining at once"),
+                    ms,
+                )
+            };
             guests.take(now.time, 1).map_err(too_fast)?;
             let account = AccountId::of_guest(now.wall_ms, node.rng.bits128());
             let (seen, need) = (Hlc::default(), attach.cursor.clone());
@@ -210,7 +227,7 @@ impl Chat {
         }
         let config = &node.config;
         let Some(token) = Token::open(&attach.token, &config.token_key, config.me.cluster) else {
-            return Err(refusal(SESSION, Why::BadToken, FOREIGN_TOKEN));
+            return Err(refusal(SESSION, Why::BadToken, text!("foreign-token", FOREIGN_TOKEN)));
         };
         let Token { account, given, hlc: seen, .. } = token;
         if let Some((code, reason)) = deletion(&self.rooms, account)
@@ -230,8 +247,13 @@ impl Chat {
     pub(crate) fn check_ready(node: &Node, request: RequestId) -> Result<(), RequestRejection> {
         let reason = match node.state() {
             ServerState::Ready | ServerState::Fenced | ServerState::ReadOnly => return Ok(()),
-            ServerState::CatchingUp => "this server is still catching up; connect to another one",
-            ServerState::Stopping => "this server is shutting down; connect to another one",
+            ServerState::CatchingUp => text!(
+                "server-catching-up",
+                "this server is still catching up; connect to another one"
+            ),
+            ServerState::Stopping => {
+                text!("server-stopping", "this server is shutting down; connect to another one")
+            }
         };
         Err(refusal(request, Why::NotReady, reason))
     }

@@ -28,6 +28,7 @@ use crate::chat::sessions::auth::nick_claims::nick_taken;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, busy, refusal};
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::id::{AccountId, EventId, Origin, RoomId, SessionId};
 use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key, Time};
@@ -140,7 +141,9 @@ impl GatewayContext<'_> {
             let is_free = self.chat.require_free_nick(self.node, AccountId::new(0), nick);
             is_free.map_err(|(code, reason)| refusal(SESSION, code, reason))?;
         }
-        let too_fast = |ms| busy(SESSION, "too many new guests are joining at once", ms);
+        let too_fast = |ms| {
+            busy(SESSION, text!("newcomers-busy", "too many new guests are joining at once"), ms)
+        };
         self.chat.sessions.rates.guests.take(self.now.time, 1).map_err(too_fast)?;
         let host = self.node.config.token_key.sign(HOST_CONTEXT, &to_bytes(&admission.from));
         let account = AccountId::of_visitor(self.now.wall_ms, host, self.node.rng.bits128());
@@ -261,7 +264,8 @@ impl GatewayContext<'_> {
         let member = RegisterKey::Member(room, account);
         let seen = self.chat.min_timestamp(self.node, self.now, last, member)?;
         let visit = Visit { room, at: self.node.clock.stamp(self.now, seen), is_join };
-        let full = || (Why::Full, format!("a visitor can be in at most {ROOMS_OPEN_MAX} rooms"));
+        let full =
+            || (Why::Full, format!("a visitor can be in at most {ROOMS_OPEN_MAX} rooms").into());
         let visitor = rooms.with_visit(account, visit).ok_or_else(full)?;
         let after = rooms.join_dependencies(room, account).into_iter().map(Key::event).collect();
         self.publish(id, visitor, after, reason);
@@ -424,9 +428,11 @@ impl RequestContext<'_> {
         }
         Chat::check_writable(self.node, self.request)?;
         if self.rooms().accounts() >= self.node.config.limits.accounts {
-            let reason =
-                "this cluster has reached its account limit; log in with an existing account";
-            return Err((Why::Full, reason.into()));
+            let reason = text!(
+                "limit-accounts",
+                "this cluster has reached its account limit; log in with an existing account"
+            );
+            return Err((Why::Full, reason));
         }
         for room in Vec::from_iter(self.rooms().memberships(account)) {
             if !self.chat.sessions.uncommitted.kicking.contains_key(&(room, account)) {

@@ -9,6 +9,7 @@ use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::write::Author;
 use crate::node::Node;
 use crate::store::register::FeatureKey;
+use crate::text;
 use crate::types::annotation::{Annotation, AnnotationKind};
 use crate::types::event::{Identity, Merge};
 use crate::types::id::{AccountId, Mid, RoomId};
@@ -61,7 +62,7 @@ impl RequestContext<'_> {
             return Err((Why::BadMid, reason.into()));
         }
         let (now, rate) = (self.now.time, self.node.config.limits.room_rate);
-        let busy = |_| (Why::Busy, "this room is receiving too many messages".into());
+        let busy = |_| (Why::Busy, text!("room-busy", "this room is receiving too many messages"));
         self.chat.sessions.rates.room(now, room, rate).check(now, 1).map_err(busy)
     }
 

@@ -10,11 +10,13 @@ use crate::chat::features::room::room_mentions::RoomMentionRule;
 use crate::chat::register_kinds::ACTIVITY_USED;
 use crate::chat::{Chat, activity};
 use crate::node::Node;
+use crate::text;
 use crate::types::attention::{Attention, RoomMention};
 use crate::types::event::{BODY_BYTES_MAX, Besides, Body, Direct, MENTIONS_MAX, Msg};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::message::{Extras, MessageDetails};
 use crate::types::time::Now;
+use crate::types::translatable::Text;
 use crate::wire::session::Why;
 
 /// A message that is about to be accepted.
@@ -60,9 +62,14 @@ impl Draft<'_> {
             return Ok((mentioned, Attention::default()));
         }
         match node.check_feature(ACTIVITY_USED) {
-            Err(error) if extras.is_urgent => {
-                Err((Why::Forbidden, format!("urgent messages are not available yet: {error}")))
-            }
+            Err(error) if extras.is_urgent => Err((
+                Why::Forbidden,
+                text!(
+                    "urgent-unavailable",
+                    "urgent messages are not available yet: {error}",
+                    error
+                ),
+            )),
             Err(_) => Ok((mentioned, Attention::default())),
             Ok(()) => {
                 self.check_recipients(recipients.len())?;
@@ -79,18 +86,23 @@ impl Draft<'_> {
     }
 
     fn check_recipients(self, count: usize) -> Result<(), Refusal> {
-        let nobody = |reason: &str| Err((Why::NoSuchPerson, reason.into()));
+        let nobody = |reason: Text| Err((Why::NoSuchPerson, reason));
         match (count, self.body) {
             (0, _) if !self.extras.is_urgent => Ok(()),
-            (0, Body::Direct(_)) => nobody("you can't send an urgent message to yourself"),
-            (0, _) => {
-                nobody("an urgent message must mention someone else in the room, as in @name")
+            (0, Body::Direct(_)) => {
+                nobody(text!("urgent-to-yourself", "you can't send an urgent message to yourself"))
             }
+            (0, _) => nobody(text!(
+                "urgent-needs-mention",
+                "an urgent message must mention someone else in the room, as in @name"
+            )),
             (1..=MENTIONS_MAX, _) => Ok(()),
             _ => Err((
                 Why::Full,
-                format!(
-                    "an urgent message can mention at most {MENTIONS_MAX} people; send several"
+                text!(
+                    "limit-urgent-mentions",
+                    "an urgent message can mention at most {max} people; send several",
+                    max = MENTIONS_MAX
                 ),
             )),
         }
@@ -109,9 +121,10 @@ impl Draft<'_> {
         let details = MessageDetails { attention, ..details };
         let bytes = details.encode_after(self.body, besides);
         if details.attention.is_urgent() && bytes.len() > BODY_BYTES_MAX {
-            let reason = format!(
-                "with the names of its recipients, this urgent message is {} bytes too long; shorten it",
-                bytes.len() - BODY_BYTES_MAX
+            let reason = text!(
+                "urgent-too-long",
+                "with the names of its recipients, this urgent message is {excess} bytes too long; shorten it",
+                excess = bytes.len() - BODY_BYTES_MAX
             );
             return Err((Why::Invalid, reason));
         }

@@ -26,20 +26,19 @@ use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
 use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::store::is_before_cutoff;
+use crate::text;
 use crate::types::event::{Besides, Body, Direct, Identity, Msg};
 use crate::types::id::{EventId, Log, Mid, RequestId, RoomId, SessionId};
 use crate::types::message::Extras;
 use crate::types::message_style::Manner;
 use crate::types::time::{Key, Now, Time};
+use crate::types::translatable::Text;
 use crate::wire::session::{
-    Item, Level, Line, Replicated, Send, Sent, Target, Why, check_text, id_and_name,
+    Item, Level, Line, Replicated, Send, Sent, Target, Why, id_and_name, validate_text,
 };
 
 /// How long to wait for a message that was refused as busy, beyond its retry delay.
 const RETRY_GRACE: Duration = Duration::from_secs(3);
-
-/// The advice given when a configured limit is reached.
-pub(crate) const RAISE_LIMIT_HINT: &str = "the server operator can raise the limit";
 
 /// The most message ids in one notice.
 const NOTICES_MAX: usize = 4096;
@@ -111,8 +110,8 @@ impl Chat {
         extras: &Extras,
     ) -> Result<(), RequestRejection> {
         let request = send.request;
-        let invalid = |reason: String| refusal(request, Why::Invalid, reason);
-        check_text(&send.text).map_err(invalid)?;
+        let invalid = |reason: Text| refusal(request, Why::Invalid, reason);
+        validate_text(&send.text).map_err(invalid)?;
         Self::check_writable(node, request)?;
         if self.sessions.acks.is_full() {
             return Err(busy(request, "too many messages are waiting for other servers", 1000));
@@ -201,7 +200,8 @@ impl Chat {
         if !is_before_cutoff(mid, self.rooms.cutoff_ms(room)) || bug!(FloorOnStamp) {
             return Ok(()); // a current timestamp is after every retention cutoff
         }
-        let reason = "the message is older than this room's retention limit";
+        let reason =
+            text!("message-too-old", "the message is older than this room's retention limit");
         Err(refusal(request, Why::Expired, reason))
     }
 
@@ -224,12 +224,20 @@ impl Chat {
             }
             Target::Account(to) => *to,
             Target::Nick(to) => self.rooms.account(to).ok_or_else(|| {
-                refusal(request, Why::NoSuchPerson, format!("no user is named {to:?}"))
+                refusal(
+                    request,
+                    Why::NoSuchPerson,
+                    text!("no-such-user", "no user is named {nick:?}", nick = to),
+                )
             })?,
         };
         // A message that was accepted before its recipient was deleted can still be retried.
         if self.rooms.wanted_nick(to).is_none() && !self.rooms.is_account_deleted(to) {
-            return Err(refusal(request, Why::NoSuchPerson, "there is no such account"));
+            return Err(refusal(
+                request,
+                Why::NoSuchPerson,
+                text!("no-such-account", "there is no such account"),
+            ));
         }
         let body = Body::Direct(Direct { nick, to, to_nick: self.nick_of(to), text });
         Ok((RoomId::direct(account, to), body))
@@ -269,7 +277,11 @@ impl Chat {
             self.check_can_create(node, now, id, room, name, Naming::Implicit).map_err(refused)?;
         }
         if matches!(body, Body::Direct(direct) if self.rooms.is_account_deleted(direct.to)) {
-            return Err(refusal(request, Why::NoSuchPerson, "that account was deleted"));
+            return Err(refusal(
+                request,
+                Why::NoSuchPerson,
+                text!("recipient-deleted", "that account was deleted"),
+            ));
         }
         if let Some(file) = &extras.file {
             files::check_limits(
@@ -286,10 +298,7 @@ impl Chat {
         if extras.is_urgent {
             // `Busy` would hold back the sender's later messages.
             self.sessions.rates.check_urgent(now.time, draft.author).map_err(|ms| {
-                let reason = format!(
-                    "you have sent too many urgent messages; wait {} s, or send it as an ordinary one",
-                    ms.div_ceil(1000)
-                );
+                let reason = text!("urgent-throttled", "you have sent too many urgent messages; wait {seconds} s, or send it as an ordinary one", seconds = ms.div_ceil(1000));
                 refusal(request, Why::Full, reason)
             })?;
         }
@@ -305,8 +314,9 @@ impl Chat {
             return Err(busy(request, "an earlier message of yours must be sent first", wait));
         }
         let rate = self.sessions.rates.room(now.time, room, room_rate);
-        rate.take(now.time, 1)
-            .map_err(|ms| busy(request, "this room is receiving too many messages", ms))?;
+        rate.take(now.time, 1).map_err(|ms| {
+            busy(request, text!("room-busy", "this room is receiving too many messages"), ms)
+        })?;
         if !extras.is_empty() {
             self.begin_using_annotations(node, now, account).map_err(refused)?;
         }
@@ -355,11 +365,13 @@ impl Chat {
         room: RoomId,
     ) -> Result<(), RequestRejection> {
         let limits = &node.config.limits;
-        let full = |reason: String| Err(refusal(request, Why::Full, reason));
+        let full = |reason: Text| Err(refusal(request, Why::Full, reason));
         let max = limits.conversations;
         if self.rooms.conversations() >= max {
-            return full(format!(
-                "the cluster has reached the limit of {max} conversations; {RAISE_LIMIT_HINT}"
+            return full(text!(
+                "limit-conversations",
+                "the cluster has reached the limit of {max} conversations; the server operator can raise the limit",
+                max
             ));
         }
         let max = limits.conversations_each;
@@ -367,8 +379,10 @@ impl Chat {
         let begun =
             account.and_then(|account| self.sessions.rates.conversations_started.get(&account));
         if begun.is_some_and(|begun| begun.len() >= max && !begun.contains(&room)) {
-            let reason = format!(
-                "you have reached the limit of {max} conversations started on this server; {RAISE_LIMIT_HINT}"
+            let reason = text!(
+                "limit-own-conversations",
+                "you have reached the limit of {max} conversations started on this server; the server operator can raise the limit",
+                max
             );
             return full(reason);
         }

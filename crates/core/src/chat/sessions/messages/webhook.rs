@@ -13,6 +13,7 @@ use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
 use crate::store::{Query, is_before_cutoff};
+use crate::text;
 use crate::types::event::{Besides, Body, Identity, Msg};
 use crate::types::id::Mid;
 use crate::types::message::Extras;
@@ -93,10 +94,9 @@ impl RequestContext<'_> {
             .account(now.time, account, TokenBucket::with_burst(RATE, WEBHOOK_BURST))
             .take(now.time, 1)
             .map_err(|ms| busy(request, "this webhook is posting too many messages", ms))?;
-        rates
-            .room(now.time, room, node.config.limits.room_rate)
-            .take(now.time, 1)
-            .map_err(|ms| busy(request, "this room is receiving too many messages", ms))?;
+        rates.room(now.time, room, node.config.limits.room_rate).take(now.time, 1).map_err(
+            |ms| busy(request, text!("room-busy", "this room is receiving too many messages"), ms),
+        )?;
         // A derived ID is minutes old, so retention may have passed it. A duplicate is better than
         // a lost alert.
         let mid = mid.filter(|mid| !is_before_cutoff(*mid, chat.rooms.cutoff_ms(room)));

@@ -23,6 +23,7 @@ use crate::chat::sessions::request::write::{Author, RegisterWrite};
 use crate::node::Node;
 use crate::store::register::{FeatureKey, RegisterKey};
 use crate::store::{Query, Selection};
+use crate::text;
 use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick, Merge};
 use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Slot};
 use crate::types::time::{Hlc, Key, Now};
@@ -90,7 +91,8 @@ impl RequestContext<'_> {
 
     /// Looks up an account by nickname.
     pub(crate) fn account_named(&self, nick: &str) -> Result<AccountId, Refusal> {
-        let nobody = || (Why::NoSuchPerson, format!("no user is named {nick:?}"));
+        let nobody =
+            || (Why::NoSuchPerson, text!("no-such-user", "no user is named {nick:?}", nick));
         self.rooms().account(nick.strip_prefix('@').unwrap_or(nick)).ok_or_else(nobody)
     }
 

@@ -19,6 +19,7 @@ use crate::io::{Output, PasswordWork};
 use crate::node::Node;
 use crate::store::search::Found;
 use crate::store::{Query, Rows};
+use crate::text;
 use crate::types::id::{Mid, ReadToken, RequestId, RoomId, SessionId};
 use crate::types::message::Extras;
 use crate::types::time::{Key, Now};
@@ -220,7 +221,7 @@ impl Chat {
                 search.finish(self, node, now, id, found);
             }
             (ReadPurpose::Search(search), Rows::Searched(_) | Rows::Busy) => {
-                let reason = "the server is too busy to search; try again";
+                let reason = text!("search-busy", "the server is too busy to search; try again");
                 self.refuse(node, id, busy(search.request, reason, BUSY_MS));
             }
             (ReadPurpose::Activity(pending), Rows::Activity(found)) if is_current => {
@@ -290,7 +291,9 @@ impl Chat {
             ReadPurpose::Login(login) => login.request,
         };
         let reason = match rows {
-            Rows::Failed(reason) => format!("the disk could not be read: {reason}"),
+            Rows::Failed(reason) => {
+                text!("disk-unreadable", "the disk could not be read: {reason}", reason)
+            }
             _ => "unexpected response from storage".into(),
         };
         self.refuse(node, id, refusal(request, Why::Storage, reason));

@@ -29,6 +29,7 @@ use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size}
 use crate::io::Output;
 use crate::node::Node;
 use crate::store::Query;
+use crate::text;
 use crate::types::event::Identity;
 use crate::types::id::{Mid, RequestId, SessionId};
 use crate::types::message::Extras;
@@ -104,8 +105,8 @@ impl Chat {
                     Err(error) => return self.protocol_error(node, id, &error.to_string()),
                 };
                 if matches!(request, Request::Feature(_)) && feature(&request).is_none() {
-                    let reason = "this server does not support that request: it runs a different \
-                               version than your client; upgrade the older one";
+                    let reason = text!("request-unsupported", "this server does not support that request: it runs a different \
+                               version than your client; upgrade the older one");
                     let rejection = refusal(request_id(&request), Why::UnknownRequest, reason);
                     return self.refuse_at_once(node, id, rejection);
                 }

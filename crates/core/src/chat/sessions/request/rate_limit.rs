@@ -12,11 +12,11 @@ use crate::chat::features::feature;
 use crate::chat::sessions::auth::throttle::LoginThrottle;
 use crate::chat::sessions::{Phase, Sessions};
 use crate::config::Limits;
+use crate::text;
 use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
+use crate::types::translatable::Text;
 use crate::wire::session::Request;
-
-const TOO_FAST: &str = "too many requests; slow down";
 
 /// The maximum number of per-room buckets. At the limit, idle ones are dropped.
 const ROOM_RATES_MAX: usize = 4096;
@@ -164,7 +164,7 @@ impl RateLimits {
         cost: u64,
     ) -> Result<(), RequestRejection> {
         let bucket = self.account(now, account, TokenBucket::new(rate));
-        bucket.take(now, cost).map_err(|ms| busy(SESSION, TOO_FAST, ms))
+        bucket.take(now, cost).map_err(|ms| busy(SESSION, too_fast(), ms))
     }
 }
 
@@ -200,7 +200,7 @@ impl Sessions {
         cost: u64,
     ) -> Result<(), RequestRejection> {
         let Some(bucket) = self.bucket(now.time, id) else { return Ok(()) };
-        bucket.take(now.time, cost).map_err(|ms| busy(request, TOO_FAST, ms))
+        bucket.take(now.time, cost).map_err(|ms| busy(request, too_fast(), ms))
     }
 
     /// Charges a cost that was found during execution. The request is not refused for it, but later
@@ -229,6 +229,10 @@ pub(crate) fn cost(request: &Request) -> u64 {
         Request::Verify(_) => 100,
         request => feature(request).map_or(1, |handler| handler.cost()),
     }
+}
+
+fn too_fast() -> Text {
+    text!("too-fast", "too many requests; slow down")
 }
 
 #[cfg(test)]

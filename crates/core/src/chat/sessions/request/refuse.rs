@@ -9,6 +9,7 @@ use crate::chat::features::{Refusal, Tell as _};
 use crate::chat::sessions::Session;
 use crate::node::Node;
 use crate::types::id::{RequestId, SessionId};
+use crate::types::translatable::Text;
 use crate::wire::session::{Item, Refused, Why};
 
 /// The request ID in a refusal of the whole session.
@@ -23,26 +24,18 @@ pub(crate) struct RequestRejection {
     request: RequestId,
     pub(crate) code: Why,
     /// The human-readable reason.
-    reason: String,
+    reason: Text,
     /// The retry delay, if the refusal is temporary.
     pub(crate) retry_ms: u32,
 }
 
-pub(crate) fn refusal(
-    request: RequestId,
-    code: Why,
-    reason: impl Into<String>,
-) -> RequestRejection {
+pub(crate) fn refusal(request: RequestId, code: Why, reason: impl Into<Text>) -> RequestRejection {
     let retry_ms = if code == Why::Busy { BUSY_MS } else { 0 };
     RequestRejection { request, code, reason: reason.into(), retry_ms }
 }
 
 /// A temporary refusal with a retry delay.
-pub(crate) fn busy(
-    request: RequestId,
-    reason: impl Into<String>,
-    retry_ms: u32,
-) -> RequestRejection {
+pub(crate) fn busy(request: RequestId, reason: impl Into<Text>, retry_ms: u32) -> RequestRejection {
     RequestRejection { retry_ms: retry_ms.max(1), ..refusal(request, Why::Busy, reason) }
 }
 
@@ -81,7 +74,8 @@ impl Chat {
     /// The items that report a rejection to a session.
     fn rejection_items(&self, id: SessionId, rejection: RequestRejection) -> Vec<Item> {
         let RequestRejection { request, code: cause, reason, retry_ms } = rejection;
-        let refused = Item::Refused(Refused { request, code: cause.into(), reason, retry_ms });
+        let refused =
+            Item::Refused(Refused { request, code: cause.into(), reason: reason.into(), retry_ms });
         let supports_updates = self.sessions.all.get(&id).is_some_and(Session::supports_updates);
         if supports_updates && cause.is_finer() {
             return vec![Item::Fact(RefusalDetail { request, why: cause }.to_fact()), refused];

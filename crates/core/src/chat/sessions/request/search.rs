@@ -19,6 +19,7 @@ use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::node::Node;
 use crate::store::search::{Found, SearchQuery};
 use crate::store::{Query, is_retained};
+use crate::text;
 use crate::types::id::{AccountId, Origin, RequestId, RoomId, SessionId};
 use crate::types::pattern::Pattern;
 use crate::types::strings::name::fold;
@@ -45,7 +46,10 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         || search.from.is_some()
         || search.since_ms.or(search.until_ms).is_some();
     if pattern.phrases().is_empty() && !(has_filter && search.query.trim().is_empty()) {
-        return Err((Why::Invalid, "enter a word to search for; punctuation is ignored".into()));
+        return Err((
+            Why::Invalid,
+            text!("search-needs-word", "enter a word to search for; punctuation is ignored"),
+        ));
     }
     let (mut authors, mut author_name) = (Vec::new(), None);
     match search.from.as_deref().map(|name| name.trim_start_matches('@')) {

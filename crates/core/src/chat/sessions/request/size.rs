@@ -3,7 +3,9 @@
 //! They are checked on arrival, before the request is queued.
 
 use crate::chat::features::{TextField, feature, unread};
+use crate::text;
 use crate::types::event::TEXT_BYTES_MAX;
+use crate::types::translatable::Text;
 use crate::wire::session::{Request, Target};
 
 /// The maximum size of a feature request in bytes, enough for some names and a topic.
@@ -21,11 +23,17 @@ pub(crate) fn bytes(request: &Request) -> usize {
 }
 
 /// The error message for a request that is too long, if it is.
-pub(crate) fn too_long(request: &Request) -> Option<String> {
+pub(crate) fn too_long(request: &Request) -> Option<Text> {
     let text = with_texts(request, |texts| {
         let TextField { what: label, text, max } =
             texts.iter().find(|text| text.text.len() > text.max)?;
-        Some(format!("the {label} is {} bytes long; the limit is {max}", text.len()))
+        Some(text!(
+            "field-too-long",
+            "the {label} is {length} bytes long; the limit is {max}",
+            label,
+            length = text.len(),
+            max
+        ))
     });
     let has_message = || with_texts(request, |texts| texts.iter().any(|t| t.max == TEXT_BYTES_MAX));
     let has_list = || feature(request).is_some_and(|handler| handler.has_bounded_list());
@@ -35,7 +43,12 @@ pub(crate) fn too_long(request: &Request) -> Option<String> {
             if feature_request.what.len() > FEATURE_BYTES_MAX && !has_message() && !has_list() =>
         {
             let bytes = feature_request.what.len();
-            Some(format!("the request is {bytes} bytes long; the limit is {FEATURE_BYTES_MAX}"))
+            Some(text!(
+                "request-too-long",
+                "the request is {length} bytes long; the limit is {max}",
+                length = bytes,
+                max = FEATURE_BYTES_MAX
+            ))
         }
         _ => None,
     })

@@ -13,6 +13,7 @@ use super::context::RequestContext;
 use crate::bugs::bug;
 use crate::chat::features::Refusal;
 use crate::store::register::{Membership, Register, RegisterKey};
+use crate::text;
 use crate::types::id::Mid;
 use crate::wire::session::Why;
 
@@ -26,8 +27,11 @@ impl RequestContext<'_> {
         if !self.is_superseded(register) {
             return Ok(());
         }
-        let reason = "someone else changed that in the meantime; try again if you still want to";
-        Err((Why::Conflict, reason.into()))
+        let reason = text!(
+            "changed-meanwhile",
+            "someone else changed that in the meantime; try again if you still want to"
+        );
+        Err((Why::Conflict, reason))
     }
 
     /// Whether this is a retry and the requester was kicked from the room after the original

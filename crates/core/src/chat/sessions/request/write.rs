@@ -8,6 +8,7 @@ use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::node::{Node, Unwritable};
 use crate::store::register::{FeatureKey, RegisterKey};
+use crate::text;
 use crate::types::event::{Change, EncodedBody, Identity, Merge};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
@@ -45,17 +46,17 @@ impl Chat {
     pub(crate) fn check_writable(node: &Node, request: RequestId) -> Result<(), RequestRejection> {
         node.writable().map_err(|error| match error {
             Unwritable::Clock => {
-                let reason = "this server's clock is off, so it is not accepting writes";
+                let reason = text!("server-clock-off", "this server's clock is off, so it is not accepting writes");
                 refusal(request, Why::ClockSkew, reason)
             }
             Unwritable::Forked => {
-                let reason = "this server is running twice (its machine was cloned), so it is not accepting writes";
+                let reason = text!("server-cloned", "this server is running twice (its machine was cloned), so it is not accepting writes");
                 refusal(request, Why::NotReady, reason)
             }
             Unwritable::Leaving => {
-                refusal(request, Why::NotReady, "this server is leaving the cluster")
+                refusal(request, Why::NotReady, text!("server-leaving", "this server is leaving the cluster"))
             }
-            Unwritable::Disk(reason) => refusal(request, Why::Storage, reason),
+            Unwritable::Disk(reason) => refusal(request, Why::Storage, text!("server-disk-unwritable", "{reason}", reason)),
             Unwritable::Behind => busy(request, "the disk can't keep up", BUSY_MS),
         })
     }
@@ -125,9 +126,11 @@ impl Chat {
     ) -> Result<Hlc, Refusal> {
         let Some(winner) = self.rooms.winner(&register) else { return Ok(seen) };
         if !node.clock.is_within_skew(now, winner.hlc) {
-            let reason =
-                "the current value was written by a clock that is far ahead; try again later";
-            return Err((Why::ClockSkew, reason.into()));
+            let reason = text!(
+                "value-from-future",
+                "the current value was written by a clock that is far ahead; try again later"
+            );
+            return Err((Why::ClockSkew, reason));
         }
         // The clock does not follow a timestamp too far ahead, which must not mask the one within
         // reach.

@@ -60,7 +60,7 @@ impl Chat {
         let rank = access::rank(&self.rooms, room, account, join_policy);
         let silence = match self.check_access(now_ms, account, room, Permission::Say) {
             Ok(()) => String::new(),
-            Err(denied) => denied.to_refusal(&name, Permission::Say).1,
+            Err(denied) => denied.to_refusal(&name, Permission::Say).1.into(),
         };
         ConversationKind::Room { name, door: join_policy, rank, silence }
     }
@@ -129,7 +129,7 @@ impl Chat {
             Denied::Removal(Removal { by, reason, .. }, _) => ClosedWhy::Kicked { by, reason },
             denied => {
                 let (_, reason) = denied.to_refusal(name, Permission::Watch);
-                ClosedWhy::Kicked { by: String::new(), reason }
+                ClosedWhy::Kicked { by: String::new(), reason: reason.into() }
             }
         })
     }

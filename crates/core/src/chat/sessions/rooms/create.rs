@@ -3,12 +3,12 @@
 use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::chat::rooms::Naming;
-use crate::chat::sessions::messages::send::RAISE_LIMIT_HINT;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::rate_limit::NEW_ROOM;
 use crate::chat::sessions::request::write::RegisterWrite;
 use crate::node::Node;
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::{Body, RoomCreate};
 use crate::types::id::{Mid, RoomId, SessionId};
 use crate::types::strings::name::composed;
@@ -43,15 +43,21 @@ impl Chat {
         if self.rooms.count() + self.sessions.uncommitted.creating.len() >= limits.rooms {
             let max = limits.rooms;
             // Deleted rooms count, because their tombstones are stored forever.
-            let reason = format!(
-                "can't create {name}: the cluster has reached the limit of {max} rooms; {RAISE_LIMIT_HINT}"
+            let reason = text!(
+                "limit-rooms",
+                "can't create {name}: the cluster has reached the limit of {max} rooms; the server operator can raise the limit",
+                name,
+                max
             );
             return Err((Why::Full, reason));
         }
         let founded = self.sessions.all.get(&id).map_or(0, |s| self.rooms.founded(s.account));
         if founded >= limits.rooms_founded {
-            let reason = format!(
-                "can't create {name}: you have reached the limit of {founded} rooms; ask someone else to create it"
+            let reason = text!(
+                "limit-own-rooms",
+                "can't create {name}: you have reached the limit of {max} rooms; ask someone else to create it",
+                name,
+                max = founded
             );
             return Err((Why::Full, reason));
         }

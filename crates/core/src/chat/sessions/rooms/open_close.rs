@@ -16,6 +16,7 @@ use crate::chat::sessions::request::write::RegisterWrite;
 use crate::node::Node;
 use crate::store::register::{Membership, RegisterKey};
 use crate::store::{Query, is_retained};
+use crate::text;
 use crate::types::event::{Body, Join, Leave};
 use crate::types::id::{Mid, RoomId, SessionId};
 use crate::types::time::{Key, Now};
@@ -65,7 +66,11 @@ impl Chat {
         let (room, name) = self.room_to_enter(node, now, id, &open.room)?;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         if session.rooms.len() >= ROOMS_OPEN_MAX && !session.rooms.contains_key(&room) {
-            let reason = format!("you have {ROOMS_OPEN_MAX} rooms open; close one first");
+            let reason = text!(
+                "limit-open-rooms",
+                "you have {max} rooms open; close one first",
+                max = ROOMS_OPEN_MAX
+            );
             return Err((Why::Full, reason));
         }
         let account = session.account;
@@ -221,7 +226,7 @@ impl Chat {
         let leaves =
             close.mode == CloseMode::Leave && self.end_membership(node, now, id, room, mid, "")?;
         if !leaves && !open && !left {
-            return Err((Why::NotIn, format!("you are not in {name}")));
+            return Err((Why::NotIn, text!("not-in-room", "you are not in {name}", name)));
         }
         self.leave_room(id, room, None);
         self.answer(node, id, Item::Done(Plain { request: close.request }));

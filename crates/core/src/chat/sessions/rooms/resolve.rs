@@ -13,11 +13,12 @@ use crate::chat::sessions::messages::recent::MidLookup;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::node::Node;
 use crate::store::Query;
+use crate::text;
 use crate::types::event::Identity;
 use crate::types::id::{Mid, RoomId, SessionId};
 use crate::types::strings::name::{check_direction, fold};
 use crate::types::time::{Hlc, Now};
-use crate::wire::session::{Item, Opened, RoomList, Target, Why, check_room, id_and_name};
+use crate::wire::session::{Item, Opened, RoomList, Target, Why, id_and_name, validate_room};
 
 /// An ID that no room has.
 const NO_ROOM: RoomId = RoomId::new(0);
@@ -97,7 +98,7 @@ impl Chat {
         if let Some(room) = self.rooms.find(name) {
             return Ok(room);
         }
-        check_room(name).map_err(|error| (Why::Invalid, error))?;
+        validate_room(name).map_err(|error| (Why::Invalid, error))?;
         // First-release servers know only one spelling, and must derive the same room from it.
         let all_know = node.check_changes_supported().is_ok();
         Ok(if all_know { self.rooms.next_id_for(name) } else { RoomId::public(name) })
@@ -122,16 +123,22 @@ impl Chat {
                 }
                 let was_in = self.rooms.membership(room, account).is_some();
                 if was_in && self.rooms.is_deleted(room) {
-                    let reason = "the room this was meant for has been deleted";
-                    return Err((Why::Expired, reason.into()));
+                    let reason = text!(
+                        "target-room-deleted",
+                        "the room this was meant for has been deleted"
+                    );
+                    return Err((Why::Expired, reason));
                 }
                 Err(unknown)
             });
         }
         let found = self.id_for_name(node, name)?;
         let Some(room) = self.resolve_by_send_time(node, id, mid, found, name) else {
-            let reason = "the room this was meant for has been deleted; this is a new room with the same name";
-            return Err((Why::Expired, reason.into()));
+            let reason = text!(
+                "target-room-replaced",
+                "the room this was meant for has been deleted; this is a new room with the same name"
+            );
+            return Err((Why::Expired, reason));
         };
         self.record_alias(id, room, name);
         Ok(room)
@@ -244,7 +251,12 @@ impl Chat {
             return Ok(());
         }
         let seconds = (free_at - now) / 1000 + 1;
-        let reason = format!("{name} was just deleted; its name can be reused in {seconds} s");
+        let reason = text!(
+            "room-just-deleted",
+            "{name} was just deleted; its name can be reused in {seconds} s",
+            name,
+            seconds
+        );
         Err((Why::Forbidden, reason))
     }
 }

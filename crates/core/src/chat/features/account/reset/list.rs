@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{LINKS, REVOKED, StoredLink};
 use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{Item, Why};
@@ -78,8 +79,10 @@ impl FeatureHandler for RevokeResetLink {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_owner()?;
         let link = StoredLink::of(context.rooms(), self.0);
-        let link =
-            link.ok_or((Why::Unknown, "That user has no reset link. Check the list.".to_owned()))?;
+        let link = link.ok_or((
+            Why::Unknown,
+            text!("no-such-reset-link", "That user has no reset link. Check the list."),
+        ))?;
         context.change(
             LINKS,
             RoomId::cluster(),

@@ -19,6 +19,7 @@ use crate::chat::rooms::masks::{self, StoredMask};
 use crate::chat::rooms::modes::{self, ModeRegister, Posting};
 use crate::chat::rooms::rules::{Door, JOIN_POLICY, LISTING, Listing, RoomRules, WRITERS};
 use crate::store::register::RegisterKey;
+use crate::text;
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
@@ -109,14 +110,17 @@ impl SetRoomMode {
             }
             RoomMode::TopicLocked(on) => store(context, room, ModeRegister::TopicLocked, on),
             RoomMode::Key(Some(key)) if key == HIDDEN_KEY || !is_word(key) => {
-                let reason =
-                    "a key must be one word without commas, and can't be * or start with a colon";
-                Err((Why::Invalid, reason.into()))
+                let reason = text!(
+                    "room-key-invalid",
+                    "a key must be one word without commas, and can't be * or start with a colon"
+                );
+                Err((Why::Invalid, reason))
             }
             RoomMode::Key(key) => store(context, room, ModeRegister::Key, key),
-            RoomMode::Limit(Some(0)) => {
-                Err((Why::Invalid, "the member limit must be at least 1".into()))
-            }
+            RoomMode::Limit(Some(0)) => Err((
+                Why::Invalid,
+                text!("member-limit-zero", "the member limit must be at least 1"),
+            )),
             RoomMode::Limit(limit) => store(context, room, ModeRegister::Limit, limit),
             RoomMode::Moderator(nick, on) => {
                 let account = member_named(context, room, nick)?;
@@ -174,7 +178,10 @@ fn member_named(
     let account = context.account_named(nick)?;
     if !context.rooms().is_member(room, account) {
         let (nick, name) = (context.nick_of(account), context.name_of(room)?);
-        return Err((Why::PersonNotIn, format!("{nick} is not in {name}")));
+        return Err((
+            Why::PersonNotIn,
+            text!("user-not-in-room", "{nick} is not in {name}", nick, name),
+        ));
     }
     Ok(account)
 }
@@ -196,7 +203,10 @@ fn set_moderator(
         return Ok(());
     }
     if !on && account != context.account() {
-        return Err((Why::OpsOnly, "only the founder can give up their own role".into()));
+        return Err((
+            Why::OpsOnly,
+            text!("founder-role-own", "only the founder can give up their own role"),
+        ));
     }
     store(context, room, ModeRegister::SteppedDown, &(!on).then_some(account))
 }
@@ -218,7 +228,11 @@ fn set_voice(
     if modes::is_voiced(context.rooms(), room, account) == on && context.is_caught_up() {
         return Ok(());
     }
-    let full = format!("this room has reached the limit of {STORED_MAX} voiced users");
+    let full = text!(
+        "limit-voiced-users",
+        "this room has reached the limit of {max} voiced users",
+        max = STORED_MAX
+    );
     context.require_capacity(VOICED, room, account.bits(), STORED_MAX, full)?;
     context.change(VOICED, room, account.bits(), Merge::Last, &on)
 }
@@ -231,8 +245,10 @@ fn add_mask(
 ) -> Result<(), Refusal> {
     let (is_valid, mask) = (is_word(mask), complete(mask));
     if !is_valid || mask.len() > MASK_BYTES_MAX {
-        let reason = format!(
-            "a mask must be one word of at most {MASK_BYTES_MAX} bytes without commas, such as spam*!*@*"
+        let reason = text!(
+            "mask-invalid",
+            "a mask must be one word of at most {max} bytes without commas, such as spam*!*@*",
+            max = MASK_BYTES_MAX
         );
         return Err((Why::Invalid, reason));
     }
@@ -242,8 +258,11 @@ fn add_mask(
             return Ok(());
         }
     } else if masks::listed(rooms, room).filter(|(_, it)| it.list == list).count() >= MASKS_MAX {
-        let reason =
-            format!("this list has reached the limit of {MASKS_MAX} masks; remove one first");
+        let reason = text!(
+            "limit-mask-list",
+            "this list has reached the limit of {max} masks; remove one first",
+            max = MASKS_MAX
+        );
         return Err((Why::Full, reason));
     }
     store_mask(context, room, list, mask, true)
@@ -277,7 +296,11 @@ fn store_mask(
     is_listed: bool,
 ) -> Result<(), Refusal> {
     let subkey = masks::subkey(list, &mask);
-    let full = format!("this room has reached the limit of {STORED_MAX} different masks");
+    let full = text!(
+        "limit-masks",
+        "this room has reached the limit of {max} different masks",
+        max = STORED_MAX
+    );
     context.require_capacity(ROOM_MASKS, room, subkey, STORED_MAX, full)?;
     let stored = StoredMask { list, mask, is_listed, by: context.nick() };
     context.change(ROOM_MASKS, room, subkey, Merge::Last, &stored)

@@ -85,7 +85,7 @@ impl StoredWebhook {
         let (random, _) = bytes
             .split_first_chunk()
             .filter(|(random, given)| **given == tag(key, random))
-            .ok_or_else(|| (Why::Unknown, "there is no such webhook; check the URL".to_owned()))?;
+            .ok_or_else(|| (Why::Unknown, "there is no such webhook; check the URL".into()))?;
         let (code, reason) = match Self::find(rooms, account(key, random)) {
             Some(webhook) if webhook.is_revoked(rooms) && !bug!(RevokedWebhookPosts) => {
                 (Why::BadLink, "this webhook was revoked")

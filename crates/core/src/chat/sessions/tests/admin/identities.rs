@@ -157,7 +157,7 @@ fn every_room_gets_a_valid_name_of_its_own() {
     assert!(created(&outcomes[0]).starts_with("ann-bob-"), "{outcomes:?}");
     let all = cluster.converged();
     for (room, name) in rooms.iter().zip(outcomes.iter().map(created)) {
-        assert_eq!(check_room(name).and(check_direction(name)), Ok(()));
+        assert_eq!(check_room(name).and(check_direction(name).map_err(String::from)), Ok(()));
         assert_eq!((all.find(name), all.name(id(room))), (Some(id(room)), Some(name)));
     }
 }

@@ -211,7 +211,7 @@ fn numbered_request_counts_its_bounded_body() {
     assert_eq!(size::bytes(&newer(300)), size::bytes(&newer(0)) + 300);
     assert_eq!(size::too_long(&newer(4096)), None);
     let reason = "the request is 4097 bytes long; the limit is 4096".to_string();
-    assert_eq!(size::too_long(&newer(4097)), Some(reason));
+    assert_eq!(size::too_long(&newer(4097)).map(String::from), Some(reason));
 }
 
 #[test]
