@@ -3,6 +3,7 @@
 import "./app.css";
 import { t } from "../i18n";
 import { register_service_worker } from "../service-worker/register";
+import { load_machine } from "../session/browser-env";
 import { type SignIn, Session } from "../session/session";
 import type { ConnectionState } from "../types";
 import { App } from "./app";
@@ -220,7 +221,8 @@ function fail(error: unknown): void {
 }
 
 guardComposition();
-register_service_worker();
+// The service worker then finds the wasm module in the HTTP cache, instead of competing with its download.
+register_service_worker(load_machine());
 void startLanguage((isChosen) => {
   redraw();
   // The session has already put some texts into words.

@@ -19,7 +19,7 @@ export const accent = (text: string): string =>
   text.replace(/[a-z]/gi, (letter) => ACCENTED.charAt(PLAIN.indexOf(letter)));
 
 /** One language's messages. Each is parsed on first use, because a start needs few of them. */
-class Catalog {
+export class Catalog {
   readonly #bundle: FluentBundle;
   readonly #source: string;
 

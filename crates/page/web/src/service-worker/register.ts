@@ -1,6 +1,11 @@
-/** Registers the service worker, which lets the app open while its server is down. */
-export function register_service_worker(): void {
+/** Registers the service worker, which lets the app open while its server is down. It waits for `after`. */
+export function register_service_worker(after: Promise<unknown> = Promise.resolve()): void {
   // There are no service workers in private windows or without TLS. The app then needs its server to open.
   if (!("serviceWorker" in navigator)) return;
-  navigator.serviceWorker.register("/worker.js").catch(() => undefined);
+  navigator.serviceWorker.addEventListener("message", ({ data }) => {
+    const [navigation] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
+    // The page came from the cache, but its address now leads elsewhere. A reload asks the server first.
+    if (data === "redirected" && navigation?.type !== "reload") location.reload();
+  });
+  after.then(() => navigator.serviceWorker.register("/worker.js")).catch(() => undefined);
 }

@@ -20,7 +20,7 @@ declare const ON_DEMAND: Record<string, string>;
 declare const self: ServiceWorkerGlobalScope;
 
 const NAME = "page ";
-/** How long to wait for the server before falling back to the cached page. */
+/** How long a reload waits for the server before falling back to the cached page. */
 const TIMEOUT_MS = 1000;
 /** Each route's HTML file. These names have no hash, and are the same in every build. */
 const PAGES: Record<string, string> = { "/": "/index.html", "/live": "/live.html" };
@@ -38,8 +38,10 @@ async function cache_files(files: string[]): Promise<void> {
   const cache = await caches.open(NAME + BUILD);
   const page_of = (file: string) => Object.keys(PAGES).find((page) => PAGES[page] === file);
   const cache_file = async (file: string) => {
-    // Revalidate, so that the HTTP cache can't supply a file of another build.
-    const response = await fetch(page_of(file) ?? file, { cache: "no-cache" });
+    // Revalidate a name without a hash, so that the HTTP cache can't supply a file of another build.
+    const response = await fetch(page_of(file) ?? file, {
+      cache: file.match(HASHED) ? "default" : "no-cache",
+    });
     if (!response.ok) throw new Error(`${file}: ${String(response.status)}`);
     // During an upgrade, another server may respond at the same address with another build's page.
     const named = page_of(file) === undefined ? [] : ((await response.clone().text()).match(HASHED) ?? []);
@@ -73,7 +75,10 @@ self.addEventListener("fetch", (event) => {
   else if (FILES.includes(pathname) || pathname.match(HASHED)) event.respondWith(serve_file(request));
 });
 
-/** Serves a page network-first, so that a new build is used at once. */
+/**
+ * Serves a page from the cache, which saves three round trips. The browser installs a new build meanwhile, for the next
+ * visit. A reload asks the server first, and so gets a new build at once.
+ */
 async function serve_page(event: FetchEvent, page: string): Promise<Response> {
   const cached = await (await caches.open(NAME + BUILD)).match(page);
   if (cached === undefined) {
@@ -87,6 +92,14 @@ async function serve_page(event: FetchEvent, page: string): Promise<Response> {
     await update_policy(page, response).catch(() => undefined);
     return response;
   });
+  if (page === PAGES["/"] && event.request.cache === "default") {
+    const report_redirect = async ({ type }: Response) => {
+      if (type === "opaqueredirect")
+        (await self.clients.get(event.resultingClientId))?.postMessage("redirected");
+    };
+    event.waitUntil(fetching.then(report_redirect).catch(() => undefined));
+    return cached;
+  }
   const timeout = new Promise<Response>((resolve) => {
     setTimeout(resolve, TIMEOUT_MS, cached);
   });

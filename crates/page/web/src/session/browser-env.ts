@@ -3,6 +3,7 @@
 import init from "../../machine/chatty_page.js";
 import { allow_in_cache } from "../service-worker/cached-policy.js";
 import type { Network } from "./connections.js";
+import { with_head_start } from "./head-start.js";
 import type { StorageEnv } from "./storage.js";
 
 /** Receives the tab's lifecycle events. */
@@ -43,15 +44,44 @@ const NO_FRAME_MS = 100;
 /** The wasm file's path, defined by `build.js`. */
 declare const MACHINE: string;
 
+const NETWORK: Network = {
+  fetch: (url, options) => fetch(url, options),
+  socket: (url, protocol) => new WebSocket(url, protocol),
+  offline(signal) {
+    if (navigator.onLine) return undefined;
+    return new Promise((resolve) => {
+      const callback = () => {
+        resolve();
+      };
+      addEventListener("online", callback, { once: true, signal });
+    });
+  },
+};
+
+let loading: Promise<void> | undefined;
+
+/** Downloads and compiles the wasm module, once. After a failure, the next call tries again. */
+export function load_machine(): Promise<void> {
+  loading ??= init({ module_or_path: MACHINE }).then(
+    () => undefined,
+    (error: unknown) => {
+      loading = undefined;
+      throw error;
+    },
+  );
+  return loading;
+}
+
 /** Loads the wasm module and returns this tab's environment. */
 export async function browser(): Promise<BrowserEnv> {
-  await init({ module_or_path: MACHINE });
   // Chrome grants no locks to a prerendered page until it is opened. Without locks the user would get a new account.
   if ((document as Document & { prerendering?: boolean }).prerendering) {
     await new Promise((resolve) => {
       document.addEventListener("prerenderingchange", resolve, { once: true });
     });
   }
+  const network = with_head_start(NETWORK, location.origin);
+  await load_machine();
   return {
     origin: location.origin,
     // A getter, because the access throws if storage is blocked. The app then runs without storage.
@@ -62,17 +92,7 @@ export async function browser(): Promise<BrowserEnv> {
     get page() {
       return sessionStorage;
     },
-    fetch: (url, options) => fetch(url, options),
-    socket: (url, protocol) => new WebSocket(url, protocol),
-    offline(signal) {
-      if (navigator.onLine) return undefined;
-      return new Promise((resolve) => {
-        const callback = () => {
-          resolve();
-        };
-        addEventListener("online", callback, { once: true, signal });
-      });
-    },
+    ...network,
     seed: () => crypto.getRandomValues(new BigUint64Array(1))[0] ?? 0n,
     watch(watch) {
       document.addEventListener("visibilitychange", () => {

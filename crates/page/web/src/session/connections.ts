@@ -24,7 +24,9 @@ export interface Network {
   offline(signal: AbortSignal): Promise<void> | undefined;
 }
 
-const PROTOCOL = "chatty-c.1";
+export const PROTOCOL = "chatty-c.1";
+export const PROBE_OPTIONS: RequestInit = { cache: "no-store", credentials: "omit" };
+export const socket_url = (page: string): string => `${page.replace(/^http/, "ws")}/ws`;
 /** How long the next server waits for its turn on a fast network, unless the previous attempt fails sooner. */
 const QUEUE_MS = 1000;
 
@@ -87,8 +89,7 @@ export class Connections {
 
   /** Resolves if the server accepts clients, and rejects otherwise. */
   async #ready(page: string, signal: AbortSignal): Promise<void> {
-    const probe = () =>
-      this.#network.fetch(`${page}/ready`, { cache: "no-store", credentials: "omit", signal });
+    const probe = () => this.#network.fetch(`${page}/ready`, { ...PROBE_OPTIONS, signal });
     const fail = () => {
       throw new Error(t("browser-unreachable"));
     };
@@ -123,15 +124,16 @@ export class Connections {
     // Do this first: creating the socket may throw, and that must not block the other servers.
     connection.stop.signal.addEventListener("abort", next);
     setTimeout(next, turn_ms);
-    const socket = this.#network.socket(`${page.replace(/^http/, "ws")}/ws`, PROTOCOL);
+    const socket = this.#network.socket(socket_url(page), PROTOCOL);
     connection.socket = socket;
     socket.binaryType = "arraybuffer";
     const is_current = () => this.#open.get(conn)?.socket === socket;
     let was_open = false;
-    socket.onopen = () => {
+    const opened = () => {
       was_open = true;
       if (is_current()) this.#listener.connected(conn, page);
     };
+    socket.onopen = opened;
     socket.onmessage = ({ data }: MessageEvent<unknown>) => {
       if (is_current() && data instanceof ArrayBuffer) this.#listener.message(conn, new Uint8Array(data));
     };
@@ -141,5 +143,7 @@ export class Connections {
         this.#lose(conn, reason || (was_open ? t("browser-closed") : t("browser-unreachable")));
       }
     };
+    // See `head-start.ts`.
+    if (socket.readyState === socket.OPEN) opened();
   }
 }

@@ -94,16 +94,25 @@ impl Assets {
         if let Ok(tag) = HeaderValue::from_str(&contents.tag) {
             answer.headers_mut().insert(ETAG, tag);
         }
-        // Always revalidate, which costs a round trip but no body, so that a server upgrade updates
-        // the web app.
-        set_header(&mut answer, CACHE_CONTROL, "no-cache");
         set_header(&mut answer, VARY, "accept-encoding");
-        // The emoji data is loaded on demand, when the server that served the page may be down.
-        if name.starts_with("emoji-") {
+        if has_content_hash(name) {
+            set_header(&mut answer, CACHE_CONTROL, "max-age=31536000, immutable");
+            // Some are loaded on demand, when the server that served the page may be down.
             set_header(&mut answer, ACCESS_CONTROL_ALLOW_ORIGIN, "*");
+        } else {
+            // Revalidate, so that a server upgrade updates the web app.
+            set_header(&mut answer, CACHE_CONTROL, "no-cache");
         }
         Some(answer)
     }
+}
+
+/// Whether the name is like `machine-088b6fff.wasm` or `index-LW465AFC.js`.
+fn has_content_hash(name: &str) -> bool {
+    let hash = name.split_once('.').and_then(|(stem, _)| stem.rsplit_once('-'));
+    hash.is_some_and(|(_, hash)| {
+        hash.len() == 8 && hash.bytes().all(|it| it.is_ascii_hexdigit() || it.is_ascii_uppercase())
+    })
 }
 
 /// Adds the headers that every response carries.
@@ -290,6 +299,14 @@ mod tests {
         let policy = policy(&["https://[fd00::1]:8443".to_owned()]);
         assert!(
             policy.to_str().unwrap().contains("connect-src 'self' https://*:8443 wss://*:8443;")
+        );
+    }
+
+    #[test]
+    fn only_names_with_a_hash_are_immutable() {
+        assert!(["locale-de-088b6fff.txt", "index-LW465AFC.js"].into_iter().all(has_content_hash));
+        assert!(
+            !["worker.js", "icon-192.png", "icon-mentions.svg"].into_iter().any(has_content_hash)
         );
     }
 }

@@ -48,8 +48,8 @@ beforeAll(async () => {
 });
 
 /** Sends a fetch event and waits for all its work. Returns undefined if the worker doesn't handle it. */
-async function load(path: string, mode = "navigate"): Promise<Response | undefined> {
-  const request = { url: new URL(path, PAGE).href, method: "GET", mode };
+async function load(path: string, mode = "navigate", cache = "no-cache"): Promise<Response | undefined> {
+  const request = { url: new URL(path, PAGE).href, method: "GET", mode, cache };
   let response: Promise<Response> | undefined;
   const more: Promise<unknown>[] = [];
   listeners.get("fetch")?.({
@@ -82,6 +82,23 @@ test("the cached page gets the latest content security policy", async () => {
   // Another build's page isn't cached, because its files are missing.
   expect(await policy(new Response("newer", headers("s1 s3")))).toBe("s1 s3");
   expect(await policy()).toBe("s1 s2");
+});
+
+test("a visit gets the cached page, and a reload the server's", async () => {
+  await install("page");
+  served = new Response("newer");
+  expect(await (await load("/", "navigate", "default"))?.text()).toBe("page");
+  expect(await (await load("/"))?.text()).toBe("newer");
+});
+
+test("a chunk comes from another server if this one is down, and must have its hash", async () => {
+  const headers = { "content-security-policy": "img-src https://x; connect-src 'self' https://s2 wss://s2" };
+  builds.set("page 1", new Map([["/index.html", new Response("page", { headers })]]));
+  served = new Response("code");
+  const fetching = vi.spyOn(globalThis, "fetch").mockRejectedValueOnce(new TypeError("Failed to fetch"));
+  expect(await (await load("/part-rust-AAAAAAAA.js", "cors"))?.text()).toBe("code");
+  expect(fetching).toHaveBeenLastCalledWith("https://s2/part-rust-AAAAAAAA.js", { integrity: "sha256-r" });
+  fetching.mockRestore();
 });
 
 test("a tab on the previous build still gets its files", async () => {

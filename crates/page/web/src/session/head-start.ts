@@ -1,0 +1,54 @@
+/**
+ * Makes a session's first requests while the wasm module is still loading. On a slow link that saves five round trips:
+ * the servers' addresses, the probe, and the WebSocket's three handshakes.
+ */
+
+import { type Network, PROBE_OPTIONS, PROTOCOL, socket_url } from "./connections.js";
+
+/** How long the results wait for the session. A server closes a WebSocket that stays silent for nine seconds. */
+const FRESH_MS = 5000;
+
+/** Returns a network that hands out each result once, and is like `network` otherwise. */
+export function with_head_start(network: Network, origin: string): Network {
+  const [ready, cluster] = [`${origin}/ready`, `${origin}/cluster.json`];
+  const requests = new Map([ready, cluster].map((url) => [url, begin(network, url)]));
+  let early_socket: WebSocket | undefined;
+  requests
+    .get(ready)
+    ?.response.then((response) => {
+      if (response.ok && requests.has(ready)) early_socket = network.socket(socket_url(origin), PROTOCOL);
+    })
+    .catch(() => undefined);
+  setTimeout(() => {
+    for (const { stop } of requests.values()) stop.abort();
+    requests.clear();
+    early_socket?.close();
+    early_socket = undefined;
+  }, FRESH_MS);
+  return {
+    offline: (signal) => network.offline(signal),
+    fetch(url, options) {
+      const early = requests.get(url);
+      if (early === undefined) return network.fetch(url, options);
+      requests.delete(url);
+      options.signal?.addEventListener("abort", () => early.stop.abort());
+      return early.response;
+    },
+    socket(url, protocol) {
+      const early = early_socket;
+      early_socket = undefined;
+      if (early && url === socket_url(origin) && early.readyState <= early.OPEN) return early;
+      early?.close();
+      return network.socket(url, protocol);
+    },
+  };
+}
+
+function begin(network: Network, url: string): { response: Promise<Response>; stop: AbortController } {
+  const stop = new AbortController();
+  const options = url.endsWith("/ready") ? PROBE_OPTIONS : {};
+  const response = network.fetch(url, { ...options, signal: stop.signal });
+  // The session handles a failure, if it takes the request.
+  response.catch(() => undefined);
+  return { response, stop };
+}
