@@ -56,8 +56,7 @@ fn moderator_can_toggle_read_only() {
         [("Make read-only", "▏you can only read"), ("Allow posting again", "▏Message deck")]
     {
         ann.click("bob");
-        ann.wait_for_text("Moderate");
-        ann.evaluate("document.querySelector('dialog summary').click()");
+        ann.evaluate("document.querySelector('.profile summary').click()");
         ann.click(offer);
         bob.wait_for_text(composer);
     }

@@ -109,12 +109,12 @@ test("a phone in landscape does not zoom into the composer", async () => {
   expect(await composer(page).evaluate((composer) => getComputedStyle(composer).fontSize)).toBe("16px");
 });
 
-test("an expanded card near the bottom stays inside the window", async () => {
+test("an expanded card stays inside the window", async () => {
   const page = await chatty.open("/?scene=owner", { viewport: { width: 1280, height: 600 } });
-  await page.getByRole("button", { name: /^mate/ }).last().click();
-  await page.getByText("Moderate").click();
+  await page.getByRole("button", { name: "About deck" }).click();
+  await page.getByText("Room settings").click();
   await rendered(page);
-  const last = await page.getByRole("button", { name: "Ban permanently" }).boundingBox();
+  const last = await page.getByRole("dialog").boundingBox();
   expect((last?.y ?? 600) + (last?.height ?? 0)).toBeLessThan(600);
 });
 
@@ -158,10 +158,13 @@ test.each([
   ["the quick switcher", "/", "Control+k"],
   ["the room directory", "/", "Browse or create"],
   ["a confirmation", "/?scene=owner", "About deck > Room settings > Delete room"],
-  ["the new group dialog", "/", "Browse or create > start a private group"],
+  ["a new message", "/?scene=people", "New message > Harbour pilot"],
+  ["the directory", "/?scene=people#/room/room-deck?people=", ""],
+  ["the profile editor", "/?scene=people", "profile and settings > Edit profile"],
+  ["the status dialog", "/?scene=people", "profile and settings > Set a status"],
   ["a private room's settings", "/?scene=owner", "watch-plan > About watch-plan > Room settings"],
   ["a room's restrictions", "/?scene=owner", "About deck > Key, limit and bans > hardtack"],
-  ["a user's card", "/?scene=owner", "cook > Moderate"],
+  ["a profile", "/?scene=owner", "cook > Moderate"],
   ["the account dialog", "/?scene=owner", "bosun profile and settings > My account > Change password"],
   ["the admin dialog", "/?scene=owner", "bosun profile and settings > Manage people and rooms > stowaway"],
   ["a selected message among reactions, quotes and formatting", "/?scene=discussion", "Alt+s"],

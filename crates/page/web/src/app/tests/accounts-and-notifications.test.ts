@@ -75,7 +75,7 @@ test("the owner can release the name of an offline user", async () => {
   await page.getByText("Owner actions").click();
   await page.getByRole("button", { name: "Release name…" }).click();
   await page.getByRole("button", { name: "Release name", exact: true }).click();
-  await page.locator("dialog").waitFor({ state: "detached" });
+  await page.locator(".profile").waitFor({ state: "detached" });
   expect(await sentActions(page)).toContainEqual({ account: { release_name: "account-mate" } });
 });
 
@@ -92,20 +92,10 @@ test("the owner's user list offers to release only the names of offline guests",
   expect(await sentActions(page)).toContainEqual({ account: { release_name: "account-skipper" } });
 });
 
-test("a private group includes both selected and typed users", async () => {
-  const page = await chatty.open();
-  await page.getByRole("button", { name: "Browse or create" }).click();
-  await page.getByRole("button", { name: "start a private group" }).click();
-  await page.locator("dialog").getByRole("button", { name: "cook" }).click();
-  await page.getByLabel("Add others by nickname").fill("ann, @bob");
-  await page.keyboard.press("Enter");
-  expect(await sentActions(page)).toContainEqual({ request: { create_group: ["cook", "ann", "@bob"] } });
-});
-
-test("a user's card opens a direct conversation by account, not by nickname", async () => {
+test("a profile opens a direct conversation by account, not by nickname", async () => {
   const page = await chatty.open();
   await page.getByRole("button", { name: /^mate/ }).last().click();
-  await page.getByRole("button", { name: "Message mate" }).click();
+  await page.getByRole("button", { name: "Message", exact: true }).click();
   await rendered(page);
   expect(await sentActions(page)).toContainEqual({ open: { person: "account-mate" } });
   expect(await heading(page)).toBe("mate");
