@@ -400,6 +400,14 @@ mod chosen {
         ReminderRoundUnnamed = "reminder-round-unnamed",
         /// A user's flags stay on disk after their message is gone.
         FlagsOutliveMessage = "flags-outlive-message",
+        /// An archived room accepts messages.
+        ArchivedWrites = "archived-writes",
+        /// A user is added to a room by someone whom they have blocked.
+        BlockerAdded = "blocker-added",
+        /// A retry adds a user who has left the room since.
+        AddedAgain = "added-again",
+        /// A room's list of files includes withheld messages.
+        WithheldFileListed = "withheld-file-listed",
         /// A room's read marker counts as seeing the mentions before it.
         MarkerCoversMentions = "marker-covers-mentions",
         /// Activity lists messages that the user can no longer read.

@@ -141,6 +141,13 @@ const REQUESTS: Numbers = &[
     ("account::notifications::SetNotificationPreferences", 127),
     ("room::room_mentions::SetRoomMentions", 128),
     ("room::webhooks::PostUrgentWebhook", 129),
+    ("room::add::AddMember", 140),
+    ("room::add::FindMentionedOutsiders", 141),
+    ("room::archive::SetArchived", 142),
+    ("room::defaults::SetDefaultRoom", 143),
+    ("account::favourites::SetFavourite", 144),
+    ("timeline::file_list::ListFiles", 145),
+    ("room::directory::ListAllRooms", 146),
 ];
 
 /// The updates.
@@ -207,6 +214,15 @@ const UPDATES: Numbers = &[
     ("room::room_mentions::RoomMentionRule", 75),
     ("account::positions::ReplayEnd", 76),
     ("admin::offline::OfflinePolicy", 80),
+    ("room::add::AddedBy", 90),
+    ("room::add::MentionedOutsiders", 91),
+    ("room::archive::ArchiveStatus", 92),
+    ("room::defaults::DefaultRooms", 93),
+    ("account::favourites::Favourites", 94),
+    ("timeline::file_list::FileList", 95),
+    ("room::directory::DirectoryMarks", 96),
+    ("room::group::GroupMembers", 97),
+    ("timeline::pins::PinnedMessages", 98),
 ];
 
 /// The values stored on disk.
@@ -255,6 +271,10 @@ const STORED: Numbers = &[
     ("ACTIVITY_USED", 48),
     ("NOTIFICATIONS", 49),
     ("ROOM_MENTIONS", 50),
+    ("ADDED", 55),
+    ("ARCHIVED", 56),
+    ("DEFAULT_ROOM", 57),
+    ("FAVOURITE", 58),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

@@ -19,6 +19,7 @@ mod identities;
 mod invitations;
 pub mod membership;
 mod names;
+mod organising;
 mod privacy;
 pub mod push;
 mod password_reset;
@@ -188,6 +189,12 @@ scenes! {
     HeirLeavesToo = "heir-leaves-too": rooms::founder_and_heir_leave,
     /// A room that retains one message gets one with a backdated ID.
     BackdatedMessage = "backdated-message": rooms::backdated_message_is_retained,
+    /// A user is banned at one server, and added to the room at another.
+    BanAndAdd = "ban-and-add": organising::a_ban_meets_an_addition,
+    /// A user who was added to a room leaves it, and the request is repeated.
+    AddedAgain = "added-again": organising::an_added_user_leaves,
+    /// A room is archived while a cut-off server accepts a message for it.
+    ArchivedAcrossCut = "archived-across-cut": organising::a_room_is_archived_across_a_cut,
 }
 
 /// A scenario that is scheduled in a world.

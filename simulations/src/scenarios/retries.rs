@@ -13,7 +13,7 @@ use super::{ScenarioResult, ScenarioStop};
 
 impl ScenarioContext<'_> {
     /// Opens another session for a user at this server.
-    fn reconnect(&mut self, owner: &Guest, n: usize) -> ScenarioResult<Visitor> {
+    pub(super) fn reconnect(&mut self, owner: &Guest, n: usize) -> ScenarioResult<Visitor> {
         let who = self.connect(n);
         self.attach(who, None, &owner.token);
         self.attach_result(who)?.map_err(|_| ScenarioStop::Inconclusive)?;

@@ -23,12 +23,13 @@ use crate::chat::rooms::masks::{self, MaskList};
 use crate::chat::rooms::members;
 use crate::chat::rooms::modes::{Posting, has_stepped_down, is_voiced, key, restricts_readers};
 use crate::chat::rooms::ownership::owner;
-use crate::chat::rooms::rules::{Door, Listing, RoomRules, Writers};
+use crate::chat::rooms::rules::{Door, Listing, RoomRules, Writers, is_archived};
 use crate::store::register::Membership;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 
 use crate::chat::rooms::Refusal;
+pub use denied::archived_reason;
 pub(crate) use denied::{
     BanRemaining, Denied, Removal, no_such_room, no_such_room_id, room_not_replicated,
 };
@@ -122,11 +123,15 @@ permissions! {
     /// Make a user read-only.
     Quiet = "make a user read-only": Op, Op;
     /// Admit a user.
-    LetIn = "add a user": Op, Op;
+    LetIn = "invite a user, also past a key or limit": Op, Op;
+    /// Make a user a member.
+    AddMember = "add people": Member, Op;
     /// Change the room's settings.
     SetRoom = "change who can join, find and post in it": Op, Op;
     /// Rename it.
     Rename = "rename it": Op, Op;
+    /// Archive or unarchive it.
+    Archive = "archive and unarchive it": Op, Op;
     /// Grant or revoke the moderator role.
     Appoint = "add or remove moderators": Op, Op;
     /// Set the retention policy.
@@ -221,6 +226,14 @@ pub(crate) fn check_permission(
     }
     let level = || if has_stepped_down(rooms, room, by) { AccessLevel::Member } else { level() };
     modes::check(rooms, by, room, permission, level)?;
+    let is_writing =
+        permission.is_posting() || matches!(permission, Permission::Pin | Permission::AddMember);
+    if is_writing && is_archived(rooms, room) && !bug!(ArchivedWrites) {
+        return Err(Denied::Archived);
+    }
+    if permission == Permission::AddMember && is_silenced(rooms, room, by) {
+        return Err(Denied::Quiet);
+    }
     if !permission.is_posting() {
         return Ok(());
     }

@@ -95,6 +95,10 @@ register_kinds! {
     ACTIVITY_USED = 48 since 5 revokes Nothing,
     NOTIFICATIONS = 49 since 5 revokes Nothing,
     ROOM_MENTIONS = 50 since 5 revokes Nothing,
+    ADDED = 55 since 5 revokes Nothing,
+    ARCHIVED = 56 since 5 revokes Nothing,
+    DEFAULT_ROOM = 57 since 5 revokes Nothing,
+    FAVOURITE = 58 since 5 revokes Nothing,
 }
 
 // The store interprets these.
@@ -116,7 +120,8 @@ const _: () = {
             IMPORTED_USER,
             DEVICE_CURSOR,
             READ_TIME,
-            NOTIFICATIONS
+            NOTIFICATIONS,
+            FAVOURITE
         ]
     ));
 };

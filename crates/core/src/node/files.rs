@@ -19,11 +19,12 @@ use crate::io::Peer;
 use crate::store::files::FileRow;
 use crate::types::event::Identity;
 use crate::types::file::FileKey;
-use crate::types::id::{AccountId, EventId, LinkId, RoomId, Slot};
+use crate::types::id::{AccountId, EventId, LinkId, Mid, RoomId, Slot};
+use crate::types::message::MessageRef;
 use crate::types::time::Time;
 use crate::wire::frame::{FileClaims, FileRange};
 
-/// The maximum number of files in a cluster. On every server, each takes about 300 bytes of memory
+/// The maximum number of files in a cluster. On every server, each takes about 400 bytes of memory
 /// and 30 more for each peer.
 pub const FILES_MAX: usize = 250_000;
 /// How often an upload in progress is announced.
@@ -90,6 +91,8 @@ pub struct FileTotals {
 pub struct FileLedger {
     /// The files whose messages are in a timeline on this disk.
     live: BTreeMap<FileKey, (Identity, FileRow)>,
+    /// The same files, by conversation and time.
+    by_room: BTreeSet<(RoomId, MessageRef)>,
     /// The live files that are not whole here.
     missing: BTreeSet<FileKey>,
     /// The bytes of each account's live files in each room, and of all.
@@ -140,9 +143,13 @@ impl FileLedger {
     fn set_row(&mut self, message: Identity, row: Option<FileRow>) {
         let key = FileKey::of(&message);
         let old = match row {
-            Some(row) => self.live.insert(key, (message, row)),
+            Some(row) => {
+                self.by_room.insert((message.room, message.into()));
+                self.live.insert(key, (message, row))
+            }
             None => {
                 self.removed.push(message);
+                self.by_room.remove(&(message.room, message.into()));
                 self.live.remove(&key)
             }
         };
@@ -191,6 +198,21 @@ impl FileLedger {
     pub(crate) fn usage_by_room(&self, account: AccountId) -> impl Iterator<Item = (RoomId, u64)> {
         let all = (account, RoomId::new(0))..=(account, RoomId::new(u128::MAX));
         self.usage.range(all).map(|((_, room), bytes)| (*room, *bytes))
+    }
+
+    /// The messages and events of a conversation's files, newest first.
+    pub(crate) fn newest_in(
+        &self,
+        room: RoomId,
+        before: Option<MessageRef>,
+    ) -> impl Iterator<Item = (MessageRef, EventId)> {
+        let limit = |bits: u128| MessageRef::new(AccountId::new(bits), Mid::new(bits));
+        let files =
+            self.by_room.range((room, limit(0))..(room, before.unwrap_or(limit(u128::MAX))));
+        files.rev().filter_map(|(room, message)| {
+            let (_, row) = self.live.get(&FileKey::of(&message.in_room(*room)))?;
+            Some((*message, row.event))
+        })
     }
 
     /// The number of files.

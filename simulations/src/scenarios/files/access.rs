@@ -2,6 +2,7 @@
 
 use chatty_core::chat::features::account::devices::RevokeDevice;
 use chatty_core::chat::features::timeline::annotations::DeleteMessage;
+use chatty_core::chat::features::timeline::file_list::{FileList, ListFiles};
 use chatty_core::event::Identity;
 use chatty_core::session::Item;
 use chatty_core::types::file_ticket::FileTicket;
@@ -81,6 +82,9 @@ pub(super) fn a_file_overtakes_a_ban(context: &mut ScenarioContext<'_>) -> Scena
     context.upload(B, file)?;
     context.eventually("C fetches the file", |context| context.has_file(C, file))?;
     let ticket = context.ticket(banned.id, file)?;
+    context.perform(banned.id, &ListFiles::new(room, None))?;
+    let listed = context.updates::<FileList>(banned.id).last().map(|list| list.messages);
+    context.require("C doesn't list the file", listed == Some(Vec::new()))?;
     context.require("the ban has not arrived", !context.knows(C, removal))?;
     context.require("C refuses the ticket", context.world.use_ticket(C, &ticket).is_err())
 }

@@ -6,6 +6,7 @@ use crate::chat::rooms::Rooms;
 use crate::chat::rooms::rules::{Door, Writers};
 use crate::text;
 use crate::types::id::{RoomId, Slot};
+use crate::types::translatable::Text;
 use crate::types::translatable::{Arg, ToArg};
 use crate::wire::session::Why;
 
@@ -81,6 +82,13 @@ pub(crate) enum Denied {
     Full,
     /// The user is the founder, but has stopped moderating.
     SteppedDown,
+    /// The room is archived.
+    Archived,
+}
+
+/// Why nobody can post in an archived room.
+pub fn archived_reason() -> Text {
+    text!("rooms-archived", "this room is archived; a moderator can unarchive it")
 }
 
 /// The refusal for a room that does not exist.
@@ -226,6 +234,7 @@ impl Denied {
                 "{name} is full; try again later, or ask a moderator to add you",
                 name
             ),
+            Self::Archived => archived_reason(),
             Self::SteppedDown => {
                 text!(
                     "stepped-down",
@@ -247,7 +256,7 @@ impl Denied {
             Self::Unjoined => Why::JoinFirst,
             Self::AddressBanned => Why::AddressBanned,
             Self::BelowLevel(_) | Self::Writers(Writers::Ops) | Self::SteppedDown => Why::OpsOnly,
-            Self::Quiet | Self::Silenced | Self::Writers(_) => Why::Forbidden,
+            Self::Archived | Self::Quiet | Self::Silenced | Self::Writers(_) => Why::Forbidden,
             Self::MaskBanned => Why::Banned,
             Self::NeedsKey | Self::WrongKey => Why::WrongKey,
             Self::Full => Why::RoomFull,

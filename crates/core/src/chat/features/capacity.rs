@@ -39,6 +39,7 @@ fn is_in_effect(
         }
         kinds::DEVICE => rooms.active_device(by, DeviceId::new(about)).is_some(),
         kinds::NOTIFY_ALL | kinds::QUIET => postcard::from_bytes(value) == Ok(Switch::On),
+        kinds::FAVOURITE => postcard::from_bytes(value) == Ok(true),
         kinds::SETTINGS => {
             matches!(postcard::from_bytes::<(Setting, Switch)>(value), Ok((_, Switch::On)))
         }

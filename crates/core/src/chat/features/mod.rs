@@ -254,6 +254,13 @@ features! {
     127 => account::notifications::SetNotificationPreferences,
     128 => room::room_mentions::SetRoomMentions,
     129 => room::webhooks::PostUrgentWebhook,
+    140 => room::add::AddMember,
+    141 => room::add::FindMentionedOutsiders,
+    142 => room::archive::SetArchived,
+    143 => room::defaults::SetDefaultRoom,
+    144 => account::favourites::SetFavourite,
+    145 => timeline::file_list::ListFiles,
+    146 => room::directory::ListAllRooms,
 }
 
 macro_rules! updates {
@@ -329,10 +336,22 @@ updates! {
     75 => room::room_mentions::RoomMentionRule,
     76 => account::positions::ReplayEnd,
     80 => admin::offline::OfflinePolicy,
+    90 => room::add::AddedBy,
+    91 => room::add::MentionedOutsiders,
+    92 => room::archive::ArchiveStatus,
+    93 => room::defaults::DefaultRooms,
+    94 => account::favourites::Favourites,
+    95 => timeline::file_list::FileList,
+    96 => room::directory::DirectoryMarks,
+    97 => room::group::GroupMembers,
+    98 => timeline::pins::PinnedMessages,
 }
 
 /// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
 fn changed(context: &mut CommitContext<'_>) {
+    if matches!(context.change.feature, kinds::ROOM | kinds::ROOM_MODES | kinds::ARCHIVED) {
+        room::defaults::room_changed(context);
+    }
     match context.change.feature {
         kinds::PINS => timeline::pins::changed(context),
         kinds::SETTINGS => account::settings::changed(context),
@@ -354,8 +373,10 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::ASSIGNMENT => admin::identities::assigned(context),
         kinds::PUSH_SUBSCRIPTION => account::push::subscription_changed(context),
         kinds::NOTIFY_ALL => account::push::notify_all_changed(context),
-        kinds::NOTIFICATIONS => context.changed_for_own_devices(),
+        kinds::NOTIFICATIONS | kinds::FAVOURITE => context.changed_for_own_devices(),
         kinds::ROOM_MENTIONS => context.changed_for_subscribers(),
+        kinds::ARCHIVED => room::archive::changed(context),
+        kinds::DEFAULT_ROOM => context.changed_for_all_devices(),
         kinds::API_TOKEN => account::api_tokens::changed(context),
         _ => {}
     }
@@ -401,7 +422,20 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
         );
     }
     updates.extend(room::room_mentions::RoomMentionRule::of(rooms, room).map(|it| it.to_fact()));
+    updates.extend(room::archive::ArchiveStatus::of(rooms, room).map(|it| it.to_fact()));
+    updates.extend(timeline::pins::PinnedMessages::of(rooms, room).map(|it| it.to_fact()));
     updates
+}
+
+/// The state that precedes a room in a member's conversation list, initially and when it has changed. A feature that
+/// adds to it needs an entry here, and its `changed` calls [`CommitContext::changed_for_all`].
+pub(crate) fn conversation_updates(chat: &Chat, room: RoomId, account: AccountId) -> Vec<Fact> {
+    let updates = [
+        room::archive::ArchiveStatus::of(&chat.rooms, room).map(|it| it.to_fact()),
+        room::group::GroupMembers::of(&chat.rooms, room, account).map(|it| it.to_fact()),
+        room::add::AddedBy::of(&chat.rooms, room, account).map(|it| it.to_fact()),
+    ];
+    updates.into_iter().flatten().collect()
 }
 
 /// The state sent to an account's followers besides its conversations. A feature that adds to it
@@ -419,6 +453,9 @@ pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
     if admin::owner::owner(&chat.rooms) == Some(account) {
         updates.push(admin::health::HealthReport::of(chat).to_fact());
     }
+    updates
+        .extend(account::favourites::Favourites::of(&chat.rooms, account).map(|it| it.to_fact()));
+    updates.extend(room::defaults::DefaultRooms::of(&chat.rooms).map(|it| it.to_fact()));
     updates.extend(admin::offline::OfflinePolicy::of(&chat.rooms).map(|it| it.to_fact()));
     updates
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Rooms;
 use crate::bugs::bug;
-use crate::chat::register_kinds::ROOM;
+use crate::chat::register_kinds::{ARCHIVED, ROOM};
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
@@ -15,6 +15,8 @@ pub(crate) const LISTING: u128 = 2;
 pub(crate) const WRITERS: u128 = 3;
 /// The subkey of the user to whom the room was transferred: see `transfer.rs`.
 pub(crate) const FOUNDER: u128 = 6;
+/// The subkey of the name that was generated for a group that was created without one.
+pub(crate) const GENERATED_NAME: u128 = 7;
 
 /// The subkey of the deletion marker. Its value is the Unix millisecond up to which messages were
 /// deleted.
@@ -101,6 +103,11 @@ impl RoomRules {
 
 pub(crate) fn read<T: DeserializeOwned>(value: &[u8]) -> Option<T> {
     postcard::from_bytes(value).ok()
+}
+
+/// Whether a room is archived. A value that this version cannot decode counts as archived.
+pub(crate) fn is_archived(rooms: &Rooms, room: RoomId) -> bool {
+    rooms.feature(ARCHIVED, room, 0).is_some_and(|(value, _)| read(value) != Some(false))
 }
 
 /// The user to whom a room was last transferred.

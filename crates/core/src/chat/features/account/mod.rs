@@ -5,6 +5,7 @@ pub mod certificate;
 pub mod check_name;
 pub mod delete;
 pub mod devices;
+pub mod favourites;
 pub mod gateway;
 pub mod login;
 pub(crate) mod nick;

@@ -4,12 +4,16 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::chat::access::directory_visibility;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
-use crate::types::id::RequestId;
+use crate::chat::access::{directory_visibility, is_public};
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::rooms::rules::is_archived;
+use crate::types::id::{RequestId, RoomId};
 use crate::wire::session::{Item, RoomInfo, RoomList};
 
-/// Asks for the rooms. Answered by [`RoomList`].
+/// The maximum number of rooms that one [`DirectoryMarks`] covers.
+const MARKED_MAX: usize = 500;
+
+/// Asks for the rooms that are not archived. Answered by [`RoomList`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ListRooms {
     /// Echoed in the response.
@@ -26,22 +30,77 @@ impl FeatureHandler for ListRooms {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let entries = context.rooms().count() + context.presence().entry_count();
-        if !context.pay_list(entries) {
-            return Ok(());
+        if let Some(mut list) = visible_rooms(context) {
+            list.retain(|room| !is_archived(context.rooms(), room.id));
+            answer(context, list);
         }
-        let (rooms, by) = (context.rooms(), context.account());
-        let watching =
-            context.presence().room_counts(|room, account| rooms.is_member(room, account));
-        let seen = rooms.rooms().filter_map(|(room, _)| {
-            let watching = watching.get(&room).map_or(0, BTreeSet::len);
-            context.room_info(room, directory_visibility(rooms, by, room), watching)
-        });
-        let mut list: Vec<RoomInfo> = seen.collect();
-        list.sort_by(|a, b| a.name.cmp(&b.name));
-        context.answer_list(list, |rooms, more| {
-            Item::Rooms(RoomList { request: self.request, rooms, more })
-        });
         Ok(())
     }
+}
+
+/// Like [`ListRooms`], with the archived rooms. Answered by any number of [`DirectoryMarks`], and then [`RoomList`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ListAllRooms {}
+
+/// What [`RoomInfo`] doesn't say about some of the rooms in the list that follows.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DirectoryMarks {
+    /// Those that are archived.
+    pub archived: Vec<RoomId>,
+    /// Those that are private or hidden, or have a key.
+    pub restricted: Vec<RoomId>,
+}
+
+impl Tell for DirectoryMarks {}
+
+impl Feature for ListAllRooms {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for ListAllRooms {
+    fn cost(&self) -> u64 {
+        2 * cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let Some(list) = visible_rooms(context) else { return Ok(()) };
+        for part in list.chunks(MARKED_MAX) {
+            let (rooms, ids) = (context.rooms(), part.iter().map(|room| room.id));
+            let marks = DirectoryMarks {
+                archived: ids.clone().filter(|room| is_archived(rooms, *room)).collect(),
+                restricted: ids.filter(|room| !is_public(rooms, *room)).collect(),
+            };
+            context.answer(Item::Fact(marks.to_fact()));
+        }
+        answer(context, list);
+        Ok(())
+    }
+}
+
+/// The rooms that the requester can see, by name. `None` if the request was refused as too much work.
+fn visible_rooms(context: &mut RequestContext<'_>) -> Option<Vec<RoomInfo>> {
+    let entries = context.rooms().count() + context.presence().entry_count();
+    if !context.pay_list(entries) {
+        return None;
+    }
+    let (rooms, by) = (context.rooms(), context.account());
+    let watching = context.presence().room_counts(|room, account| rooms.is_member(room, account));
+    let seen = rooms.rooms().filter_map(|(room, _)| {
+        let watching = watching.get(&room).map_or(0, BTreeSet::len);
+        context.room_info(room, directory_visibility(rooms, by, room), watching)
+    });
+    let mut list: Vec<RoomInfo> = seen.collect();
+    list.sort_by(|a, b| a.name.cmp(&b.name));
+    Some(list)
+}
+
+fn answer(context: &mut RequestContext<'_>, list: Vec<RoomInfo>) {
+    let request = context.request;
+    context.answer_list(list, |rooms, more| Item::Rooms(RoomList { request, rooms, more }));
 }

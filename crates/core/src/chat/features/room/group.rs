@@ -21,9 +21,10 @@ use crate::chat::access;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
-use crate::chat::rooms::Naming;
+use crate::chat::rooms::rules::{GENERATED_NAME, read};
+use crate::chat::rooms::{Naming, Rooms};
 use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
@@ -96,7 +97,7 @@ impl FeatureHandler for CreateGroup {
         users.insert(0, me);
         if let Some(name) = begun {
             // The creating server crashed before all writes were replicated.
-            create(context, own, &name, &users)?;
+            create(context, own, &name, self.name.is_none(), &users)?;
             context.rerun_when_settled();
             return Ok(());
         }
@@ -130,7 +131,7 @@ impl FeatureHandler for CreateGroup {
             return Err((Why::Forbidden, reason));
         }
         let room = if bug!(GroupsMeet) { room } else { own };
-        create(context, room, &name, &users)?;
+        create(context, room, &name, self.name.is_none(), &users)?;
         context.rerun_when_settled();
         Ok(())
     }
@@ -167,6 +168,43 @@ impl CreateGroup {
     }
 }
 
+/// The members of a group that was created without a name, by whom clients name it. It precedes the group in the
+/// conversation list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct GroupMembers {
+    /// The group.
+    pub room: RoomId,
+    /// The members besides the recipient, and their nicknames. Empty if it has become an ordinary room: it was renamed
+    /// or made public, or has more than [`GROUP_MAX`] others.
+    pub others: Vec<(AccountId, String)>,
+}
+
+impl Tell for GroupMembers {}
+
+impl GroupMembers {
+    /// Creates the update.
+    pub const fn new(room: RoomId, others: Vec<(AccountId, String)>) -> Self {
+        Self { room, others }
+    }
+
+    pub(crate) fn of(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<Self> {
+        let is_group = generated_name(rooms, room)? == rooms.name(room)?
+            && RoomRules::of(rooms, room).door == Door::Invited
+            && rooms.members(room).nth(GROUP_MAX + 1).is_none();
+        if !is_group {
+            return Some(Self::new(room, Vec::new()));
+        }
+        let others = rooms.members(room).filter(|member| *member != account);
+        Some(Self::new(room, others.filter_map(|it| Some((it, rooms.nick(it)?))).collect()))
+    }
+}
+
+/// The first name of a group that was created without one.
+pub(crate) fn generated_name(rooms: &Rooms, room: RoomId) -> Option<String> {
+    read(rooms.feature(policy::FEATURE_ID, room, GENERATED_NAME)?.0)
+}
+
 /// A name for the `nth` group of these users. A room name has one text direction, so nicknames in
 /// the opposite direction to earlier ones are omitted.
 pub(crate) fn name_of(nicks: &[String], nth: usize) -> String {
@@ -197,12 +235,14 @@ fn create(
     context: &mut RequestContext<'_>,
     room: RoomId,
     name: &str,
+    is_name_generated: bool,
     users: &[AccountId],
 ) -> Result<(), Refusal> {
     context.require_changes_enabled()?;
     context.create_room(room, name)?;
     // Its ID already makes it private, but older servers do not know that.
     policy::make_private(context, room)?;
+    policy::set(context, room, GENERATED_NAME, is_name_generated.then(|| name.to_owned()))?;
     // The requester is first in the list and is added last. Writes replicate in order, so wherever
     // the requester is a member the group is complete.
     for account in users.iter().rev() {

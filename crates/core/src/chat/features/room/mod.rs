@@ -1,6 +1,9 @@
 //! Features for creating, finding, joining and configuring rooms.
 
-pub(crate) mod directory;
+pub mod add;
+pub mod archive;
+pub mod defaults;
+pub mod directory;
 pub mod entry;
 pub mod export;
 pub mod group;

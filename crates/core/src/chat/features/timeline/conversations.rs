@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::chat::features::room::defaults;
 use crate::chat::features::room::policy::Door;
 use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::types::event::Rank;
@@ -17,7 +18,7 @@ pub const UNREAD_COUNT_MAX: u8 = 100;
 pub const PREVIEW_BYTES_MAX: usize = 160;
 
 /// Subscribes to the account's conversations for the rest of the session. `Done` follows the
-/// initial state.
+/// initial state. A newcomer first joins the [default rooms](defaults).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FollowAccount {}
 
@@ -35,6 +36,10 @@ impl FeatureHandler for FollowAccount {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if defaults::join_as_newcomer(context) {
+            context.rerun_when_durable();
+            return Ok(());
+        }
         let (rooms, account) = (context.rooms(), context.account());
         let entries = rooms.memberships(account).count() + rooms.directs(account).count();
         if context.pay_list(entries) {

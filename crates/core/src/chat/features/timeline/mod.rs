@@ -7,6 +7,7 @@ pub mod conversations;
 pub(crate) mod history;
 pub mod latest;
 pub(crate) mod mark_read;
+pub mod file_list;
 pub mod files;
 pub mod flags;
 pub mod pins;

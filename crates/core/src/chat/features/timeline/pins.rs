@@ -16,6 +16,7 @@ use crate::store::register::FeatureKey;
 use crate::text;
 use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity, Merge};
 use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::message::MessageRef;
 use crate::wire::session::Why;
 
 /// The maximum number of messages pinned in a room at once. All of them fit in the one page that
@@ -70,6 +71,30 @@ impl PinCount {
     /// Counts a room's pins.
     pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Self {
         Self { room, lines: u16::try_from(pinned(rooms, room).count()).unwrap_or(u16::MAX) }
+    }
+}
+
+/// Which of a room's messages are pinned. It accompanies [`PinCount`] once the room has had a pin.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PinnedMessages {
+    /// The room.
+    pub room: RoomId,
+    /// The messages.
+    pub messages: Vec<MessageRef>,
+}
+
+impl Tell for PinnedMessages {}
+
+impl PinnedMessages {
+    /// Creates the update.
+    pub const fn new(room: RoomId, messages: Vec<MessageRef>) -> Self {
+        Self { room, messages }
+    }
+
+    pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Option<Self> {
+        rooms.features(FEATURE_ID, room).next()?;
+        Some(Self::new(room, pinned(rooms, room).map(Into::into).collect()))
     }
 }
 

@@ -20,16 +20,17 @@ use std::time::Duration;
 
 use crate::chat::Chat;
 use crate::chat::features::Tell;
+use crate::chat::features::room::group::generated_name;
 use crate::chat::history_cache::Reader;
 use crate::chat::rooms::masks;
 use crate::chat::sessions::Sessions;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::node::Node;
 use crate::store::{Entry, Outcome};
-use crate::types::event::{Direct, Floor, Mark, Msg, RoomCreate};
+use crate::types::event::{Direct, Floor, Join, Kick, Leave, Mark, Msg, RoomCreate};
 use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
-use crate::wire::session::{Item, Line, Plain};
+use crate::wire::session::{Fact, Item, Line, Plain};
 
 /// The minimum interval between batches of changes.
 const TICK: Duration = Duration::from_millis(250);
@@ -73,6 +74,8 @@ struct Follower {
     loading: BTreeSet<RoomId>,
     /// Those whose count changed without any new message.
     recounted: BTreeSet<RoomId>,
+    /// The `conversation_updates` that it last received, for the rooms that have any.
+    details: BTreeMap<RoomId, Vec<Fact>>,
     /// Whether it is in `Followers::due`.
     is_due: bool,
 }
@@ -130,7 +133,10 @@ impl Followers {
 
     /// Removes a room from a session's interests, and returns whether it was there.
     fn leave(&mut self, id: SessionId, room: RoomId) -> bool {
-        let known = self.all.get_mut(&id).is_some_and(|follower| follower.rooms.remove(&room));
+        let known = self.all.get_mut(&id).is_some_and(|follower| {
+            follower.details.remove(&room);
+            follower.rooms.remove(&room)
+        });
         if known {
             self.unindex(id, room);
         }
@@ -322,6 +328,12 @@ impl Chat {
                     self.changed_for(now, account, room);
                 }
             }
+            // A group conversation is listed with its members.
+            Join::KIND | Leave::KIND | Kick::KIND
+                if generated_name(&self.rooms, room).is_some() =>
+            {
+                self.changed(now, room)
+            }
             Mark::KIND => self.mark_written(node, now, (actor, room)),
             Floor::KIND => {
                 self.on_cutoff(now);
@@ -358,12 +370,16 @@ impl Chat {
         }
     }
 
-    /// Updates the direct conversations of an account whose nickname changed.
+    /// Updates the direct and group conversations of an account whose nickname changed.
     pub(crate) fn follow_name(&mut self, now: Now, account: AccountId) {
         if self.sessions.followers.all.is_empty() {
             return;
         }
-        let rooms: Vec<RoomId> = self.rooms.directs(account).collect();
+        let groups = self
+            .rooms
+            .memberships(account)
+            .filter(|room| generated_name(&self.rooms, *room).is_some());
+        let rooms: Vec<RoomId> = self.rooms.directs(account).chain(groups).collect();
         for room in rooms {
             self.changed(now, room);
         }

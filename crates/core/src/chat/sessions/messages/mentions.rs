@@ -103,7 +103,7 @@ fn explicit_mentions(
 }
 
 /// The accounts that a text mentions with `@`, in its order. It stops at one more than [`MENTIONS_MAX`].
-pub(super) fn at_mentions(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> {
+pub(crate) fn at_mentions(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> {
     let (mut found, mut left) = (Vec::new(), EXPLICIT_LOOKUPS_MAX);
     // `me@bob.org` is not a mention.
     let signs =

@@ -9,6 +9,7 @@ use crate::chat::features::admin::suspend;
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::register_kinds::{WEBHOOK, WEBHOOK_REVOKED};
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::rules::is_archived;
 use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
@@ -92,6 +93,9 @@ impl StoredWebhook {
             }
             Some(webhook) if rooms.is_deleted(webhook.room) => {
                 (Why::NoSuchRoom, "this webhook's room was deleted")
+            }
+            Some(webhook) if is_archived(rooms, webhook.room) => {
+                (Why::Forbidden, "this webhook's room is archived")
             }
             Some(webhook) if webhook.is_paused(rooms, now_ms) && !bug!(PausedWebhookPosts) => (
                 Why::Forbidden,

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::TICK;
 use crate::chat::Chat;
+use crate::chat::features::conversation_updates;
 use crate::chat::features::timeline::conversations::ConversationsUpdate;
 use crate::chat::history_cache::Reader;
 use crate::node::Node;
@@ -93,6 +94,9 @@ impl Chat {
         {
             looked += 1;
             self.add_conversation(now_ms, id, &reader, room, &mut mine);
+            if mine.conversations.last().is_some_and(|added| added.room == room) {
+                self.send_details(node, id, reader.account, room);
+            }
             if mine.conversations.len() + mine.gone.len() >= CONVERSATIONS_PER_UPDATE {
                 self.send_update(node, vec![id], &std::mem::take(&mut mine));
             }
@@ -105,6 +109,17 @@ impl Chat {
             self.answer(node, id, Item::Done(Plain { request }));
         }
         looked
+    }
+
+    /// Sends what features add to a conversation, unless the session has it.
+    fn send_details(&mut self, node: &mut Node, id: SessionId, account: AccountId, room: RoomId) {
+        let updates = conversation_updates(self, room, account);
+        let follower = self.sessions.followers.all.get_mut(&id);
+        let Some(follower) = follower.filter(|_| !updates.is_empty()) else { return };
+        let before = follower.details.insert(room, updates.clone()).unwrap_or_default();
+        for update in updates.into_iter().filter(|update| !before.contains(update)) {
+            self.deliver_answer(node, vec![id], Item::Fact(update));
+        }
     }
 
     /// Lists the conversations that were still loading when the initial response timed out.

@@ -10,3 +10,4 @@ pub(crate) mod owner;
 pub(crate) mod revocation;
 pub(crate) mod suspension;
 mod cluster_settings;
+mod room_lists;

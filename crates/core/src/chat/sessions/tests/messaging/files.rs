@@ -4,14 +4,16 @@ use std::sync::Arc;
 
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::devices::RevokeDevice;
+use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
+use crate::chat::features::timeline::file_list::{FILES_PER_PAGE, FileList, ListFiles};
 use crate::chat::features::timeline::files::{CheckUpload, FileTickets, GetFileTickets, SendFile};
 use crate::chat::features::timeline::read_messages::SELECTED_MAX;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Close, Feature, History, Kick, Tell as _};
+use crate::chat::features::{Close, Feature, History, Keep, Kick, Tell as _};
 use crate::chat::sessions::tests::admin::owner::{DAY_MS, owned, submit};
 use crate::chat::sessions::tests::connect::accounts::{
     PASSWORD, attach_logged_in, devices, log_in, register,
@@ -20,7 +22,7 @@ use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::kit::{self, later};
 use crate::store::files::{FileLookup, look_up};
-use crate::types::event::{Identity, TEXT_BYTES_MAX};
+use crate::types::event::{Identity, Retention, TEXT_BYTES_MAX};
 use crate::types::file::{Attachment, FileState, PieceHashes};
 use crate::types::file_ticket::FileTicket;
 use crate::types::id::{AccountId, Mid, RoomId, SessionId};
@@ -342,4 +344,30 @@ fn files_in_a_private_room_that_the_user_left_use_no_quota() {
         .submit(setup.bob.0, Close { request, room: "tea".into(), mode: CloseMode::Leave }.into());
     setup.succeeds(setup.bob, &CheckUpload::new(1000));
     assert!(submit(&mut setup.world, setup.bob.0, &CheckUpload::new(1001)).contains("delete some"));
+}
+
+#[test]
+fn files_are_listed_newest_first_without_deleted_blocked_or_expired_ones() {
+    let mut it = Setup::new();
+    let list = |it: &mut Setup, before| {
+        let request = it.world.request();
+        it.world.submit(it.bob.0, numbered_request(request.0, &ListFiles::new(tea(), before)));
+        let read =
+            |item: &Item| if let Item::Fact(update) = item { FileList::read(update) } else { None };
+        it.world.take(it.bob.0).iter().find_map(|item| read(item)).unwrap()
+    };
+    let own = it.send(it.bob, 1).unwrap().into();
+    let mut others = Vec::from_iter((0..=FILES_PER_PAGE).map(|_| it.send(it.ann, 1).unwrap()));
+    it.send_as(it.ann, room("other"), 900, file(1).text_with(""), file(1)).unwrap();
+    it.succeeds(it.ann, &DeleteMessage::new(others.remove(3)));
+    let first = list(&mut it, None);
+    assert_eq!(first.messages, Vec::from_iter(others.into_iter().rev().map(Into::into)));
+    let second = list(&mut it, first.next);
+    assert_eq!((second.messages, second.next), (vec![own], None));
+    it.succeeds(it.bob, &ChangeSetting { what: Setting::Ignored(it.ann.1), to: Switch::On });
+    assert_eq!(list(&mut it, None).messages, [own]);
+    let (request, keep) = (it.world.request(), Retention { age_ms: 3_600_000, messages: 0 });
+    it.world.submit(it.ann.0, Keep { request, room: "tea".into(), keep }.into());
+    it.world.pass_ms(2 * keep.age_ms);
+    assert_eq!(list(&mut it, None).messages, []);
 }

@@ -32,13 +32,14 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
     let costs = by(&all_tries(), |handler| handler.cost());
     let changes = [
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 60,
-        62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107, 112, 118, 123, 127, 128,
+        62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107, 112, 118, 123, 127, 128, 142,
+        143, 144, 146,
     ];
     let expected = [
         (
             1,
             BTreeSet::from([
-                26, 27, 33, 43, 48, 54, 56, 67, 74, 75, 76, 93, 95, 102, 110, 125, 126, 129,
+                26, 27, 33, 43, 48, 54, 56, 67, 74, 75, 76, 93, 95, 102, 110, 125, 126, 129, 141,
             ]),
         ),
         (5, BTreeSet::from([109, 124])),
@@ -47,11 +48,11 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
             BTreeSet::from([
                 2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 65, 69, 73,
                 77, 78, 80, 81, 83, 84, 86, 94, 97, 105, 106, 108, 111, 113, 114, 116, 117, 119,
-                120, 121, 122,
+                120, 121, 122, 145,
             ]),
         ),
         (20, BTreeSet::from(changes)),
-        (40, BTreeSet::from([7, 10, 15])),
+        (40, BTreeSet::from([7, 10, 15, 140])),
         (80, BTreeSet::from([13, 22, 41])),
         (100, BTreeSet::from([98, 115])),
     ];
@@ -65,7 +66,7 @@ fn long_responses_are_declared() {
         long[&true],
         BTreeSet::from([
             2, 3, 4, 16, 20, 24, 29, 30, 44, 49, 51, 65, 69, 73, 77, 83, 84, 86, 97, 98, 105, 106,
-            108, 111, 114, 116, 120, 121
+            108, 111, 114, 116, 120, 121, 146
         ])
     );
 }
@@ -102,7 +103,7 @@ fn every_text_field_has_a_length_limit() {
         ("push endpoint", BTreeSet::from([57, 58, 115])),
         ("query", BTreeSet::from([51])),
         ("query, name", BTreeSet::from([51])),
-        ("text", BTreeSet::from([45])),
+        ("text", BTreeSet::from([45, 141])),
         ("link", BTreeSet::from([18, 20, 31])),
         ("link, text", BTreeSet::from([67, 129])),
         ("link, password, device name", BTreeSet::from([41])),
@@ -110,7 +111,7 @@ fn every_text_field_has_a_length_limit() {
             "name",
             BTreeSet::from([
                 8, 10, 12, 23, 26, 27, 32, 42, 64, 66, 77, 80, 83, 96, 101, 102, 105, 106, 107,
-                108, 109, 114,
+                108, 109, 114, 140,
             ]),
         ),
         ("name, key", BTreeSet::from([82, 84])),

@@ -21,6 +21,7 @@ use crate::chat::features::timeline::activity::{
     ActivityFilter, ActivityPage, ActivityUpdate, GetThreads, ListActivity, WatchActivity,
 };
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use crate::chat::features::timeline::file_list::ListFiles;
 use crate::chat::features::timeline::files::GetFileTickets;
 use crate::chat::features::timeline::flags::{FlagChange, MarkAllRead, SetFlags};
 use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
@@ -259,6 +260,7 @@ const USES: &[Row] = &[
     }),
     ("pins", |it| it.call(it.user, &ListPins { room: club() })),
     ("files", |it| it.call(it.user, &GetFileTickets::new(club(), vec![it.message.into()]))),
+    ("list of files", |it| it.call(it.user, &ListFiles::new(club(), None))),
     ("export", |it| {
         it.query(it.user, &NextExportStep::new(None))
             .is_some_and(|step: ExportStep| step.room.is_some())

@@ -7,6 +7,7 @@ use crate::chat::features::account::certificate::{AddCertificate, Fingerprint};
 use crate::chat::features::account::check_name::CheckName;
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
+use crate::chat::features::account::favourites::SetFavourite;
 use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::notifications::SetNotificationPreferences;
@@ -44,6 +45,10 @@ use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
 use crate::chat::features::moderation::transfer::TransferRoom;
+use crate::chat::features::room::add::{AddMember, FindMentionedOutsiders};
+use crate::chat::features::room::archive::SetArchived;
+use crate::chat::features::room::defaults::SetDefaultRoom;
+use crate::chat::features::room::directory::ListAllRooms;
 use crate::chat::features::room::entry::{InviteUser, JoinRoom, ListInvitedRooms};
 use crate::chat::features::room::export::NextExportStep;
 use crate::chat::features::room::group::CreateGroup;
@@ -61,6 +66,7 @@ use crate::chat::features::timeline::activity::{
 use crate::chat::features::timeline::annotations::ClearReaction;
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::chat::features::timeline::conversations::FollowAccount;
+use crate::chat::features::timeline::file_list::ListFiles;
 use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFile};
 use crate::chat::features::timeline::flags::{FlagChange, MarkAllRead, MarkPosition, SetFlags};
 use crate::chat::features::timeline::latest::ReadLatest;
@@ -293,6 +299,13 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &React::new(message, ACKNOWLEDGEMENT.into(), true)),
         numbered_request(n, &GetMissingSites::new(room, Key::MAX)),
         numbered_request(n, &SetNotificationPreferences::new(Default::default())),
+        numbered_request(n, &AddMember::new(room, UserRef::Nick("eve".into()))),
+        numbered_request(n, &FindMentionedOutsiders::new(room, "@ann @eve".into())),
+        numbered_request(n, &SetArchived::new(room, true)),
+        numbered_request(n, &SetDefaultRoom::new(room, true)),
+        numbered_request(n, &SetFavourite::new(room, true)),
+        numbered_request(n, &ListFiles::new(room, None)),
+        numbered_request(n, &ListAllRooms {}),
         numbered_request(n, &SetRoomMentions::new(RoomMentionRule::new(room, true))),
         numbered_request(n, &PostUrgentWebhook::new(PostWebhook::new(password(), name(), None))),
         reply(&name()),

@@ -10,3 +10,4 @@ pub(crate) mod webhooks;
 mod modes;
 mod mode_updates;
 mod access_table;
+mod organising;

@@ -41,7 +41,15 @@ pub(super) const TOKENS: &[Token] = &[
     (
         "an API token",
         |it| api_token(it).reveal().into(),
-        &["pins", "export", "unread items", "threads", "read the topic", "set the topic"],
+        &[
+            "pins",
+            "list of files",
+            "export",
+            "unread items",
+            "threads",
+            "read the topic",
+            "set the topic",
+        ],
     ),
 ];
 

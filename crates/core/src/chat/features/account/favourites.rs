@@ -1,0 +1,87 @@
+//! A user's favourite conversations, which their devices share.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::register_kinds::FAVOURITE;
+use crate::chat::rooms::Rooms;
+use crate::text;
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::Why;
+
+/// The maximum number of favourites per account.
+pub const FAVOURITES_MAX: usize = 1000;
+
+/// Adds or removes a favourite. Any ID is accepted, because a direct conversation exists only from its first message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SetFavourite {
+    /// The room or direct conversation.
+    pub room: RoomId,
+    /// Its new state.
+    pub is_favourite: bool,
+}
+
+impl SetFavourite {
+    /// Creates the request.
+    pub const fn new(room: RoomId, is_favourite: bool) -> Self {
+        Self { room, is_favourite }
+    }
+}
+
+impl Feature for SetFavourite {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for SetFavourite {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (Self { room, is_favourite }, account) = (*self, context.account());
+        context.rooms().require_account(account)?;
+        let current = Favourites::of(context.rooms(), account).unwrap_or_default().rooms;
+        let is_change = current.contains(&room) != is_favourite;
+        let full = text!(
+            "rooms-favourites-limit",
+            "you have {max} favourites, which is the limit; remove one first",
+            max = FAVOURITES_MAX
+        );
+        if is_favourite && is_change && current.len() >= FAVOURITES_MAX {
+            return Err((Why::Full, full));
+        }
+        if is_change || !context.is_caught_up() {
+            let own = RoomId::own(account);
+            context.require_capacity(FAVOURITE, own, room.bits(), FAVOURITES_MAX, full)?;
+            context.change(FAVOURITE, own, room.bits(), Merge::Last, &is_favourite)?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+/// An account's favourites. Once it has had any, this is sent to its followers initially and on each change.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Favourites {
+    /// The conversations, including those that the user has left.
+    pub rooms: Vec<RoomId>,
+}
+
+impl Tell for Favourites {}
+
+impl Favourites {
+    /// Creates the update.
+    pub const fn new(rooms: Vec<RoomId>) -> Self {
+        Self { rooms }
+    }
+
+    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
+        let mut stored = rooms.features(FAVOURITE, RoomId::own(account)).peekable();
+        stored.peek()?;
+        let chosen = stored.filter(|(_, value, _)| postcard::from_bytes(value) == Ok(true));
+        Some(Self::new(chosen.map(|(about, ..)| RoomId::new(about)).collect()))
+    }
+}

@@ -1,0 +1,242 @@
+//! Adds a user to a room. Unlike an admission, it makes them a member at once.
+//!
+//! It writes who added them, which also identifies a retry, and then an ordinary join. A concurrent ban or deletion
+//! therefore overrides it as it does any join.
+
+use serde::{Deserialize, Serialize};
+
+use crate::bugs::bug;
+use crate::chat::access::{self, Denied, Permission};
+use crate::chat::features::account::settings::ignores;
+use crate::chat::features::admin::suspend::suspension;
+use crate::chat::features::moderation::admit::check_admissible;
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{
+    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::chat::register_kinds::{ADDED, INVITED};
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::messages::mentions::at_mentions;
+use crate::chat::sessions::request::write::Author;
+use crate::store::register::{FeatureKey, RegisterKey};
+use crate::text;
+use crate::types::event::{Merge, TEXT_BYTES_MAX};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::Key;
+use crate::wire::session::{Item, Why};
+
+/// Makes a user a member of a room. [`Why::JoinFirst`] means that they can only be admitted.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AddMember {
+    /// The room.
+    pub room: RoomId,
+    /// The user.
+    pub user: UserRef,
+}
+
+impl AddMember {
+    /// Creates the request.
+    pub const fn new(room: RoomId, user: UserRef) -> Self {
+        Self { room, user }
+    }
+}
+
+impl Feature for AddMember {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for AddMember {
+    fn cost(&self) -> u64 {
+        2 * cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        self.user.text().into_iter().collect()
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = self.room;
+        context.authorize(room, Permission::AddMember)?;
+        let account = self.user.resolve(context)?;
+        check_addable(context, room, account)?;
+        context.require_writable(RegisterKey::Member(room, account))?;
+        // Only a moderator gets here, and their admission lifts it.
+        if context.chat.is_address_banned(context.clock_ms(), room, account) {
+            let by = Author::without_session(context.account());
+            context.change_as(
+                by,
+                FeatureKey::new(INVITED, room, account.bits()),
+                Merge::Last,
+                &(),
+            )?;
+        }
+        context.change(ADDED, room, account.bits(), Merge::Last, &())?;
+        context.write_join(room, account)?;
+        context.done();
+        Ok(())
+    }
+
+    /// Writes the join if a crash lost it. A user who has left or was removed since stays out.
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let lacks_join = self.user.resolve(context).is_ok_and(|account| {
+            added_at(context.rooms(), self.room, account) >= context.applied_change()
+                && !context.has_written(&RegisterKey::Member(self.room, account))
+        });
+        if lacks_join || bug!(AddedAgain) {
+            return self.execute(context);
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+fn added_at(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<Key> {
+    rooms.winner(&RegisterKey::Feature(ADDED, room, account.bits()))
+}
+
+/// Checks that the requester can add this user. The reasons that they may not know share one refusal.
+fn check_addable(
+    context: &RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    let (rooms, now_ms, nick) = (context.rooms(), context.clock_ms(), context.nick_of(account));
+    let is_moderator = context.authorize(room, Permission::LetIn).is_ok();
+    if is_moderator || rooms.is_member(room, account) {
+        check_admissible(context, room, account)?;
+    }
+    if rooms.is_member(room, account) {
+        // The requester may have seen them leave. Another join could undo a kick that is on its way here.
+        let reason =
+            text!("rooms-add-syncing", "this server is still syncing recent changes; try again");
+        return Err((Why::Busy, reason));
+    }
+    if rooms.is_visitor(account) || context.node.check_feature(ADDED).is_err() {
+        let reason = text!(
+            "rooms-add-must-join",
+            "{nick} has to join by themselves; invite them instead",
+            nick
+        );
+        return Err((Why::JoinFirst, reason));
+    }
+    if !is_moderator && let Err(denied) = access::check_entry(rooms, account, room, "") {
+        return Err(match denied {
+            Denied::Full => (
+                Why::RoomFull,
+                text!("rooms-add-full", "the room is full; ask a moderator to add {nick}", nick),
+            ),
+            _ => (
+                Why::OpsOnly,
+                text!("rooms-add-key", "the room has a key; ask a moderator to add {nick}", nick),
+            ),
+        });
+    }
+    let is_kept_out = access::removal_of(rooms, now_ms, account, room).is_some()
+        || context.chat.check_access(now_ms, account, room, Permission::Join).is_err();
+    if (is_kept_out && !is_moderator)
+        || account.is_webhook()
+        || account.is_imported()
+        || rooms.is_account_deleted(account)
+        || suspension(rooms, now_ms, account).is_some()
+        || (ignores(rooms, account, context.account()) && !bug!(BlockerAdded))
+    {
+        return Err((
+            Why::Forbidden,
+            text!("rooms-add-refused", "{nick} can't be added to this room", nick),
+        ));
+    }
+    Ok(())
+}
+
+/// Who added the recipient to a room. It precedes the room in their conversation list, if they were ever added.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AddedBy {
+    /// The room.
+    pub room: RoomId,
+    /// The user and their nickname. `None` if the recipient has joined by themselves since.
+    pub user: Option<(AccountId, String)>,
+}
+
+impl Tell for AddedBy {}
+
+impl AddedBy {
+    /// Creates the update.
+    pub const fn new(room: RoomId, user: Option<(AccountId, String)>) -> Self {
+        Self { room, user }
+    }
+
+    pub(crate) fn of(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<Self> {
+        let (_, by) = rooms.feature(ADDED, room, account.bits())?;
+        let (added, (joined, _)) =
+            (added_at(rooms, room, account)?, rooms.membership(room, account)?);
+        let is_current =
+            joined.origin == added.origin && joined.seq.checked_sub(1) == Some(added.seq);
+        Some(Self::new(room, rooms.nick(by).filter(|_| is_current).map(|nick| (by, nick))))
+    }
+}
+
+/// Asks whom a text mentions with `@` who is not a member of a room, in order to add them. Answered by
+/// [`MentionedOutsiders`], and then `Done`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FindMentionedOutsiders {
+    /// The room.
+    pub room: RoomId,
+    /// A message's text.
+    pub text: String,
+}
+
+impl FindMentionedOutsiders {
+    /// Creates the request.
+    pub const fn new(room: RoomId, text: String) -> Self {
+        Self { room, text }
+    }
+}
+
+/// The response to [`FindMentionedOutsiders`]. It includes users who can't be added, so that it reveals no block.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MentionedOutsiders {
+    /// The room.
+    pub room: RoomId,
+    /// The users and their nicknames.
+    pub users: Vec<(AccountId, String)>,
+}
+
+impl Tell for MentionedOutsiders {}
+
+impl MentionedOutsiders {
+    /// Creates the response.
+    pub const fn new(room: RoomId, users: Vec<(AccountId, String)>) -> Self {
+        Self { room, users }
+    }
+}
+
+impl Feature for FindMentionedOutsiders {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for FindMentionedOutsiders {
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX }]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::AddMember)?;
+        let rooms = context.rooms();
+        let users = at_mentions(&self.text, |name| rooms.account(name))
+            .into_iter()
+            .filter(|account| !rooms.is_member(self.room, *account) && !rooms.is_visitor(*account))
+            .map(|account| (account, context.nick_of(account)));
+        let outsiders = MentionedOutsiders::new(self.room, users.collect());
+        context.answer(Item::Fact(outsiders.to_fact()));
+        context.done();
+        Ok(())
+    }
+}

@@ -1,0 +1,156 @@
+//! Default rooms, which newcomers join when they first load their conversation list.
+//!
+//! A user is a newcomer to a default room if their account is newer than the owner's choice, and they have never been
+//! in it. Nothing else is stored about them, and a leave is permanent.
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::Chat;
+use crate::chat::access::{self, Permission};
+use crate::chat::features::{
+    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
+};
+use crate::chat::register_kinds::DEFAULT_ROOM;
+use crate::chat::rooms::Rooms;
+use crate::chat::rooms::rules::{is_archived, read};
+use crate::store::register::RegisterKey;
+use crate::text;
+use crate::types::event::Merge;
+use crate::types::id::RoomId;
+use crate::wire::session::Why;
+
+/// The maximum number of default rooms.
+pub const DEFAULT_ROOMS_MAX: usize = 20;
+
+/// Makes a room a default room or an ordinary one, as the owner.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SetDefaultRoom {
+    /// The room.
+    pub room: RoomId,
+    /// Its new state.
+    pub is_default: bool,
+}
+
+impl SetDefaultRoom {
+    /// Creates the request.
+    pub const fn new(room: RoomId, is_default: bool) -> Self {
+        Self { room, is_default }
+    }
+}
+
+impl Feature for SetDefaultRoom {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for SetDefaultRoom {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.require_owner()?;
+        let (Self { room, is_default }, rooms) = (*self, context.rooms());
+        if is_default && !can_be_default(rooms, room) {
+            let reason = text!(
+                "rooms-default-not-public",
+                "a default room must be public and listed, without a key, and not archived"
+            );
+            return Err((Why::Invalid, reason));
+        }
+        let is_change = is_chosen(rooms, room) != is_default;
+        if is_default && is_change && in_effect(rooms).len() >= DEFAULT_ROOMS_MAX {
+            let reason = text!(
+                "rooms-default-limit",
+                "there are {max} default rooms, which is the limit; remove one first",
+                max = DEFAULT_ROOMS_MAX
+            );
+            return Err((Why::Full, reason));
+        }
+        if is_change || !context.is_caught_up() {
+            context.change(
+                DEFAULT_ROOM,
+                RoomId::cluster(),
+                room.bits(),
+                Merge::Last,
+                &is_default,
+            )?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+/// The default rooms. Once the owner has chosen any, this is sent to all followers initially and on each change.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DefaultRooms {
+    /// The rooms, in the order in which they were chosen.
+    pub rooms: Vec<RoomId>,
+}
+
+impl Tell for DefaultRooms {}
+
+impl DefaultRooms {
+    /// Creates the update.
+    pub const fn new(rooms: Vec<RoomId>) -> Self {
+        Self { rooms }
+    }
+
+    pub(crate) fn of(rooms: &Rooms) -> Option<Self> {
+        rooms.features(DEFAULT_ROOM, RoomId::cluster()).next().map(|_| Self::new(in_effect(rooms)))
+    }
+}
+
+fn can_be_default(rooms: &Rooms, room: RoomId) -> bool {
+    rooms.name(room).is_some() && access::is_public(rooms, room) && !is_archived(rooms, room)
+}
+
+fn is_chosen(rooms: &Rooms, room: RoomId) -> bool {
+    let stored = rooms.feature(DEFAULT_ROOM, RoomId::cluster(), room.bits());
+    stored.is_some_and(|(value, _)| read(value) == Some(true))
+}
+
+/// The chosen rooms that still qualify, earliest choice first.
+fn in_effect(rooms: &Rooms) -> Vec<RoomId> {
+    let mut chosen: Vec<RoomId> = rooms
+        .features(DEFAULT_ROOM, RoomId::cluster())
+        .map(|(about, ..)| RoomId::new(about))
+        .filter(|room| is_chosen(rooms, *room) && can_be_default(rooms, *room))
+        .collect();
+    chosen.sort_by_key(|room| {
+        rooms.winner(&RegisterKey::Feature(DEFAULT_ROOM, RoomId::cluster(), room.bits()))
+    });
+    chosen.truncate(DEFAULT_ROOMS_MAX);
+    chosen
+}
+
+/// Joins the requester to the default rooms that they are new to, and returns whether there were any. If this server
+/// can't, it is left to their next connection.
+pub(crate) fn join_as_newcomer(context: &mut RequestContext<'_>) -> bool {
+    let (rooms, account) = (context.rooms(), context.account());
+    let mut due = in_effect(rooms);
+    due.retain(|room| {
+        rooms.written_ms(DEFAULT_ROOM, RoomId::cluster(), room.bits()) <= account.made_ms()
+            && rooms.membership(*room, account).is_none()
+            && context.authorize(*room, Permission::Join).is_ok()
+            && access::check_entry(rooms, account, *room, "").is_ok()
+    });
+    // They may have joined and left on another server.
+    let may_have_left = !context.is_caught_up();
+    if may_have_left
+        || rooms.is_visitor(account)
+        || Chat::check_writable(context.node, context.request).is_err()
+    {
+        return false;
+    }
+    due.retain(|room| context.write_join(*room, account).is_ok());
+    !due.is_empty()
+}
+
+/// Sends the default rooms again if a setting of one has changed, which decides whether it qualifies.
+pub(crate) fn room_changed(context: &mut CommitContext<'_>) {
+    if is_chosen(context.rooms(), context.event.room) {
+        context.changed_for_all_devices();
+    }
+}
