@@ -31,6 +31,7 @@ use chatty_core::chat::features::admin::identities::{AssignIdentity, IdentityLis
 use chatty_core::chat::features::admin::suspend::{Suspend, Term};
 use chatty_core::chat::features::invite::{ListInvitations, RevokeInvitations};
 use chatty_core::chat::features::moderation::quiet::{self, GetReadOnly};
+use chatty_core::chat::features::room::directory::DirectoryMarks;
 use chatty_core::chat::features::room::modes::{RoomMode, RoomModes};
 use chatty_core::chat::features::{Feature, Tell as _};
 use chatty_core::client::Failure;
@@ -85,6 +86,8 @@ pub(crate) struct Account {
     away: Option<String>,
     /// Whether this server has listed the user as away since they set it.
     is_seen_away: bool,
+    /// What the server has said so far about the directory that is loading.
+    directory_marks: DirectoryMarks,
 }
 
 impl Account {

@@ -29,6 +29,7 @@ pub mod account;
 mod messages;
 mod files;
 mod attention;
+mod rooms;
 mod search;
 mod typing;
 mod push;

@@ -22,6 +22,7 @@ mod message;
 mod push;
 mod request;
 mod restrictions;
+mod rooms;
 mod search;
 mod setting;
 mod snapshot;
@@ -54,6 +55,7 @@ pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Th
 pub use push::PushState;
 pub use request::Request;
 pub use restrictions::{RestrictionKind, RoomRestrictions};
+pub use rooms::{MembershipChange, PanelTab, RoomAction, RoomPanel, RoomsState};
 pub use search::{SearchMatch, SearchState};
 pub use setting::ChatSetting;
 pub use snapshot::{

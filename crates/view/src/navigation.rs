@@ -13,6 +13,7 @@ use crate::model::{ConversationId, Focus};
 use crate::navigation::first_unread::FirstUnread;
 use crate::navigation::jump::Jump;
 use crate::preferences::Preferences;
+use crate::rooms::Rooms;
 use crate::session::Session;
 
 /// The user's way through the conversations and their history.
@@ -80,6 +81,7 @@ impl Navigation {
         &self,
         items: &Items,
         follower: &Follower,
+        rooms: &Rooms,
         preferences: &Preferences,
         conversations: &Conversations,
         session: &Session,
@@ -91,6 +93,7 @@ impl Navigation {
             let (unread, mentions) = counts(conv, c);
             let has_mentions = matches!(conv, ConversationId::Room(_)) && mentions > 0;
             unread > 0
+                && !rooms.is_archived(**conv)
                 && conversations.active_id() != Some(**conv)
                 && (has_mentions || !preferences.is_silenced(**conv, session))
         });

@@ -9,6 +9,7 @@ use crate::account::user_commands::AccountCommand;
 use crate::attention::AttentionRequest;
 use crate::messages::MessageRequest;
 use crate::preferences::commands::IgnoreListLookup;
+use crate::rooms::RoomRequest;
 
 /// Why a request was sent, which determines how its response is handled.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,6 +58,8 @@ pub(crate) enum RequestPurpose {
     CreateRoom(NewRoom),
     /// To load the room directory.
     Directory,
+    /// To load it with the archived rooms, which older servers refuse.
+    FullDirectory,
     /// To rename a room to this name.
     Renamed(String),
     /// To show a room's participants.
@@ -95,4 +98,6 @@ pub(crate) enum RequestPurpose {
     Messages(MessageRequest),
     /// For Activity, threads or urgent messages.
     Attention(AttentionRequest),
+    /// To organise rooms, or for the panel of pins and files.
+    Organise(RoomRequest),
 }

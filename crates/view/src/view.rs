@@ -8,6 +8,7 @@ mod navigation;
 mod server_items;
 mod client_events;
 mod responses;
+mod rooms;
 mod pages;
 mod offline;
 mod unsent;
@@ -41,6 +42,7 @@ use crate::preferences::Preferences;
 use crate::push::Push;
 use crate::reading::Reading;
 pub use crate::released::{Call, Sees};
+use crate::rooms::Rooms;
 use crate::saved_state::SavedState;
 use crate::search::Searcher;
 use crate::session::Session;
@@ -103,6 +105,7 @@ pub struct View {
     messages: Messages,
     files: Files,
     attention: Attention,
+    rooms: Rooms,
     search: Searcher,
     typists: Typists,
     push: Push,
@@ -130,6 +133,7 @@ impl View {
             messages: Messages::default(),
             files: Files::default(),
             attention: Attention::default(),
+            rooms: Rooms::default(),
             search: Searcher::default(),
             typists: Typists::default(),
             push: Push::default(),
@@ -339,6 +343,11 @@ impl View {
         self.advance_jump();
         self.advance_attention();
         self.push.sync(self.follower.latest_request(), self.account.renewals(), &mut self.session);
+        self.rooms.panel.advance(
+            &mut self.messages.refresher,
+            &mut self.conversations,
+            &mut self.session,
+        );
         self.messages.refresh(&mut self.conversations, &mut self.session);
         self.files.advance_uploads(&self.messages, &mut self.conversations, &mut self.session);
         self.files.refresh_tickets(&self.conversations, &mut self.session);

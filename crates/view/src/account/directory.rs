@@ -1,15 +1,19 @@
 //! Browsing the room directory, and creating rooms from a form.
 
+use std::collections::BTreeSet;
+
+use chatty_core::chat::features::room::directory::{DirectoryMarks, ListAllRooms};
 use chatty_core::chat::features::room::group::CreateGroup;
 use chatty_core::chat::features::room::naming::MakeRoom;
-use chatty_core::client::{Ask, Failure};
+use chatty_core::client::Failure;
+use chatty_core::id::RoomId;
 use chatty_core::session::{RoomInfo, Why, validate_room};
 use chatty_core::types::strings::name::composed;
 
 use crate::account::{Account, NO_CONVERSATION};
 use crate::composer::Composer;
 use crate::conversations::Conversations;
-use crate::model::{ConversationId, Directory, RequestStatus};
+use crate::model::{ConversationId, Directory, DirectoryRoom, RequestStatus};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
 use crate::tr;
@@ -26,7 +30,11 @@ pub(crate) struct NewRoom {
 impl Account {
     pub(super) fn load_directory(&mut self, session: &mut Session) {
         self.state.directory.status = RequestStatus::Pending;
-        session.request(NO_CONVERSATION, RequestPurpose::Directory, Ask::Rooms);
+        session.request_feature(
+            NO_CONVERSATION,
+            RequestPurpose::FullDirectory,
+            &ListAllRooms::default(),
+        );
     }
 
     pub(super) fn create_room(
@@ -69,12 +77,31 @@ impl Account {
         });
     }
 
+    pub(crate) fn on_directory_marks(&mut self, marks: DirectoryMarks) {
+        self.directory_marks.archived.extend(marks.archived);
+        self.directory_marks.restricted.extend(marks.restricted);
+    }
+
+    pub(crate) fn mark_default_rooms(&mut self, defaults: &[RoomId]) {
+        for room in &mut self.state.directory.rooms {
+            room.is_default = defaults.contains(&room.id);
+        }
+    }
+
     pub(crate) fn on_directory(&mut self, rooms: Vec<RoomInfo>) {
-        let rooms = rooms.into_iter().map(Into::into).collect();
+        let marks = std::mem::take(&mut self.directory_marks);
+        let [archived, restricted] = [marks.archived, marks.restricted].map(BTreeSet::from_iter);
+        let marked = |room: RoomInfo| DirectoryRoom {
+            is_archived: archived.contains(&room.id),
+            can_be_default: !archived.contains(&room.id) && !restricted.contains(&room.id),
+            ..room.into()
+        };
+        let rooms = rooms.into_iter().map(marked).collect();
         self.state.directory = Directory { rooms, status: RequestStatus::Done };
     }
 
     pub(crate) fn on_directory_failed(&mut self, failure: &Failure) {
+        self.directory_marks = DirectoryMarks::default();
         self.state.directory.status = RequestStatus::Failed(translate(&failure));
     }
 }

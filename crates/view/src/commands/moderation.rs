@@ -1,17 +1,16 @@
 //! Commands for moderating a room or creating a private one, and the requests that they send.
 
 use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::moderation::admit::AdmitUser;
 use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
 use chatty_core::chat::features::moderation::quiet::SetReadOnly;
 use chatty_core::chat::features::moderation::transfer::TransferRoom;
+use chatty_core::chat::features::room::archive::SetArchived;
 use chatty_core::chat::features::room::group::CreateGroup;
 use chatty_core::chat::features::room::modes::RoomMode;
 use chatty_core::chat::features::room::policy::{
     Door, Listing, RoomDetails, RoomRelation, RoomRules, SetRoom, Writers,
 };
 use chatty_core::chat::features::user_ref::UserRef;
-use chatty_core::id::RoomId;
 
 use crate::commands::grammar::{incomplete, required_nick, split};
 use crate::commands::restrictions;
@@ -19,6 +18,7 @@ use crate::composer::Composer;
 use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
+use crate::rooms::adding::add;
 use crate::session::Session;
 use crate::tr;
 
@@ -39,6 +39,8 @@ pub enum ModerationCommand {
     Room(Option<RoomSetting>),
     /// Change one of the room's restrictions.
     Restrict(RoomMode),
+    /// Archive or unarchive the room.
+    Archive(bool),
     /// Create a private room with these users.
     Group(Vec<String>),
 }
@@ -84,6 +86,8 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationComma
         "transfer" => ModerationCommand::Transfer(nick()?),
         "group" => ModerationCommand::group(&rest.split_whitespace().collect::<Vec<&str>>())?,
         "close-room" => ModerationCommand::Room(Some(RoomSetting::Join(Door::Invited))),
+        _ if rest.eq_ignore_ascii_case("archive") => ModerationCommand::Archive(true),
+        _ if rest.eq_ignore_ascii_case("unarchive") => ModerationCommand::Archive(false),
         _ => match restrictions::parse(rest)? {
             Some(mode) => ModerationCommand::Restrict(mode),
             None => ModerationCommand::Room(parse_setting(rest)),
@@ -188,7 +192,22 @@ pub(crate) fn run_moderation(
             let quiet = SetReadOnly { room, whom: UserRef::Nick(nick), to };
             session.request_feature(active, RequestPurpose::Done(text), &quiet);
         }
-        ModerationCommand::Admit(nick) => admit(active, room, nick, session),
+        ModerationCommand::Admit(nick) => add(active, room, nick, session),
+        ModerationCommand::Archive(is_archived) => {
+            let text = if is_archived {
+                tr!(
+                    "rooms-archive-done",
+                    "The room is archived. It can be read, but nobody can post."
+                )
+            } else {
+                tr!("rooms-unarchive-done", "The room is no longer archived.")
+            };
+            session.request_feature(
+                active,
+                RequestPurpose::Done(text),
+                &SetArchived::new(room, is_archived),
+            );
+        }
         ModerationCommand::Transfer(nick) => {
             let request = TransferRoom { room, to: UserRef::Nick(nick) };
             session.request_feature(active, RequestPurpose::Nothing, &request);
@@ -231,13 +250,6 @@ pub(crate) fn run_moderation(
             composer.type_ahead(tr!("view-the-new-room", "the new room"), conversations, session);
         }
     }
-}
-
-/// Admits a user to a room, and confirms in the conversation where it was requested.
-pub(crate) fn admit(active: ConversationId, room: RoomId, nick: String, session: &mut Session) {
-    let text = tr!("view-user-admitted", "{nick} can now join, and is notified if online.", nick);
-    let request = AdmitUser { room, whom: UserRef::Nick(nick) };
-    session.request_feature(active, RequestPurpose::Done(text), &request);
 }
 
 fn show_rules(conv: ConversationId, conversations: &mut Conversations, session: &Session) {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use chatty_core::event::{Body, Direct, Msg, Rank, Retention};
+use chatty_core::event::{Body, Direct, Join, Leave, Msg, Rank, Retention};
 use chatty_core::id::AccountId;
 use chatty_core::session::Line;
 use chatty_core::types::file::Attachment;
@@ -12,7 +12,7 @@ use chatty_core::types::message_style::Manner;
 use crate::attention::sending::SendOptions;
 use crate::conversations::timeline::RawEntry;
 use crate::markup::{self, Markup, Tables};
-use crate::model::{DeliveryState, EntryId, EntryKind, author_label, author_tag};
+use crate::model::{DeliveryState, EntryId, EntryKind, MembershipChange, author_label, author_tag};
 use crate::tr;
 
 /// The maximum length of a preview, in characters.
@@ -39,6 +39,11 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
     Some(RawEntry {
         id,
         kind,
+        membership: match event.kind {
+            Join::KIND => Some(MembershipChange::Joined),
+            Leave::KIND => Some(MembershipChange::Left),
+            _ => None,
+        },
         who: Some((event.actor, nick)),
         mid: line.identity().map(|identity| identity.mid),
         key: Some(line.key()),

@@ -1,6 +1,6 @@
 //! One conversation: its timeline, unread counts, members and draft.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_core::chat::features::room::policy::{Door, RoomRules};
 use chatty_core::chat::features::timeline::conversations::{ReadUpto, UNREAD_COUNT_MAX};
@@ -32,6 +32,9 @@ pub(crate) struct Conversation {
     pub(crate) has_its_id: bool,
     pub(crate) topic: RoomTopic,
     pub(crate) pins: u16,
+    pub(crate) pinned: BTreeSet<MessageRef>,
+    /// The messages that the panel of pins or files lists.
+    pub(crate) in_panel: BTreeSet<MessageRef>,
     /// The note that lists the pinned messages, and those messages.
     pub(crate) pins_note: Option<(EntryId, Vec<MessageRef>)>,
     pub(crate) timeline: Timeline,
@@ -136,6 +139,8 @@ impl Conversation {
             has_its_id: false,
             topic: RoomTopic::default(),
             pins: 0,
+            pinned: BTreeSet::new(),
+            in_panel: BTreeSet::new(),
             pins_note: None,
             timeline: Timeline::default(),
             thread: None,

@@ -18,7 +18,7 @@ use chatty_core::types::file::Attachment;
 use chatty_core::types::message::{MessageRef, Reaction, Reply};
 
 use crate::markup::Markup;
-use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState};
+use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState, MembershipChange};
 
 /// The maximum number of entries loaded for the active conversation. Beyond it the far end is
 /// evicted, and refetched on demand.
@@ -38,6 +38,7 @@ struct EntryPosition(Key, u64);
 pub(crate) struct RawEntry {
     pub(crate) id: EntryId,
     pub(crate) kind: EntryKind,
+    pub(crate) membership: Option<MembershipChange>,
     /// Its author, with their nickname at the time.
     pub(crate) who: Option<(AccountId, String)>,
     pub(crate) mid: Option<Mid>,

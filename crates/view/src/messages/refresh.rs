@@ -82,7 +82,7 @@ impl Staleness {
 }
 
 impl Conversation {
-    /// The messages that it shows as a quote, a thread's root or a pin, and that are in neither timeline.
+    /// The messages that it shows as a quote, a thread's root, a pin or in the panel, and that are in neither timeline.
     fn needed(&self) -> BTreeSet<MessageRef> {
         let parents = self.timelines().flat_map(Timeline::replies).map(|reply| reply.parent);
         let answered = match &self.composer_mode {
@@ -91,7 +91,7 @@ impl Conversation {
         };
         let root = self.thread.as_ref().map(|thread| thread.root);
         let pins = self.pins_note.iter().filter(|(note, _)| self.timeline.get(*note).is_some());
-        let pins = pins.flat_map(|(_, pinned)| pinned.iter().copied());
+        let pins = pins.flat_map(|(_, pinned)| pinned).chain(&self.in_panel).copied();
         let in_thread = root.and_then(|root| Some(self.thread_drafts.get(root)?.reply?.parent));
         let hidden = self.timeline.newest_first().filter_map(RawEntry::only_in_thread);
         let all = parents.chain(hidden).chain(answered).chain(in_thread).chain(root).chain(pins);

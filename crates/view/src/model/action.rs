@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use super::{
     AccountAction, AttentionAction, ConversationId, EntryId, FileMessage, PreparedFile, Request,
-    UploadId, UploadReport,
+    RoomAction, UploadId, UploadReport,
 };
 
 /// Something that the user does. An [`EntryId`] names an entry of the active conversation or of its open thread.
@@ -136,6 +136,8 @@ pub enum Action {
     InThread(Box<Action>),
     /// Concerns Activity, unread state, following, urgent messages or notifications.
     Attention(AttentionAction),
+    /// Organises rooms, or uses the panel of pins and files.
+    Rooms(RoomAction),
 }
 
 /// The part of the active conversation's timeline that a snapshot includes.

@@ -5,7 +5,7 @@ use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId};
 use serde::{Deserialize, Serialize};
 
-use super::{ComposerMode, EntryId, Focus, Thread, TimelineEntry};
+use super::{Author, ComposerMode, EntryId, Focus, RoomPanel, Thread, TimelineEntry};
 
 /// Identifies a conversation. Unlike a name, it never changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -48,6 +48,14 @@ pub struct ConversationSummary {
     pub is_active: bool,
     /// Whether it has a draft.
     pub has_draft: bool,
+    /// Whether it is one of the user's favourites.
+    pub is_favourite: bool,
+    /// Whether it is archived. Leave it out of the sidebar unless it is active.
+    pub is_archived: bool,
+    /// The other members, if it is a group without a name of its own. Present it like direct messages.
+    pub group: Option<Vec<Author>>,
+    /// Whether to offer adding people.
+    pub can_add_people: bool,
 }
 
 /// The conversation that the user has open.
@@ -111,6 +119,24 @@ pub struct ActiveConversation {
     pub restricts_room_mentions: bool,
     /// The number of messages that are still unread; 100 means 100 or more. Always 0 without Activity.
     pub unread: u8,
+    /// Whether it is one of the user's favourites.
+    pub is_favourite: bool,
+    /// Whether it is archived.
+    pub is_archived: bool,
+    /// The other members, if it is a group without a name of its own. Present it like direct messages.
+    pub group: Option<Vec<Author>>,
+    /// Whether to offer adding people.
+    pub can_add_people: bool,
+    /// Whether to offer archiving or unarchiving it.
+    pub can_archive: bool,
+    /// Whether to offer pinning and unpinning.
+    pub can_pin: bool,
+    /// Who added the user, unless they joined by themselves.
+    pub added_by: Option<Author>,
+    /// The users outside the room whom the user's last message mentioned. If there are any, offer to add them.
+    pub add_offer: Vec<Author>,
+    /// The open panel of pins or files.
+    pub panel: Option<RoomPanel>,
 }
 
 /// What precedes the entries in the viewport.

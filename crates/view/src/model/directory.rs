@@ -31,10 +31,16 @@ pub struct DirectoryRoom {
     pub topic: String,
     /// The number of members and current readers; 0 if the room is private and the user isn't a member.
     pub members: u32,
+    /// Whether it is archived. Leave those out unless the user asks for them.
+    pub is_archived: bool,
+    /// Whether newcomers join it.
+    pub is_default: bool,
+    /// Whether the owner can make it a default room.
+    pub can_be_default: bool,
 }
 
 impl From<RoomInfo> for DirectoryRoom {
     fn from(RoomInfo { id, name, topic, participants, .. }: RoomInfo) -> Self {
-        Self { id, name, topic, members: participants }
+        Self { id, name, topic, members: participants, ..Self::default() }
     }
 }

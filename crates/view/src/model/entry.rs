@@ -4,7 +4,10 @@ use chatty_core::id::Mid;
 use chatty_core::types::text::{Span, url_of};
 use serde::{Deserialize, Serialize};
 
-use super::{Author, FileStatus, FileSummary, Quote, ReactionSummary, ThreadPreview, Urgency};
+use super::{
+    Author, FileStatus, FileSummary, MembershipChange, Quote, ReactionSummary, ThreadPreview,
+    Urgency,
+};
 
 /// Identifies a timeline entry within one session. It stays the same when the entry is sent, moved or edited.
 #[derive(
@@ -72,6 +75,10 @@ pub struct TimelineEntry {
     pub urgency: Option<Urgency>,
     /// Whether the user has saved it for later.
     pub is_saved: bool,
+    /// Whether it is pinned.
+    pub is_pinned: bool,
+    /// Whether it says that its author joined or left. Consecutive ones can be drawn as one line.
+    pub membership: Option<MembershipChange>,
     /// Its text with the markup left in and its file's label, if it has either, for the released types.
     #[serde(skip)]
     pub(crate) unformatted: Option<Vec<Span>>,

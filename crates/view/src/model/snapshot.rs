@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::{
     ActiveConversation, ActivityState, ChatSummary, ConversationId, ConversationSummary, PushState,
-    SearchState, Upload, UploadCheck,
+    RoomsState, SearchState, Upload, UploadCheck,
 };
 
 /// Everything that a front end draws.
@@ -44,6 +44,8 @@ pub struct Snapshot {
     pub upload_checks: Vec<UploadCheck>,
     /// The user's Activity. If absent, offer no [`AttentionAction`](super::AttentionAction).
     pub activity: Option<ActivityState>,
+    /// The default rooms, and the status of changes to rooms.
+    pub rooms: RoomsState,
 }
 
 /// The state of the connection to the cluster.

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use chatty_core::chat::features::Tell;
+use chatty_core::chat::features::account::favourites::Favourites;
 use chatty_core::chat::features::account::settings::Settings;
 use chatty_core::chat::features::admin::chat_name::ChatInfo;
 use chatty_core::chat::features::admin::identities::OwnIdentities;
@@ -17,6 +18,7 @@ use chatty_core::chat::features::timeline::activity::ActivityUpdate;
 use chatty_core::chat::features::timeline::annotations::MessagesStale;
 use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
 use chatty_core::client::{ClientEvent, Failure, Ticket};
+use chatty_core::id::RoomId;
 use chatty_core::session::{ACTIVITY_SINCE, Code, Fact, Line};
 use chatty_core::time::Time;
 use chatty_core::types::message::MessageUpdate;
@@ -31,6 +33,7 @@ use crate::offline::pages::{CachedPage, Pages};
 use crate::offline::records::{
     LIST_KEY, List, Listing, Record, RoomDetails, details_key, page_key,
 };
+use crate::rooms::described_by;
 use crate::session::Session;
 
 /// When a conversation from the cache counts as listed: before any server's list, which therefore replaces it.
@@ -42,13 +45,16 @@ const PAGES_MAX: usize = 200;
 /// The delay before changes are stored. Removals are stored at once.
 const SAVE_DELAY: Duration = Duration::from_secs(1);
 /// The updates that are stored with the list.
-const STORED_UPDATES: [u16; 3] = [Settings::NUMBER, ChatInfo::NUMBER, OwnIdentities::NUMBER];
+const STORED_UPDATES: [u16; 4] =
+    [Favourites::NUMBER, Settings::NUMBER, ChatInfo::NUMBER, OwnIdentities::NUMBER];
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cache {
     pages: Pages,
     /// The latest of each of [`STORED_UPDATES`].
     updates: BTreeMap<u16, Fact>,
+    /// The latest update of each kind that describes a room, such as whether it is archived.
+    room_updates: BTreeMap<(RoomId, u16), Fact>,
     /// The rooms whose members or topic have changed since they were stored.
     unsaved_rooms: BTreeSet<ConversationId>,
     /// See [`OfflinePolicy::days`].
@@ -129,6 +135,7 @@ impl Cache {
                 let knows_policy = session.server_minor() >= Some(ACTIVITY_SINCE);
                 self.days = if knows_policy { OfflinePolicy::default().days } else { 0 };
                 self.updates.clear();
+                self.room_updates.clear();
                 self.pages.on_attached(session.now());
                 true
             }
@@ -170,6 +177,9 @@ impl Cache {
         let is_removal = if STORED_UPDATES.contains(&update.number) {
             self.updates.insert(update.number, update.clone());
             false
+        } else if let Some(room) = described_by(update) {
+            self.room_updates.insert((room, update.number), update.clone());
+            false
         } else if let Some(policy) = OfflinePolicy::read(update) {
             if std::mem::replace(&mut self.days, policy.days) != policy.days && self.is_ready {
                 // Everything is stored again with the new expiry.
@@ -177,6 +187,7 @@ impl Cache {
             }
             true
         } else if let Some(list) = ConversationsUpdate::read(update) {
+            self.room_updates.retain(|(room, _), _| !list.gone.contains(room));
             !list.gone.is_empty()
         } else if update.number == ActivityUpdate::NUMBER {
             false
@@ -236,9 +247,12 @@ impl Cache {
 
         let keys = cached.iter().flat_map(|conv| [page_key(*conv), details_key(*conv)]);
         self.writes.push_back(CacheWrite::Retain(keys.chain([LIST_KEY.to_owned()]).collect()));
+        let of_rooms = self.room_updates.iter().filter_map(|((room, _), update)| {
+            conversations.get(&ConversationId::Room(*room)).is_some_and(is_member).then_some(update)
+        });
         let mut records = vec![Record::List(List {
             account: session.me(),
-            updates: self.updates.values().cloned().collect(),
+            updates: self.updates.values().chain(of_rooms).cloned().collect(),
             conversations: listed
                 .iter()
                 .map(|(conv, it)| Listing::of(**conv, it, items, session))

@@ -5,6 +5,7 @@ use chatty_core::chat::features::admin::identities::OwnIdentities;
 use chatty_core::chat::features::admin::server_list::ServersUpdate;
 use chatty_core::chat::features::durability::{ChangeStatus, STORED_WARNING};
 use chatty_core::chat::features::members::member_list::MembersUpdate;
+use chatty_core::chat::features::room::directory::DirectoryMarks;
 use chatty_core::chat::features::room::policy::RoomDetails;
 use chatty_core::chat::features::timeline::annotations::MessagesStale;
 use chatty_core::chat::features::timeline::conversations::{ConversationsUpdate, LastMessage};
@@ -43,6 +44,7 @@ impl View {
                 );
                 self.messages.retry_unanswered(&mut self.conversations);
                 self.files.tickets.renew();
+                self.rooms.panel.reload();
                 self.resume_after_login();
             }
             ClientEvent::Lost { .. } | ClientEvent::Unreachable { .. } => {}
@@ -92,6 +94,7 @@ impl View {
         self.navigation.reset();
         self.search.close();
         self.preferences.reset();
+        self.rooms = Default::default();
         (self.attention, self.typists, self.files) = Default::default();
         self.composer.save_later(&self.session);
     }
@@ -101,6 +104,7 @@ impl View {
             self.observe_update(update);
         }
         if let Some(list) = ConversationsUpdate::read(update) {
+            self.announce_additions(&list);
             self.follower.on_conversations(
                 list,
                 &self.reading,
@@ -137,7 +141,12 @@ impl View {
                 self.conversations.get_mut(&ConversationId::Room(pinned.room))
         {
             conversation.pins = pinned.lines;
+        } else if let Some(marks) = DirectoryMarks::read(update) {
+            self.account.on_directory_marks(marks);
+        } else if self.rooms.on_update(update, &self.conversations) {
+            self.account.mark_default_rooms(self.rooms.defaults());
         } else if !self.preferences.on_update(update)
+            && !self.rooms.panel.on_update(update, &mut self.conversations)
             && !self.push.on_update(update)
             && !self.route_message_update(update)
         {
@@ -161,6 +170,13 @@ impl View {
         let Some(conv) = conv else {
             return self.conversations.on_nick_changed(line, entry);
         };
+        self.rooms.panel.on_entry(conv, &entry);
+        if line.event.actor == me
+            && entry.mid.is_some()
+            && self.conversations.active_id() == Some(conv)
+        {
+            self.rooms.on_own_message(conv, &entry.text, &self.conversations, &mut self.session);
+        }
         let own = (line.event.actor == me)
             .then(|| self.session.client().ticket_of(line.event.mid))
             .flatten();
@@ -213,6 +229,7 @@ impl View {
             || conversation.thread.is_some()
             || conversation.composer_mode.is_some()
             || conversation.pins_note.is_some()
+            || !conversation.in_panel.is_empty()
         {
             self.messages.refresher.check(conv);
         }

@@ -19,7 +19,7 @@ use crate::commands::rooms::{rename_room, run_new_room};
 use crate::commands::{help, restrictions, typed};
 use crate::messages::actions::{delete_entry, pin_entry, pinned_text, react, show_link};
 use crate::messages::thread::load_older_replies;
-use crate::model::{Action, ConversationId, EntryKind};
+use crate::model::{Action, ConversationId, EntryKind, Request};
 use crate::preferences::commands::highlight;
 use crate::reading::send_marks;
 use crate::requests::RequestPurpose;
@@ -42,6 +42,7 @@ impl View {
     fn perform(&mut self, action: Action) {
         match action {
             Action::Attention(action) => self.act_on_attention(action),
+            Action::Rooms(action) => self.act_on_rooms(action),
             Action::SetDraft(text) => {
                 self.typists.on_draft_typed(
                     &text,
@@ -54,6 +55,11 @@ impl View {
             Action::Submit => self.submit(),
             Action::SubmitConfirmed => self.submit_draft(),
             Action::RunCommand(text) => self.run(self.parse(&text)),
+            Action::Request(Request::CreateGroup(nicks))
+                if let Some(conv) = self.rooms.group_with(&nicks, &self.conversations) =>
+            {
+                self.go_to(conv)
+            }
             Action::Request(request) => {
                 self.run(typed::command(request).unwrap_or_else(ParsedInput::Invalid))
             }

@@ -90,7 +90,12 @@ impl View {
             let counts = (c.counts.unread, c.counts.mentions);
             let (unread, mentions) =
                 self.attention.items.add_to_counts(**conv, counts, &self.session);
-            (std::cmp::Reverse(mentions), std::cmp::Reverse(unread), **conv)
+            (
+                self.rooms.is_archived(**conv),
+                std::cmp::Reverse((mentions, unread)),
+                self.rooms.landing_order(**conv),
+                **conv,
+            )
         };
         match self.conversations.iter().min_by_key(first).map(|(conv, _)| *conv) {
             Some(conv) => self.activate(conv),
@@ -152,6 +157,7 @@ impl View {
         if let Some(step) = self.navigation.next_unread(
             &self.attention.items,
             &self.follower,
+            &self.rooms,
             &self.preferences,
             &self.conversations,
             &self.session,
@@ -165,7 +171,7 @@ impl View {
     /// Switches to the last active conversation other than this one, which is gone or being left.
     fn go_to_previous(&mut self, left: ConversationId) {
         let others = self.conversations.iter().filter(|(conv, _)| **conv != left);
-        let last = others.max_by_key(|(_, c)| c.visited);
+        let last = others.max_by_key(|(conv, c)| (!self.rooms.is_archived(**conv), c.visited));
         if let Some(conv) = last.map(|(conv, _)| *conv) {
             self.activate(conv);
         }

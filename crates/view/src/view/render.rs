@@ -3,9 +3,11 @@
 
 mod attention;
 mod messages;
+mod panel;
 
 use std::cmp::Reverse;
 
+use chatty_core::chat::access::archived_reason;
 use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules, Writers};
 use chatty_core::event::Rank;
 
@@ -17,6 +19,7 @@ use crate::model::{
     Snapshot, TimelineEntry, Viewport,
 };
 use crate::text::{MentionMatcher, mentions_me, spans};
+use crate::translation::translate;
 use crate::view::View;
 
 impl View {
@@ -41,6 +44,7 @@ impl View {
             uploads: self.files.render_uploads(),
             upload_checks: self.files.uploads.checks().to_vec(),
             activity: self.render_activity(),
+            rooms: self.rooms.render(),
         }
     }
 
@@ -67,8 +71,12 @@ impl View {
                 (true, ConversationId::Room(_)) => (0, c.counts.mentions),
                 (true, ConversationId::Person(_)) => (0, 0),
             };
-            let (unread, mentions) =
-                self.attention.items.add_to_counts(*conv, counts, &self.session);
+            let is_archived = self.rooms.is_archived(*conv);
+            let (unread, mentions) = if is_archived {
+                (0, 0)
+            } else {
+                self.attention.items.add_to_counts(*conv, counts, &self.session)
+            };
             let is_opened = self.conversations.active_id() == Some(*conv)
                 || matches!(conv, ConversationId::Room(room) if self.conversations.opened_groups().contains(room));
             ConversationSummary {
@@ -81,6 +89,10 @@ impl View {
                 is_muted: self.preferences.is_muted(*conv, &self.session),
                 is_active: self.conversations.active_id() == Some(*conv),
                 has_draft: !c.draft.is_empty(),
+                is_favourite: self.rooms.is_favourite(*conv, &self.session),
+                is_archived,
+                group: self.rooms.group(*conv),
+                can_add_people: self.rooms.can_add_people(*conv, &self.conversations),
             }
         };
         all.into_iter().map(entry).collect()
@@ -114,6 +126,11 @@ impl View {
             EntryLocation::OlderEntries => true,
             EntryLocation::Here(new) => c.timeline.is_above(new, first.id),
         });
+        let is_archived = self.rooms.is_archived(conv);
+        // The owner also moderates the public rooms that they haven't joined.
+        let is_moderator = matches!(conv, ConversationId::Room(_))
+            && (c.rank >= Some(Rank::Op) || self.account.state().chat.is_owner)
+            && self.conversations.removal_reason(conv).is_none();
         Some(ActiveConversation {
             id: conv,
             name: c.name.clone(),
@@ -141,12 +158,22 @@ impl View {
             read_only_reason: self
                 .composer
                 .awaits()
+                .or_else(|| is_archived.then(|| translate(&archived_reason())))
                 .or_else(|| self.conversations.read_only_reason(conv)),
             is_draft_pending: self.composer.awaits().is_some(),
             notifies_all: self.preferences.notifies_all(conv, &self.session),
             is_draft_urgent: c.is_draft_urgent,
             restricts_room_mentions: self.attention.rules.is_restricted(conv),
             unread: self.unread_in_active(conv, c),
+            is_favourite: self.rooms.is_favourite(conv, &self.session),
+            is_archived,
+            group: self.rooms.group(conv),
+            can_add_people: self.rooms.can_add_people(conv, &self.conversations),
+            can_archive: is_moderator,
+            can_pin: is_moderator && !is_archived,
+            added_by: self.rooms.added_by(conv),
+            add_offer: self.rooms.offer.users_in(conv, &self.conversations),
+            panel: self.render_panel(conv, c, &matcher),
         })
     }
 
@@ -177,6 +204,7 @@ impl View {
         let mut shown = TimelineEntry {
             id: entry.id,
             kind: entry.kind,
+            membership: entry.membership,
             author,
             time_ms: entry.time_ms,
             mentions_me,

@@ -1,7 +1,7 @@
 //! Routes each response to the part that is waiting for it.
 
 use chatty_core::chat::features::TopicLine;
-use chatty_core::client::{Answer, Failure, Ticket};
+use chatty_core::client::{Answer, Ask, Failure, Ticket};
 use chatty_core::session::{Page, Participant, TopicIs, Why};
 use chatty_core::types::message::MessageRef;
 
@@ -226,8 +226,12 @@ impl View {
                 restrictions::show(conv, &self.account, &mut self.conversations, &self.session)
             }
             (RequestPurpose::CreateRoom(room), answer) => self.on_room_created(room, answer),
-            (RequestPurpose::Directory, Answer::Rooms(list)) => {
-                self.account.on_directory(list.rooms)
+            (RequestPurpose::Directory | RequestPurpose::FullDirectory, Answer::Rooms(list)) => {
+                self.account.on_directory(list.rooms);
+                self.account.mark_default_rooms(self.rooms.defaults());
+            }
+            (RequestPurpose::Organise(purpose), answer) => {
+                self.on_room_response(ticket, conv, purpose, Ok(&answer))
             }
             (RequestPurpose::Renamed(name), _) => {
                 self.conversations.on_room_renamed(conv, &name, &self.session)
@@ -453,7 +457,15 @@ impl View {
             RequestPurpose::CreateRoom(room) => {
                 return self.account.on_room_refused(&room, reason, failure);
             }
-            RequestPurpose::Directory => return self.account.on_directory_failed(failure),
+            RequestPurpose::Organise(purpose) => {
+                return self.on_room_response(ticket, conv, purpose, Err(failure));
+            }
+            RequestPurpose::FullDirectory if is_too_old => {
+                return self.session.request(conv, RequestPurpose::Directory, Ask::Rooms);
+            }
+            RequestPurpose::Directory | RequestPurpose::FullDirectory => {
+                return self.account.on_directory_failed(failure);
+            }
             RequestPurpose::JoinWithKey(name, key)
                 if is_too_old || reason == Some(Why::NoSuchRoom) =>
             {

@@ -4,9 +4,9 @@
 use chatty_core::types::strings::name::fold;
 
 use crate::commands::grammar::split;
-use crate::commands::moderation::admit;
 use crate::conversations::state::join_drafts;
 use crate::model::{ConversationId, EntryKind, Viewport};
+use crate::rooms::adding::add;
 use crate::tr;
 use crate::view::View;
 
@@ -51,11 +51,11 @@ impl View {
         }
     }
 
-    /// Admits a user to a listed room.
+    /// Adds a user to a listed room.
     pub(super) fn admit_to_room(&mut self, active: ConversationId, name: &str, nick: String) {
         match self.conversations.named(name) {
             conv @ ConversationId::Room(room) if self.conversations.contains_key(&conv) => {
-                admit(active, room, nick, &mut self.session);
+                add(active, room, nick, &mut self.session);
             }
             _ => self.show_note(
                 active,

@@ -55,10 +55,15 @@ impl View {
             self.messages.can_delete(conv, message, &self.conversations, &self.session);
         shown.can_react = self.conversations.removal_reason(conv).is_none();
         shown.can_reply = self.conversations.read_only_reason(conv).is_none();
+        if self.rooms.is_archived(conv) {
+            (shown.can_edit, shown.can_react, shown.can_reply) = (false, false, false);
+        }
+        shown.is_pinned =
+            self.conversations.get(&conv).is_some_and(|it| it.pinned.contains(&message));
     }
 
     /// A message that something refers to, or why it can't be shown.
-    fn referenced(
+    pub(super) fn referenced(
         &self,
         conv: ConversationId,
         message: MessageRef,

@@ -4,6 +4,7 @@ mod changes;
 mod files;
 mod finding;
 mod offline;
+mod rooms;
 mod thread_composer;
 
 use chatty_core::event::{Besides, Identity};

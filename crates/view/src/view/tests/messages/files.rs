@@ -25,7 +25,7 @@ fn prepared() -> PreparedFile {
     PreparedFile { name, size: 4, head: b"deck".to_vec(), hash, ..PreparedFile::default() }
 }
 
-fn with_file(at: u64, author: AccountId, caption: &str) -> Sent {
+pub(super) fn with_file(at: u64, author: AccountId, caption: &str) -> Sent {
     let entry = message(at, author, &attachment().text_with(caption), None);
     let details = MessageDetails::with_extras([0; 16], Extras::new(None, Some(attachment())));
     let body = details.encode_after(&entry.event.body().unwrap(), &Besides::default());

@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use chatty_core::chat::features::account::favourites::Favourites;
 use chatty_core::chat::features::admin::offline::OfflinePolicy;
 use chatty_core::chat::features::members::member_list::{MembersUpdate, Person, State};
+use chatty_core::chat::features::room::archive::ArchiveStatus;
+use chatty_core::chat::features::room::group::GroupMembers;
 use chatty_core::chat::features::timeline::annotations::{
     DeleteMessage, EditMessage, MessagesStale, React,
 };
@@ -399,4 +402,24 @@ fn unsent_message_is_edited_or_deleted_in_place_and_edited_normally_once_it_is_s
     device.app.receive_message(room("deck"), ME, "third", device.app.sent[1].mid);
     device.app.act(Action::Submit);
     assert_eq!(device.app.entry("last").pending, Some(PendingChange::Edit));
+}
+
+#[test]
+fn sidebar_keeps_its_sections_offline_and_forgets_a_group_that_was_left() {
+    let (mut device, galley) = (Device::filled(&[]), RoomId::public("galley"));
+    for update in [
+        Favourites::new(vec![galley]).to_fact(),
+        ArchiveStatus::new(galley, true).to_fact(),
+        GroupMembers::new(galley, vec![(MATE, "first-mate".into())]).to_fact(),
+    ] {
+        device.app.item(Item::Fact(update));
+    }
+    device.app.pass(1000);
+    assert!(device.stores("first-mate"));
+    let listed =
+        Device::start(device.cache.clone(), Vec::new()).app.screen().conversations.remove(1);
+    assert!(listed.is_favourite && listed.is_archived && listed.group.is_some());
+    let left = ConversationsUpdate { gone: vec![galley], ..ConversationsUpdate::default() };
+    device.app.item(Item::Fact(left.to_fact()));
+    assert!(!device.stores("first-mate"));
 }

@@ -1,0 +1,222 @@
+//! How the user's rooms are organised: favourites, archived and default rooms, and group conversations.
+
+pub(crate) mod adding;
+pub(crate) mod panel;
+
+use std::collections::BTreeMap;
+
+use chatty_core::chat::features::account::favourites::{Favourites, SetFavourite};
+use chatty_core::chat::features::room::add::AddedBy;
+use chatty_core::chat::features::room::archive::ArchiveStatus;
+use chatty_core::chat::features::room::defaults::{DefaultRooms, SetDefaultRoom};
+use chatty_core::chat::features::room::group::GroupMembers;
+use chatty_core::chat::features::{Feature, Tell};
+use chatty_core::client::Failure;
+use chatty_core::id::{AccountId, RoomId};
+use chatty_core::session::Fact;
+use chatty_core::types::strings::name::fold;
+
+use crate::conversations::state::room_of;
+use crate::conversations::{CONVERSATIONS_MAX, Conversations};
+use crate::model::{Author, ConversationId, RequestStatus, RoomsState};
+use crate::requests::RequestPurpose;
+use crate::rooms::adding::Offer;
+use crate::rooms::panel::Panel;
+use crate::session::Session;
+use crate::translation::translate;
+
+/// Why a request about rooms was sent.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum RoomRequest {
+    /// For a form, which shows the status.
+    Form,
+    /// To add the user with this nickname to a room, and show the result in the conversation.
+    Add(RoomId, String),
+    /// To change a favourite.
+    Favourite,
+    /// To load the panel.
+    Panel,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Rooms {
+    /// Servers send these before the conversation itself.
+    details: BTreeMap<ConversationId, Details>,
+    favourites: RoomList,
+    defaults: RoomList,
+    /// The status of the latest form, and its refusals so far.
+    status: RequestStatus,
+    refusals: Vec<String>,
+    pub(crate) offer: Offer,
+    pub(crate) panel: Panel,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Details {
+    is_archived: bool,
+    group: Option<Vec<Author>>,
+    added_by: Option<Author>,
+}
+
+/// A list that servers report, and that shows the user's changes at once.
+#[derive(Clone, Debug, Default)]
+struct RoomList {
+    reported: Vec<RoomId>,
+    shown: Vec<RoomId>,
+}
+
+impl RoomList {
+    fn new(reported: Vec<RoomId>) -> Self {
+        Self { shown: reported.clone(), reported }
+    }
+
+    fn set(&mut self, room: RoomId, is_listed: bool) {
+        if !is_listed {
+            self.shown.retain(|it| *it != room);
+        } else if !self.shown.contains(&room) {
+            self.shown.push(room);
+        }
+    }
+
+    fn revert(&mut self) {
+        self.shown.clone_from(&self.reported);
+    }
+}
+
+/// The room whose details an update has, if any.
+pub(crate) fn described_by(update: &Fact) -> Option<RoomId> {
+    (ArchiveStatus::read(update).map(|it| it.room))
+        .or_else(|| GroupMembers::read(update).map(|it| it.room))
+        .or_else(|| AddedBy::read(update).map(|it| it.room))
+}
+
+fn other_user(user: (AccountId, String)) -> Author {
+    Author::new(user.0, &user.1, false)
+}
+
+impl Rooms {
+    /// Handles an update if it is about the organisation of rooms, and returns whether it was.
+    pub(crate) fn on_update(&mut self, update: &Fact, conversations: &Conversations) -> bool {
+        if let Some(favourites) = Favourites::read(update) {
+            self.favourites = RoomList::new(favourites.rooms);
+        } else if let Some(defaults) = DefaultRooms::read(update) {
+            self.defaults = RoomList::new(defaults.rooms);
+        } else if let Some(status) = ArchiveStatus::read(update) {
+            self.details_mut(status.room, conversations).is_archived = status.is_archived;
+        } else if let Some(group) = GroupMembers::read(update) {
+            self.details_mut(group.room, conversations).group = (!group.others.is_empty())
+                .then(|| group.others.into_iter().map(other_user).collect());
+        } else if let Some(added) = AddedBy::read(update) {
+            self.details_mut(added.room, conversations).added_by = added.user.map(other_user);
+        } else {
+            return self.offer.on_update(update);
+        }
+        true
+    }
+
+    fn details_mut(&mut self, room: RoomId, conversations: &Conversations) -> &mut Details {
+        if self.details.len() >= 2 * CONVERSATIONS_MAX {
+            self.details.retain(|conv, _| conversations.contains_key(conv));
+        }
+        self.details.entry(ConversationId::Room(room)).or_default()
+    }
+
+    pub(crate) fn is_archived(&self, conv: ConversationId) -> bool {
+        self.details.get(&conv).is_some_and(|it| it.is_archived)
+    }
+
+    pub(crate) fn group(&self, conv: ConversationId) -> Option<Vec<Author>> {
+        self.details.get(&conv)?.group.clone()
+    }
+
+    pub(crate) fn added_by(&self, conv: ConversationId) -> Option<Author> {
+        self.details.get(&conv)?.added_by.clone()
+    }
+
+    /// The user's group conversation with exactly these others, whoever started it.
+    pub(crate) fn group_with(
+        &self,
+        nicks: &[String],
+        conversations: &Conversations,
+    ) -> Option<ConversationId> {
+        let is_named = |user: &Author| nicks.iter().any(|nick| fold(nick) == fold(&user.nick));
+        let found = self.details.iter().find(|(conv, details)| {
+            details
+                .group
+                .as_ref()
+                .is_some_and(|all| all.len() == nicks.len() && all.iter().all(is_named))
+                && conversations.get(conv).is_some_and(|it| it.listed_at.is_some())
+        });
+        found.map(|(conv, _)| *conv)
+    }
+
+    pub(crate) fn is_favourite(&self, conv: ConversationId, session: &Session) -> bool {
+        !self.favourites.shown.is_empty()
+            && self.favourites.shown.contains(&room_of(conv, session.me()))
+    }
+
+    pub(crate) fn set_favourite(
+        &mut self,
+        conv: ConversationId,
+        is_favourite: bool,
+        session: &mut Session,
+    ) {
+        let room = room_of(conv, session.me());
+        self.favourites.set(room, is_favourite);
+        let purpose = RequestPurpose::Organise(RoomRequest::Favourite);
+        session.request_feature(conv, purpose, &SetFavourite::new(room, is_favourite));
+    }
+
+    pub(crate) fn revert_favourites(&mut self) {
+        self.favourites.revert();
+    }
+
+    pub(crate) fn defaults(&self) -> &[RoomId] {
+        &self.defaults.shown
+    }
+
+    /// A sort key that puts the default rooms first, in their order.
+    pub(crate) fn landing_order(&self, conv: ConversationId) -> usize {
+        self.defaults()
+            .iter()
+            .position(|room| ConversationId::Room(*room) == conv)
+            .unwrap_or(usize::MAX)
+    }
+
+    pub(crate) fn set_default(&mut self, room: RoomId, is_default: bool, session: &mut Session) {
+        self.defaults.set(room, is_default);
+        self.submit(room, &SetDefaultRoom::new(room, is_default), session);
+    }
+
+    /// Sends one of a form's requests.
+    pub(crate) fn submit(&mut self, room: RoomId, request: &impl Feature, session: &mut Session) {
+        self.status = RequestStatus::Pending;
+        session.request_feature(
+            ConversationId::Room(room),
+            RequestPurpose::Organise(RoomRequest::Form),
+            request,
+        );
+    }
+
+    /// Handles the response to one of a form's requests. The last one sets the status.
+    pub(crate) fn on_form_response(&mut self, failure: Option<&Failure>, session: &Session) {
+        self.refusals.extend(failure.map(|failure| translate(failure)));
+        self.refusals.dedup();
+        if session
+            .pending()
+            .any(|(_, purpose)| *purpose == RequestPurpose::Organise(RoomRequest::Form))
+        {
+            return;
+        }
+        self.status = if self.refusals.is_empty() {
+            RequestStatus::Done
+        } else {
+            self.defaults.revert();
+            RequestStatus::Failed(std::mem::take(&mut self.refusals).join("\n"))
+        };
+    }
+
+    pub(crate) fn render(&self) -> RoomsState {
+        RoomsState { status: self.status.clone(), defaults: self.defaults().to_vec() }
+    }
+}

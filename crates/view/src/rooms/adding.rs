@@ -1,0 +1,138 @@
+//! Adding people to a room, and the offer to add those whom the user has mentioned.
+
+use chatty_core::chat::features::Tell;
+use chatty_core::chat::features::moderation::admit::AdmitUser;
+use chatty_core::chat::features::room::add::{
+    AddMember, FindMentionedOutsiders, MentionedOutsiders,
+};
+use chatty_core::chat::features::room::policy::Door;
+use chatty_core::chat::features::user_ref::UserRef;
+use chatty_core::event::Rank;
+use chatty_core::id::RoomId;
+use chatty_core::session::{ACTIVITY_SINCE, Fact};
+
+use crate::conversations::Conversations;
+use crate::model::{Author, ConversationId, RequestStatus};
+use crate::requests::RequestPurpose;
+use crate::rooms::{RoomRequest, Rooms, other_user};
+use crate::session::Session;
+use crate::tr;
+
+/// The maximum number of users in one [`RoomAction::AddPeople`](crate::model::RoomAction::AddPeople).
+const ADDED_MAX: usize = 30;
+
+/// The users outside a room whom the user's last message there mentioned.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Offer {
+    room: Option<RoomId>,
+    users: Vec<Author>,
+}
+
+impl Offer {
+    pub(super) fn on_update(&mut self, update: &Fact) -> bool {
+        let Some(outsiders) = MentionedOutsiders::read(update) else { return false };
+        if self.room == Some(outsiders.room) {
+            self.users = outsiders.users.into_iter().map(other_user).collect();
+        }
+        true
+    }
+
+    /// Those who still aren't members, if the offer is for this conversation.
+    pub(crate) fn users_in(
+        &self,
+        conv: ConversationId,
+        conversations: &Conversations,
+    ) -> Vec<Author> {
+        let room =
+            conversations.get(&conv).filter(|_| self.room.map(ConversationId::Room) == Some(conv));
+        let is_outside = |user: &&Author| {
+            room.is_some_and(|room| room.members.people.iter().all(|it| it.account != user.account))
+        };
+        self.users.iter().filter(is_outside).cloned().collect()
+    }
+
+    pub(crate) fn accept(&mut self, conversations: &Conversations, session: &mut Session) {
+        let offer = std::mem::take(self);
+        let Some(room) = offer.room else { return };
+        let conv = ConversationId::Room(room);
+        for user in offer.users_in(conv, conversations) {
+            let request = AddMember::new(room, UserRef::Account(user.account));
+            session.request_feature(
+                conv,
+                RequestPurpose::Organise(RoomRequest::Add(room, user.nick)),
+                &request,
+            );
+        }
+    }
+}
+
+/// Whether the current server is too old to add users, list files or report which messages are pinned.
+pub(crate) fn is_server_too_old(session: &Session) -> bool {
+    session.server_minor().is_some_and(|minor| minor < ACTIVITY_SINCE)
+}
+
+impl Rooms {
+    pub(crate) fn can_add_people(
+        &self,
+        conv: ConversationId,
+        conversations: &Conversations,
+    ) -> bool {
+        let has_rank = conversations.get(&conv).is_some_and(|room| {
+            let least = if room.join_policy == Door::Open { Rank::Member } else { Rank::Op };
+            room.listed_at.is_some() && room.rank >= Some(least)
+        });
+        has_rank && !self.is_archived(conv)
+    }
+
+    pub(crate) fn add_people(&mut self, room: RoomId, nicks: Vec<String>, session: &mut Session) {
+        if !(1..=ADDED_MAX).contains(&nicks.len()) {
+            let reason =
+                tr!("rooms-add-count", "Choose between 1 and {max} people.", max = ADDED_MAX);
+            self.status = RequestStatus::Failed(reason);
+            return;
+        }
+        for nick in nicks {
+            self.submit(room, &AddMember::new(room, UserRef::Nick(nick)), session);
+        }
+    }
+
+    /// Replaces the offer after a message by the user.
+    pub(crate) fn on_own_message(
+        &mut self,
+        conv: ConversationId,
+        text: &str,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        self.offer = Offer::default();
+        if let ConversationId::Room(room) = conv
+            && text.contains('@')
+            && self.can_add_people(conv, conversations)
+            && !is_server_too_old(session)
+        {
+            self.offer.room = Some(room);
+            let request = FindMentionedOutsiders::new(room, text.to_owned());
+            session.request_feature(conv, RequestPurpose::Background, &request);
+        }
+    }
+}
+
+/// Adds a user to a room, and confirms in the conversation where it was requested.
+pub(crate) fn add(active: ConversationId, room: RoomId, nick: String, session: &mut Session) {
+    if is_server_too_old(session) {
+        return admit(active, room, nick, session);
+    }
+    let request = AddMember::new(room, UserRef::Nick(nick.clone()));
+    session.request_feature(
+        active,
+        RequestPurpose::Organise(RoomRequest::Add(room, nick)),
+        &request,
+    );
+}
+
+/// Lets a user who can't be added join by themselves.
+pub(crate) fn admit(active: ConversationId, room: RoomId, nick: String, session: &mut Session) {
+    let text = tr!("view-user-admitted", "{nick} can now join, and is notified if online.", nick);
+    let request = AdmitUser { room, whom: UserRef::Nick(nick) };
+    session.request_feature(active, RequestPurpose::Done(text), &request);
+}
