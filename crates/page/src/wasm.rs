@@ -3,14 +3,16 @@
 //! Times are milliseconds of `performance.now()`. After each input, drain [`Machine::poll`], then
 //! set a timer for [`Machine::next_deadline`].
 
+use std::cell::RefCell;
+
 use chatty_core::types::file::{PieceHashes, piece_hash};
 use chatty_core::types::strings::hex;
 use chatty_view::Visibility;
 use chatty_view::offline::CacheWrite;
-use js_sys::{Array, JsString, Uint8Array};
+use js_sys::{Array, Function, JsString, Uint8Array};
 use wasm_bindgen::prelude::*;
 
-use crate::json::read;
+use crate::json::{read, text_arguments};
 use crate::machine::{self, Config, EndReason, HostCommand};
 
 #[wasm_bindgen(typescript_custom_section)]
@@ -39,6 +41,24 @@ extern "C" {
 
     #[wasm_bindgen(js_namespace = console, js_name = error)]
     fn log_error(text: &str);
+}
+
+thread_local! {
+    static TRANSLATOR: RefCell<Option<Function>> = const { RefCell::new(None) };
+}
+
+/// Sets the function that formats the Fluent message with an ID, given its arguments as JSON. If it returns nothing,
+/// the terminal's English is shown.
+#[wasm_bindgen(js_name = setTranslator)]
+pub fn set_translator(
+    #[wasm_bindgen(unchecked_param_type = "(id: string, args: string) => string | undefined")]
+    translator: Function,
+) {
+    TRANSLATOR.set(Some(translator));
+    chatty_view::translation::set_translator(|id, args| {
+        let translator = TRANSLATOR.with_borrow(Clone::clone)?;
+        translator.call2(&JsValue::NULL, &id.into(), &text_arguments(args).into()).ok()?.as_string()
+    });
 }
 
 /// The 32-byte hash of the piece with this index, of a file with this size. Pieces are 512 KiB, and an empty file has

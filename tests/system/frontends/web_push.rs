@@ -124,6 +124,10 @@ async fn three_servers_push_once_and_not_what_was_read() {
     let link = format!("message/{room}/{author}/{}", message["mid"].as_str().unwrap());
     let mut payload = push["payload"].clone();
     let time_ms = payload.as_object_mut().unwrap().remove("time_ms").unwrap().as_u64().unwrap();
+    assert_eq!(
+        payload.as_object_mut().unwrap().remove("title_text"),
+        Some(json!({ "code": "push-title", "args": { "author": "ann", "room": "tea" } }))
+    );
     let (title, body) = ("ann in tea", "@bob tea is ready ☕");
     assert_eq!(
         payload,

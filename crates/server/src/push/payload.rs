@@ -31,6 +31,14 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
     let mut payload = serde_json::json!({
         "title": title, "body": body, "tag": tag, "link": link, "time_ms": push.time_ms,
     });
+    // The service worker translates the fixed words.
+    if let Some(room) = &push.room {
+        let args = serde_json::json!({ "author": push.author, "room": room });
+        payload["title_text"] = serde_json::json!({ "code": "push-title", "args": args });
+    }
+    if !includes_text {
+        payload["body_text"] = serde_json::json!({ "code": "push-new-message" });
+    }
     if let Some(round) = push.urgent_round {
         payload["urgent"] = true.into();
         payload["round"] = round.into();
