@@ -128,7 +128,8 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "cancel_upload": UploadId } | "quit"
   | { "request": Request }
   | { "in_thread": Action }
-  | { "attention": AttentionAction };
+  | { "attention": AttentionAction }
+  | { "rooms": RoomAction };
 
 export type ActiveConversation = {
 /** The conversation's id. */
@@ -187,6 +188,24 @@ is_draft_urgent: boolean,
 restricts_room_mentions: boolean,
 /** The number of messages that are still unread; 100 means 100 or more. Always 0 without Activity. */
 unread: number,
+/** Whether it is one of the user's favourites. */
+is_favourite: boolean,
+/** Whether it is archived. */
+is_archived: boolean,
+/** The other members, if it is a group without a name of its own. Present it like direct messages. */
+group: Array<Author> | null,
+/** Whether to offer adding people. */
+can_add_people: boolean,
+/** Whether to offer archiving or unarchiving it. */
+can_archive: boolean,
+/** Whether to offer pinning and unpinning. */
+can_pin: boolean,
+/** Who added the user, unless they joined by themselves. */
+added_by: Author | null,
+/** The users outside the room whom the user's last message mentioned. If there are any, offer to add them. */
+add_offer: Array<Author>,
+/** The open panel of pins or files. */
+panel: RoomPanel | null,
 };
 
 export type ActivityFilter = "all" | "unread" | "mentions" | "threads" | "saved";
@@ -348,6 +367,14 @@ is_muted: boolean,
 is_active: boolean,
 /** Whether it has a draft. */
 has_draft: boolean,
+/** Whether it is one of the user's favourites. */
+is_favourite: boolean,
+/** Whether it is archived. Leave it out of the sidebar unless it is active. */
+is_archived: boolean,
+/** The other members, if it is a group without a name of its own. Present it like direct messages. */
+group: Array<Author> | null,
+/** Whether to offer adding people. */
+can_add_people: boolean,
 };
 
 export type CredentialList = {
@@ -401,6 +428,12 @@ name: string,
 topic: string,
 /** The number of members and current readers; 0 if the room is private and the user isn't a member. */
 members: number,
+/** Whether it is archived. Leave those out unless the user asks for them. */
+is_archived: boolean,
+/** Whether newcomers join it. */
+is_default: boolean,
+/** Whether the owner can make it a default room. */
+can_be_default: boolean,
 };
 
 export type DoNotDisturb = "off" | "on"
@@ -518,6 +551,8 @@ online: number,
 people: Array<Member>,
 };
 
+export type MembershipChange = "joined" | "left";
+
 export type MessageStatus = "loading" | "loaded" | "deleted" | "unavailable";
 
 export type NewCredential = {
@@ -545,6 +580,8 @@ requires_at: boolean,
 /** Whether urgent messages obey muting, do not disturb and quiet hours. */
 silences_urgent: boolean,
 };
+
+export type PanelTab = "pins" | "files";
 
 export type PendingChange = "reaction" | "edit" | "deletion";
 
@@ -658,6 +695,25 @@ export type RestrictionKind = "key" | "limit" | "topic_lock" | "voice" | "ban_ma
 
 export type Role = "member" | "moderator" | "founder";
 
+export type RoomAction = { "add_people": [string, Array<string>] } | "accept_add_offer" | "dismiss_add_offer"
+  | { "set_favourite": [ConversationId, boolean] }
+  | { "set_archived": boolean }
+  | { "set_default": [string, boolean] }
+  | { "open_panel": PanelTab } | "load_more_files" | "close_panel"
+  | { "unpin": string }
+  | { "preview": [string, string] };
+
+export type RoomPanel = {
+/** What it lists. */
+tab: PanelTab,
+/** Whether more entries are loading, or could not be loaded. */
+status: RequestStatus,
+/** The messages, newest first. */
+entries: Array<TimelineEntry>,
+/** Whether to offer [`RoomAction::LoadMoreFiles`]. */
+has_more: boolean,
+};
+
 export type RoomRestrictions = {
 /** The room. */
 room: string,
@@ -686,6 +742,13 @@ name: string,
 members: number,
 /** The number of moderators. If there is none, the owner can appoint one. */
 moderators: number,
+};
+
+export type RoomsState = {
+/** The status of the latest `AddPeople`, `SetArchived` or `SetDefault`. A failure has a line for each refusal. */
+status: RequestStatus,
+/** The default rooms. Newcomers start in the first. */
+defaults: Array<string>,
 };
 
 export type SearchMatch = {
@@ -771,6 +834,8 @@ uploads: Array<Upload>,
 upload_checks: Array<UploadCheck>,
 /** The user's Activity. If absent, offer no [`AttentionAction`](super::AttentionAction). */
 activity: ActivityState | null,
+/** The default rooms, and the status of changes to rooms. */
+rooms: RoomsState,
 };
 
 export type TextSpan = { "text": string }
@@ -896,6 +961,10 @@ is_placeholder: boolean,
 urgency: Urgency | null,
 /** Whether the user has saved it for later. */
 is_saved: boolean,
+/** Whether it is pinned. */
+is_pinned: boolean,
+/** Whether it says that its author joined or left. Consecutive ones can be drawn as one line. */
+membership: MembershipChange | null,
 };
 
 export type Upload = {
