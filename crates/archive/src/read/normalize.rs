@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use chatty_core::event::{MENTIONS_MAX, TEXT_BYTES_MAX};
 use chatty_core::session::{NICK_CHARS_MAX, ROOM_CHARS_MAX, TOPIC_BYTES_MAX};
-use chatty_core::types::annotation::check_emoji;
+use chatty_core::types::annotation::check_reaction;
 use chatty_core::types::file::{format_size, safe_name};
 use chatty_core::types::message::EMOJI_PER_MESSAGE_MAX;
 use chatty_core::types::strings::invisible::is_invisible;
@@ -57,7 +57,7 @@ pub(super) fn message(mut message: Message, note: &mut dyn FnMut(&'static str)) 
     let mut emojis = BTreeSet::new();
     message.reactions.retain_mut(|reaction| {
         keep_first_of_each(&mut reaction.users);
-        let problem = if check_emoji(&reaction.emoji).is_err() {
+        let problem = if check_reaction(&reaction.emoji).is_err() {
             "reaction left out: a custom or unknown emoji"
         } else if emojis.len() >= EMOJI_PER_MESSAGE_MAX {
             "reaction left out: more than 20 different emoji"

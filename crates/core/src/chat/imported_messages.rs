@@ -11,7 +11,7 @@ use crate::bugs::bug;
 use crate::node::Node;
 use crate::store::imports::ImportOutcome;
 use crate::store::{Committed, Entry, Outcome, is_before_cutoff};
-use crate::types::annotation::{Annotation, AnnotationKind, check_emoji};
+use crate::types::annotation::{Annotation, AnnotationKind, check_reaction};
 use crate::types::event::{
     BODY_BYTES_MAX, Besides, Body, Change, Event, Identity, MENTIONS_MAX, Msg,
 };
@@ -74,7 +74,7 @@ impl ImportedMessage {
         if self.reactions.len() > REACTIONS_MAX {
             return Err(format!("it has more than {REACTIONS_MAX} reactions"));
         }
-        self.reactions.iter().try_for_each(|(.., emoji)| check_emoji(emoji))?;
+        self.reactions.iter().try_for_each(|(.., emoji)| check_reaction(emoji))?;
         self.extras.file.iter().try_for_each(|file| file.validate())?;
         check_text(&self.full_text())
     }

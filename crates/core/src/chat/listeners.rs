@@ -27,6 +27,8 @@ pub(crate) struct Listeners {
     tcp: BTreeMap<Slot, Vec<String>>,
     /// Each server's web app, in the order of the configuration: as configured here, until that server reports it.
     web: Vec<(Slot, Option<String>)>,
+    /// Whether this server's configuration admits guests on no listener.
+    pub(crate) refuse_guests: bool,
 }
 
 impl Listeners {

@@ -3,7 +3,7 @@
 
 use super::accounts::PASSWORD;
 use crate::store::{FeatureVersions, deleted_accounts};
-use crate::types::{annotation, flag};
+use crate::types::{annotation, flag, image};
 
 /// The read access that a write to a register can take away. Later messages name such a write, so
 /// that a server that lacks it [withholds](super::withheld) them.
@@ -95,6 +95,10 @@ register_kinds! {
     ACTIVITY_USED = 48 since 5 revokes Nothing,
     NOTIFICATIONS = 49 since 5 revokes Nothing,
     ROOM_MENTIONS = 50 since 5 revokes Nothing,
+    PROFILE = 51 since 5 revokes Nothing,
+    // The images of these two are not in their registers: see `types/image.rs`.
+    PHOTO = 52 since 5 revokes Nothing,
+    CUSTOM_EMOJI = 53 since 5 revokes Nothing,
     ADDED = 55 since 5 revokes Nothing,
     ARCHIVED = 56 since 5 revokes Nothing,
     DEFAULT_ROOM = 57 since 5 revokes Nothing,
@@ -105,6 +109,7 @@ register_kinds! {
 const _: () = {
     assert!(ANNOTATION == annotation::ANNOTATION && ERASED_ACCOUNT == annotation::ERASED_ACCOUNT);
     assert!(FLAG == flag::FLAG && ACTIVITY_USED == flag::ACTIVITY_USED);
+    assert!(PHOTO == image::PHOTO && CUSTOM_EMOJI == image::CUSTOM_EMOJI);
     assert!(DELETED_ACCOUNT == deleted_accounts::DELETED_ACCOUNT);
     assert!(matches!(
         deleted_accounts::PERSONAL_FEATURES,
@@ -121,6 +126,8 @@ const _: () = {
             DEVICE_CURSOR,
             READ_TIME,
             NOTIFICATIONS,
+            PROFILE,
+            PHOTO,
             FAVOURITE
         ]
     ));

@@ -9,6 +9,7 @@
 //! - `modes.rs` and `masks.rs`: a room's key, limit, voiced members and lists of masks
 //! - `deleted_accounts.rs`: what a deletion removes, and who inherits the account's rooms
 //! - `imported.rs`: imported identities and rooms, and what assigning an identity grants
+//! - `profiles.rs`: users' profiles, and the directory's index
 //! - `visitors.rs`: the names and rooms of visitors, which are the exception: they are not stored
 //! - `simulation_accessors.rs`: accessors for simulations only
 
@@ -23,6 +24,7 @@ mod naming;
 mod membership;
 pub(crate) mod members;
 pub(crate) mod ownership;
+pub(crate) mod profiles;
 pub(crate) mod rules;
 pub(crate) mod visitors;
 #[cfg(any(test, feature = "models"))]
@@ -34,7 +36,7 @@ use super::account_cache::AccountCache;
 use super::accounts::ACCOUNT;
 use super::nicknames::NickIndex;
 use super::register_kinds::{
-    ASSIGNMENT, BANS, IMPORTED_MEMBERS, IMPORTED_USER, OWNER, ROOM, ROOM_MASKS,
+    ASSIGNMENT, BANS, IMPORTED_MEMBERS, IMPORTED_USER, OWNER, PROFILE, ROOM, ROOM_MASKS,
 };
 use crate::bugs::bug;
 use crate::store::deleted_accounts::{data_subject, deleted_by};
@@ -54,6 +56,7 @@ use masks::MaskIndex;
 pub use naming::NameResolution;
 pub(crate) use naming::Naming;
 use naming::RoomNames;
+use profiles::ProfileIndex;
 use visitors::Visitor;
 
 /// Why a request is refused: a code for programs, and a text that says what to do.
@@ -69,6 +72,7 @@ pub struct Rooms {
     /// The rooms of each account.
     memberships: BTreeMap<AccountId, BTreeSet<RoomId>>,
     pub(super) names: NickIndex,
+    profiles: ProfileIndex,
     /// The addresses of banned users.
     pub(super) address_bans: AddressBanIndex,
     /// The masks in each room's lists.
@@ -257,7 +261,14 @@ impl Rooms {
         }
         if let Some(account) = deleted_by(&key) {
             applied = self.remove_account(account);
+            self.reindex_profile(account);
             self.owner = ownership::granted_to(self);
+        }
+        if let (RegisterKey::Nick(account), _)
+        | (RegisterKey::Feature(PROFILE, ..), &Register::Feature { by: account, .. }) =
+            (key, value)
+        {
+            self.reindex_profile(account);
         }
         applied.renamed_rooms.extend(self.update_heirs(key));
         applied

@@ -2,6 +2,7 @@
 
 use super::Replica;
 use crate::bugs::bug;
+use crate::chat::features::profiles::{ImageId, images};
 use crate::chat::features::timeline::files::authorize_transfer;
 use crate::node::files::FileLedger;
 use crate::types::event::Identity;
@@ -57,6 +58,20 @@ impl Replica {
     /// if this server has no such file.
     pub fn file_state(&self, now: Now, message: &Identity) -> Option<(FileState, usize)> {
         self.node.file_state(now.time, message)
+    }
+
+    /// The event that holds a profile photo or a custom emoji, if it is current and the holder of this image ticket
+    /// can see it.
+    ///
+    /// # Errors
+    /// The ticket is not valid, or this server is catching up.
+    pub fn locate_image(
+        &self,
+        now: Now,
+        ticket: &str,
+        image: ImageId,
+    ) -> Result<Option<EventId>, TransferRefusal> {
+        images::locate(&self.chat, &self.node, self.time_ms(now), ticket, image)
     }
 
     /// Checks that a ticket's holder may transfer its file now. `entry` is the file's message, if

@@ -12,6 +12,11 @@ use crate::types::time::Now;
 use crate::types::vector::Vector;
 
 impl Replica {
+    /// Records whether the configuration admits guests on any listener. If not, the directory lists everyone.
+    pub const fn set_admits_guests(&mut self, admits_guests: bool) {
+        self.chat.listeners.refuse_guests = !admits_guests;
+    }
+
     /// The cluster settings.
     pub const fn settings(&self) -> &ClusterSettings {
         &self.node.settings

@@ -18,6 +18,7 @@ use crate::types::annotation::ANNOTATION;
 use crate::types::event::{Body, Change, Event, Merge, Msg, Rank, Retention};
 use crate::types::flag::FLAG;
 use crate::types::id::{AccountId, Generation, Log, Origin, RoomId, ServerId, Slot};
+use crate::types::image::ImageChange;
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 
@@ -255,6 +256,9 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
             return Some((RegisterKey::Direct(room), Register::Direct { low, high }));
         }
         let Change { feature, about, merge, value, .. } = event.change()?;
+        // An image stays in its event.
+        let header = ImageChange::decode(feature, &value).map(|image| image.header.to_vec());
+        let value = header.unwrap_or(value);
         let value = Register::Feature { key, merge, value, by: actor };
         return Some((RegisterKey::Feature(feature, room, about), value));
     }

@@ -140,6 +140,29 @@ pub fn check_emoji(emoji: &str) -> Result<(), String> {
     Err("a reaction must be one emoji, such as 👍".into())
 }
 
+/// The maximum length of a custom emoji's name.
+pub const EMOJI_NAME_BYTES_MAX: usize = 32;
+
+/// Whether a custom emoji can have this name. It needs a letter, so that a time such as 10:30:00 stays text.
+pub fn is_emoji_name(name: &str) -> bool {
+    name.len() <= EMOJI_NAME_BYTES_MAX
+        && name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_' | b'-'))
+        && name.bytes().any(|byte| byte.is_ascii_lowercase())
+}
+
+/// The name in a custom emoji's `:name:`.
+pub fn custom_emoji_name(text: &str) -> Option<&str> {
+    text.strip_prefix(':')?.strip_suffix(':').filter(|name| is_emoji_name(name))
+}
+
+/// Like [`check_emoji`], but also accepts the form of a custom emoji.
+///
+/// # Errors
+/// What to use instead.
+pub fn check_reaction(reaction: &str) -> Result<(), String> {
+    if custom_emoji_name(reaction).is_some() { Ok(()) } else { check_emoji(reaction) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

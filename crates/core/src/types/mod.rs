@@ -8,6 +8,7 @@ pub mod file;
 pub mod file_ticket;
 pub mod flag;
 pub mod id;
+pub mod image;
 pub mod secret_link;
 pub mod setting_kind;
 pub mod mask;

@@ -54,6 +54,7 @@ fn is_in_effect(
         kinds::ROOM_MASKS => {
             postcard::from_bytes(value).is_ok_and(|mask: StoredMask| mask.is_listed)
         }
+        kinds::CUSTOM_EMOJI => !value.is_empty(),
         _ => true,
     }
 }

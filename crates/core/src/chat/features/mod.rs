@@ -22,6 +22,7 @@ pub mod admin;
 pub mod members;
 pub mod moderation;
 pub mod account;
+pub mod profiles;
 pub mod room;
 pub mod timeline;
 pub(crate) mod capacity;
@@ -254,6 +255,14 @@ features! {
     127 => account::notifications::SetNotificationPreferences,
     128 => room::room_mentions::SetRoomMentions,
     129 => room::webhooks::PostUrgentWebhook,
+    130 => profiles::GetProfiles,
+    131 => profiles::SearchPeople,
+    132 => profiles::UpdateProfile,
+    133 => profiles::SetPhoto,
+    134 => profiles::GetImageTicket,
+    135 => profiles::WatchEmoji,
+    136 => profiles::AddEmoji,
+    137 => profiles::RemoveEmoji,
     140 => room::add::AddMember,
     141 => room::add::FindMentionedOutsiders,
     142 => room::archive::SetArchived,
@@ -336,6 +345,10 @@ updates! {
     75 => room::room_mentions::RoomMentionRule,
     76 => account::positions::ReplayEnd,
     80 => admin::offline::OfflinePolicy,
+    81 => profiles::ProfileList,
+    82 => profiles::PeoplePage,
+    83 => profiles::ImageTicket,
+    84 => profiles::EmojiList,
     90 => room::add::AddedBy,
     91 => room::add::MentionedOutsiders,
     92 => room::archive::ArchiveStatus,
@@ -377,6 +390,7 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::ROOM_MENTIONS => context.changed_for_subscribers(),
         kinds::ARCHIVED => room::archive::changed(context),
         kinds::DEFAULT_ROOM => context.changed_for_all_devices(),
+        kinds::PROFILE | kinds::PHOTO | kinds::CUSTOM_EMOJI => profiles::changed(context),
         kinds::API_TOKEN => account::api_tokens::changed(context),
         _ => {}
     }

@@ -8,6 +8,7 @@ use super::{PendingMessage, RECHECK_DELAY, Task, rank_delay};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::account::push::subscriptions;
+use crate::chat::features::profiles::UserProfile;
 use crate::node::Node;
 use crate::types::event::Body;
 use crate::types::message_style::Manner;
@@ -48,7 +49,7 @@ fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push
     let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
     let author = match event.body() {
         Some(Body::Msg(message)) if event.actor.is_webhook() => message.nick,
-        _ => chat.nick_of(event.actor),
+        _ => UserProfile::of(chat, now_ms, event.actor).label(),
     };
     let (text, manner) = (event.text()?, event.besides().manner);
     let text = match (manner, manner.unmarked(text).unwrap_or(text)) {

@@ -231,7 +231,7 @@ impl Sessions {
     }
 
     /// A session's account, or an ID that belongs to nobody if it has none.
-    fn account(&self, id: SessionId) -> AccountId {
+    pub(crate) fn account(&self, id: SessionId) -> AccountId {
         self.all.get(&id).map_or(AccountId::new(0), |session| session.account)
     }
 

@@ -155,6 +155,8 @@ impl FeatureHandler for Suspend {
 
 /// Ends the user's sessions.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    let subject = context.subject();
+    context.people_watchers().profile_changed(subject);
     let account = context.subject();
     if let Some(reason) = suspension(context.rooms(), context.clock_ms(), account) {
         context.end_sessions(account, (Why::Forbidden, reason));

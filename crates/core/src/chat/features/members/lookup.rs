@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::profile::Profile;
 use crate::chat::access::{Permission, is_public};
+use crate::chat::features::profiles::Viewer;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
@@ -53,6 +54,7 @@ pub enum FindUsers {
     /// The members of this room. Each entry lists only that room.
     InRoom(String),
     /// Those who have these names, online or not. Each entry lists the rooms that the requester can see.
+    /// A profile's full name replaces the real name that a gateway client gave.
     Named(Vec<String>),
     /// The online users whose names match this pattern with `*` and `?`. Entries list no rooms.
     Matching(String),
@@ -193,7 +195,16 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
                 sees_member(context, *room, account)
                     && context.authorize(*room, Permission::Read).is_ok()
             };
-            with_rooms(context, account, context.rooms().memberships(account).filter(is_visible))
+            let mut found = with_rooms(
+                context,
+                account,
+                context.rooms().memberships(account).filter(is_visible),
+            );
+            let name = Viewer::of(context).profile(account).name;
+            if !name.is_empty() {
+                found.user.profile.real_name = name;
+            }
+            found
         };
         accounts.into_iter().map(describe).collect()
     }))

@@ -7,12 +7,15 @@ use serde::{Deserialize, Serialize};
 
 use super::pins;
 use crate::chat::access::Permission;
+use crate::chat::features::profiles::CustomEmoji;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::text;
-use crate::types::annotation::{AnnotationKind, EMOJI_BYTES_MAX, check_emoji};
+use crate::types::annotation::{
+    AnnotationKind, EMOJI_BYTES_MAX, check_reaction, custom_emoji_name,
+};
 use crate::types::attention::ACKNOWLEDGEMENT;
 use crate::types::event::{Identity, TEXT_BYTES_MAX};
 use crate::types::id::{AccountId, Mid, RoomId};
@@ -202,7 +205,7 @@ impl FeatureHandler for React {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_emoji(&self.emoji).map_err(|error| (Why::Invalid, error.into()))?;
+        check_reaction(&self.emoji).map_err(|error| (Why::Invalid, error.into()))?;
         let (room, account) = (self.message.room, context.account());
         let is_check_mark = bare(&self.emoji) == ACKNOWLEDGEMENT;
         let permitted = context.authorize_conversation(room, Permission::React);
@@ -227,6 +230,9 @@ impl FeatureHandler for React {
 
         let same =
             same.or_else(|| reactions.iter().find(|it| bare(&it.emoji) == bare(&self.emoji)));
+        if let Some(name) = custom_emoji_name(&self.emoji).filter(|_| self.add && same.is_none()) {
+            CustomEmoji::named(context.rooms(), name)?;
+        }
         if self.add && same.is_none() && reactions.len() >= EMOJI_PER_MESSAGE_MAX {
             let reason = text!(
                 "limit-reaction-emoji",

@@ -1,6 +1,6 @@
 //! Sessions that attach with an API token, as the HTTP API does for each request.
 //!
-//! Such a session can only read, post and update its user's Activity. It never gets a session token,
+//! Such a session can only read, post and update its user's Activity and profile. It never gets a session token,
 //! which would unlock the whole account. It is unattended, and doesn't make its user appear online.
 //!
 //! One that takes direct messages is an event stream: it also receives every room of which the account
@@ -12,6 +12,9 @@ use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::account::api_tokens::{self, API_TOKEN_PREFIX};
 use crate::chat::features::account::delete::deletion;
+use crate::chat::features::profiles::{
+    GetImageTicket, GetProfiles, SearchPeople, SetPhoto, UpdateProfile,
+};
 use crate::chat::features::room::naming::FindRoom;
 use crate::chat::features::timeline::activity::ListActivity;
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
@@ -30,7 +33,7 @@ use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::{Attach, Direct, Request, Why};
 
 /// The features that an API token can use.
-const FEATURES: [u16; 16] = [
+const FEATURES: [u16; 21] = [
     Open::NUMBER,
     Close::NUMBER,
     FindRoom::NUMBER,
@@ -47,6 +50,11 @@ const FEATURES: [u16; 16] = [
     CheckUpload::NUMBER,
     SendFile::NUMBER,
     GetFileTickets::NUMBER,
+    GetProfiles::NUMBER,
+    SearchPeople::NUMBER,
+    UpdateProfile::NUMBER,
+    SetPhoto::NUMBER,
+    GetImageTicket::NUMBER,
 ];
 
 /// Whether an attach presents an API token. A session token starts with the cluster's random ID.

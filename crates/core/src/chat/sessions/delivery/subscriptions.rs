@@ -11,6 +11,7 @@ use std::time::Duration;
 use crate::chat::Chat;
 use crate::chat::features::admin::server_list::ServersUpdate;
 use crate::chat::features::admin::sites::SitesUpdate;
+use crate::chat::features::profiles::watchers::{self, PeopleWatchers};
 use crate::chat::features::{self, Refusal};
 use crate::chat::sessions::request::context::RequestContext;
 use crate::node::Node;
@@ -42,6 +43,7 @@ pub(crate) struct Subscriptions {
     own: BTreeSet<AccountId>,
     /// Whether a server connected or disconnected.
     servers: bool,
+    pub(crate) people: PeopleWatchers,
     /// When the next updates are sent.
     flush_at: Option<Time>,
 }
@@ -81,6 +83,7 @@ impl Subscriptions {
 
     /// Marks an account as changed in all its rooms.
     pub(crate) fn account_changed(&mut self, account: AccountId) {
+        self.people.profile_changed(account);
         if self.watched.is_empty() {
             return;
         }
@@ -116,6 +119,7 @@ impl Subscriptions {
     /// Schedules an update if anything is marked.
     fn set_timer(&mut self, now: Time) {
         let is_marked = self.servers
+            || self.people.has_changes()
             || !self.rooms.is_empty()
             || !self.accounts.is_empty()
             || !self.behind.is_empty()
@@ -175,6 +179,7 @@ impl Chat {
             self.update_subscribers(node, now, room);
         }
         self.update_lagging(node);
+        watchers::flush(self, node, node.clock.client_time_ms(now));
         for account in std::mem::take(&mut self.sessions.subscriptions.own) {
             let sessions = self.sessions.followers_of(account);
             if !sessions.is_empty() {

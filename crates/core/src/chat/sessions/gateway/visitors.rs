@@ -20,6 +20,7 @@ use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::admin::suspend;
 use crate::chat::features::invite::Invite;
 use crate::chat::features::members::activity::UserChange;
+use crate::chat::features::profiles::{AddEmoji, SetPhoto, UpdateProfile};
 use crate::chat::features::room::webhooks::CreateWebhook;
 use crate::chat::features::{Feature as _, Refusal};
 use crate::chat::rooms::members;
@@ -56,6 +57,9 @@ pub(crate) fn needs_account(request: &Request) -> bool {
         SetNotificationPreferences::NUMBER,
         SetNotifyAll::NUMBER,
         SubscribePush::NUMBER,
+        UpdateProfile::NUMBER,
+        SetPhoto::NUMBER,
+        AddEmoji::NUMBER,
     ];
     matches!(request, Request::Feature(feature_request) if numbers.contains(&feature_request.number))
 }

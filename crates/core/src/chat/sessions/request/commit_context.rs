@@ -10,6 +10,7 @@ use super::refuse::{SESSION, refusal};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::admin::cluster_settings;
+use crate::chat::features::profiles::watchers::PeopleWatchers;
 use crate::chat::features::{self, Refusal};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::gateway::{GatewayContext, replay};
@@ -78,6 +79,8 @@ impl<What> CommitContext<'_, What> {
 
     /// Marks the room as changed for one account.
     pub(crate) fn changed_for(&mut self, account: AccountId) {
+        // Its rooms decide who sees its profile.
+        self.people_watchers().profile_changed(account);
         self.chat.changed_for(self.now, account, self.event.room);
     }
 
@@ -195,7 +198,17 @@ impl<What> CommitContext<'_, What> {
         for room in self.open_rooms() {
             self.chat.sessions.subscriptions.room_changed(room);
         }
+        self.erase_superseded();
+    }
+
+    /// Erases what the event has replaced as soon as it is replicated.
+    pub(crate) fn erase_superseded(&mut self) {
         self.chat.erase_when_replicated(self.now, self.event.id(self.log));
+    }
+
+    /// The sessions that watch profiles or custom emoji.
+    pub(crate) const fn people_watchers(&mut self) -> &mut PeopleWatchers {
+        &mut self.chat.sessions.subscriptions.people
     }
 
     /// Hides an account's messages and reactions, which the event has deleted.

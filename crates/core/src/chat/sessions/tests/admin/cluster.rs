@@ -119,6 +119,16 @@ impl Cluster {
         User { account: welcome.account, token: welcome.token.clone(), ..user }
     }
 
+    pub(super) fn second_device(&mut self, server: usize, user: &User) -> User {
+        let device = User { server, session: self.connect(server).session, ..user.clone() };
+        let token = user.token.clone();
+        let attach = Attach { minor: CLIENT_MINOR, token, nick: None, ..guest("") };
+        assert!(
+            self.request(&device, |_, _| Request::Attach(attach.clone())).starts_with("welcome")
+        );
+        device
+    }
+
     pub(super) fn send(&mut self, user: &User, to: &Target, text: &str) -> String {
         self.request(user, |request, mid| {
             let (to, text) = (to.clone(), text.into());

@@ -11,3 +11,4 @@ pub(crate) mod revocation;
 pub(crate) mod suspension;
 mod cluster_settings;
 mod room_lists;
+mod people;

@@ -70,7 +70,7 @@ fn token_only_reads_and_posts_and_leaves_no_trace() {
             });
         }
     }
-    let expected = "108 109 120 122 123 125 27 45 46 47 48 49 51 53 54 55 Close History Open Ping Rooms Send Who";
+    let expected = "108 109 120 122 123 125 130 131 132 133 134 27 45 46 47 48 49 51 53 54 55 Close History Open Ping Rooms Send Who";
     assert_eq!(Vec::from_iter(allowed).join(" "), expected);
 }
 

@@ -45,6 +45,7 @@ use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
 use crate::chat::features::moderation::transfer::TransferRoom;
+use crate::chat::features::profiles;
 use crate::chat::features::room::add::{AddMember, FindMentionedOutsiders};
 use crate::chat::features::room::archive::SetArchived;
 use crate::chat::features::room::defaults::SetDefaultRoom;
@@ -306,6 +307,14 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &SetFavourite::new(room, true)),
         numbered_request(n, &ListFiles::new(room, None)),
         numbered_request(n, &ListAllRooms {}),
+        numbered_request(n, &profiles::GetProfiles::new(Vec::new(), vec![name()])),
+        numbered_request(n, &profiles::SearchPeople::new(name(), None, 10)),
+        numbered_request(n, &profiles::UpdateProfile::default()),
+        numbered_request(n, &profiles::SetPhoto::new(None)),
+        numbered_request(n, &profiles::GetImageTicket),
+        numbered_request(n, &profiles::WatchEmoji),
+        numbered_request(n, &profiles::AddEmoji::new(name(), Vec::new())),
+        numbered_request(n, &profiles::RemoveEmoji::new(name())),
         numbered_request(n, &SetRoomMentions::new(RoomMentionRule::new(room, true))),
         numbered_request(n, &PostUrgentWebhook::new(PostWebhook::new(password(), name(), None))),
         reply(&name()),

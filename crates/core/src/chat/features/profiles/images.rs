@@ -1,0 +1,139 @@
+//! Setting a profile photo, and access to photos and custom emoji.
+
+use serde::{Deserialize, Serialize};
+
+use super::emoji::CustomEmoji;
+use super::visibility::Viewer;
+use crate::chat::Chat;
+use crate::chat::features::timeline::files::authorize_transfer;
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::register_kinds::{CUSTOM_EMOJI, PHOTO};
+use crate::chat::rooms::Rooms;
+use crate::node::Node;
+use crate::store::register::RegisterKey;
+use crate::types::event::{Identity, Merge};
+use crate::types::file_ticket::{Bearer, FileTicket};
+use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
+use crate::types::to_bytes;
+use crate::wire::session::{Item, Why};
+use crate::wire::transfer::{RefusalCode, TransferRefusal};
+
+/// What an image ticket has in place of a message, so that a file's ticket can't serve as one.
+const ALL_IMAGES: Identity =
+    Identity { room: RoomId::new(0), account: AccountId::new(0), mid: Mid::new(0) };
+
+/// An account's current photo.
+pub(super) fn photo_of(rooms: &Rooms, account: AccountId) -> Option<ImageId> {
+    let (header, _) = rooms.feature(PHOTO, RoomId::own(account), 0)?;
+    Some(ImageId::new(ImageSubject::Photo(account), postcard::from_bytes(header).ok()?))
+}
+
+/// Replaces or removes the requester's photo. Answered by done.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SetPhoto {
+    /// An image that passes [`check_image`], or `None` to remove the photo.
+    #[serde(with = "serde_bytes")]
+    pub image: Option<Vec<u8>>,
+}
+
+impl SetPhoto {
+    /// Creates the request.
+    pub const fn new(image: Option<Vec<u8>>) -> Self {
+        Self { image }
+    }
+}
+
+impl Feature for SetPhoto {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for SetPhoto {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn has_bounded_list(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let image = self.image.as_deref();
+        image.map_or(Ok(()), check_image).map_err(|error| (Why::Invalid, error))?;
+        let header = image.map(|image| to_bytes(&digest(image))).unwrap_or_default();
+        let value = ImageChange { header: &header, image: image.unwrap_or_default() };
+        context.change(PHOTO, RoomId::own(context.account()), 0, Merge::Last, &value)?;
+        context.done();
+        Ok(())
+    }
+}
+
+/// Requests an [`ImageTicket`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GetImageTicket;
+
+/// Lets a browser load `/images/TICKET/IMAGE_ID` from any server, while its user has access.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ImageTicket {
+    /// The ticket.
+    pub ticket: String,
+    /// When it expires, in Unix milliseconds. That is at least 12 hours ahead.
+    pub expires_ms: u64,
+}
+
+impl ImageTicket {
+    /// Creates the response.
+    pub const fn new(ticket: String, expires_ms: u64) -> Self {
+        Self { ticket, expires_ms }
+    }
+}
+
+impl Tell for ImageTicket {}
+
+impl Feature for GetImageTicket {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl FeatureHandler for GetImageTicket {
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let bearer = Bearer::User(context.account(), context.login());
+        let ticket = FileTicket::new(bearer, ALL_IMAGES, context.clock_ms());
+        let sealed = ticket.seal(&context.node.config.token_key);
+        context.answer(Item::Fact(ImageTicket::new(sealed, ticket.expires_ms).to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+/// The event that holds an image, if the image is current and the ticket's holder can see it.
+pub(crate) fn locate(
+    chat: &Chat,
+    node: &Node,
+    now_ms: u64,
+    ticket: &str,
+    image: ImageId,
+) -> Result<Option<EventId>, TransferRefusal> {
+    let ticket = FileTicket::open(ticket, &node.config.token_key);
+    let ticket = ticket.filter(|ticket| ticket.message == ALL_IMAGES);
+    let Some(ticket @ FileTicket { bearer: Bearer::User(viewer, _), .. }) = ticket else {
+        return Err(TransferRefusal::new(RefusalCode::Forbidden, "this link is not valid"));
+    };
+    authorize_transfer(chat, node, now_ms, &ticket, None)?;
+    let (current, register) = match image.subject {
+        ImageSubject::Photo(account) => (
+            Viewer::new(chat, node, now_ms, viewer).profile(account).photo,
+            RegisterKey::Feature(PHOTO, RoomId::own(account), 0),
+        ),
+        ImageSubject::Emoji(name) => (
+            CustomEmoji::stored(&chat.rooms, name).map(|emoji| emoji.image),
+            RegisterKey::Feature(CUSTOM_EMOJI, RoomId::cluster(), name),
+        ),
+    };
+    Ok(chat.rooms.written_by(&register).filter(|_| current == Some(image)).map(|key| key.event()))
+}

@@ -1,0 +1,168 @@
+//! Changing one's own profile.
+
+use serde::{Deserialize, Serialize};
+
+use super::UserStatus;
+use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::register_kinds::PROFILE;
+use crate::chat::rooms::profiles::{ProfileField, skeleton};
+use crate::store::register::RegisterKey;
+use crate::text;
+use crate::types::annotation::check_emoji;
+use crate::types::event::Merge;
+use crate::types::id::RoomId;
+use crate::types::strings::invisible::is_invisible;
+use crate::types::strings::name::{composed, fold};
+use crate::types::translatable::Text;
+use crate::wire::session::Why;
+
+/// The maximum length of a full name in characters.
+pub const NAME_CHARS_MAX: usize = 64;
+/// The maximum length of a title in characters.
+pub const TITLE_CHARS_MAX: usize = 80;
+/// The maximum length of a status in characters.
+pub const STATUS_CHARS_MAX: usize = 100;
+const TIME_ZONE_BYTES_MAX: usize = 64;
+
+/// The tags that front ends show beside authors who are not users.
+const TAGS: [&str; 2] = ["bot", "imported"];
+const BRACKETS: [char; 8] = ['(', ')', '[', ']', '<', '>', '{', '}'];
+
+/// Changes the requester's profile. `None` keeps a field, and an empty value clears it. Answered by done.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UpdateProfile {
+    /// Their full name.
+    pub name: Option<String>,
+    /// What they do.
+    pub title: Option<String>,
+    /// Their IANA time zone.
+    pub time_zone: Option<String>,
+    /// Their status.
+    pub status: Option<UserStatus>,
+}
+
+/// A text as one line with single spaces, and without the invisible characters that no script or emoji needs.
+fn single_line(text: &str) -> String {
+    let is_needed = |c: char| {
+        c.is_whitespace()
+            || matches!(c, '\u{200c}' | '\u{200d}' | '\u{fe0f}' | '\u{e0100}'..='\u{e01ef}')
+    };
+    let visible = text.replace(|c| is_invisible(c) && !is_needed(c), "");
+    let words = visible.split_whitespace().filter(|word| !word.chars().all(is_invisible));
+    composed(&Vec::from_iter(words).join(" "))
+}
+
+fn is_tag(word: &str) -> bool {
+    TAGS.map(skeleton).contains(&skeleton(word))
+}
+
+/// Whether a part of a name could be read as a tag or as someone's nickname.
+pub(super) fn resembles_label(name: &str) -> bool {
+    fold(name).contains(BRACKETS) || name.rsplit(' ').next().is_some_and(is_tag)
+}
+
+fn check_name(name: &str) -> Result<(), Text> {
+    let folded = fold(name);
+    if name.chars().count() > NAME_CHARS_MAX {
+        Err(text!(
+            "profile-name-too-long",
+            "a name can have up to {limit} characters",
+            limit = NAME_CHARS_MAX
+        ))
+    } else if !name.is_empty() && !name.contains(char::is_alphanumeric) {
+        Err(text!("profile-name-no-letter", "a name needs at least one letter or digit"))
+    } else if folded.contains(['@', '~']) || folded.split(BRACKETS).skip(1).any(is_tag) {
+        Err(text!("profile-name-reserved", "a name can't contain @, ~ or a tag such as (bot)"))
+    } else {
+        Ok(())
+    }
+}
+
+fn check_title(title: &str) -> Result<(), Text> {
+    if title.chars().count() <= TITLE_CHARS_MAX {
+        return Ok(());
+    }
+    Err(text!(
+        "profile-title-too-long",
+        "a title can have up to {limit} characters",
+        limit = TITLE_CHARS_MAX
+    ))
+}
+
+fn check_time_zone(zone: &str) -> Result<(), Text> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "/_+-".contains(c);
+    if zone.len() <= TIME_ZONE_BYTES_MAX && zone.chars().all(is_allowed) {
+        return Ok(());
+    }
+    Err(text!("profile-time-zone-invalid", "use a time zone such as Europe/Berlin"))
+}
+
+fn check_status(status: &UserStatus) -> Result<(), Text> {
+    if status.text.chars().count() > STATUS_CHARS_MAX {
+        Err(text!(
+            "profile-status-too-long",
+            "a status can have up to {limit} characters",
+            limit = STATUS_CHARS_MAX
+        ))
+    } else if !status.emoji.is_empty() && check_emoji(&status.emoji).is_err() {
+        Err(text!("profile-status-emoji-invalid", "a status takes one standard emoji, such as 🌴"))
+    } else {
+        Ok(())
+    }
+}
+
+impl UpdateProfile {
+    /// The values as they are stored.
+    fn normalized(&self) -> Result<Self, Text> {
+        let [name, title, time_zone] =
+            [&self.name, &self.title, &self.time_zone].map(|it| it.as_deref().map(single_line));
+        let status = self.status.clone().map(|it| UserStatus { text: single_line(&it.text), ..it });
+        name.as_deref().map_or(Ok(()), check_name)?;
+        title.as_deref().map_or(Ok(()), check_title)?;
+        time_zone.as_deref().map_or(Ok(()), check_time_zone)?;
+        status.as_ref().map_or(Ok(()), check_status)?;
+        Ok(Self { name, title, time_zone, status })
+    }
+}
+
+/// Writes a field, unless that changes nothing or an earlier attempt of this request has done it.
+fn write_field<T: Serialize + for<'a> Deserialize<'a> + Default + PartialEq>(
+    context: &mut RequestContext<'_>,
+    field: ProfileField,
+    value: Option<T>,
+) -> Result<(), Refusal> {
+    let Some(value) = value else { return Ok(()) };
+    let (account, about) = (context.account(), field as u128);
+    let register = RegisterKey::Feature(PROFILE, RoomId::own(account), about);
+    let is_current = context.rooms().profile_field::<T>(account, field) == value;
+    let is_written = context.applied_change().is_some() && context.has_written(&register);
+    if is_written || (is_current && context.is_caught_up()) {
+        return Ok(());
+    }
+    context.change(PROFILE, RoomId::own(account), about, Merge::Last, &value)
+}
+
+impl Feature for UpdateProfile {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+impl FeatureHandler for UpdateProfile {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let update = self.normalized().map_err(|error| (Why::Invalid, error))?;
+        write_field(context, ProfileField::Name, update.name)?;
+        write_field(context, ProfileField::Title, update.title)?;
+        write_field(context, ProfileField::TimeZone, update.time_zone)?;
+        write_field(context, ProfileField::Status, update.status)?;
+        context.done();
+        Ok(())
+    }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.execute(context)
+    }
+}

@@ -1,0 +1,65 @@
+//! Who can see whose profile.
+//!
+//! In a chat that needs an invitation, everyone sees everyone. Where anyone can join, users see only those whom a member
+//! list or a direct conversation already shows them.
+
+use std::collections::BTreeMap;
+
+use super::UserProfile;
+use crate::chat::Chat;
+use crate::chat::access::{Permission, is_public};
+use crate::chat::features::RequestContext;
+use crate::chat::features::admin::owner::owner;
+use crate::node::Node;
+use crate::node::setting_table::GUESTS;
+use crate::types::id::{AccountId, RoomId};
+
+/// A user who looks at profiles.
+pub(crate) struct Viewer<'a> {
+    chat: &'a Chat,
+    now_ms: u64,
+    account: AccountId,
+    sees_everyone: bool,
+    /// Whether each room that was checked so far is public and readable.
+    public_rooms: BTreeMap<RoomId, bool>,
+}
+
+impl<'a> Viewer<'a> {
+    pub(crate) fn new(chat: &'a Chat, node: &Node, now_ms: u64, account: AccountId) -> Self {
+        let is_open = node.settings.stored.switch(GUESTS).unwrap_or(!chat.listeners.refuse_guests);
+        let sees_everyone =
+            (!is_open && !account.is_of_visitor()) || owner(&chat.rooms) == Some(account);
+        Self { chat, now_ms, account, sees_everyone, public_rooms: BTreeMap::new() }
+    }
+
+    /// The requester.
+    pub(crate) fn of(context: &'a RequestContext<'_>) -> Self {
+        Self::new(context.chat, context.node, context.clock_ms(), context.account())
+    }
+
+    pub(crate) fn sees(&mut self, other: AccountId) -> bool {
+        let Self { chat, now_ms, account, .. } = *self;
+        let rooms = &chat.rooms;
+        let mut is_listed_in = |room| {
+            let is_readable = self.public_rooms.entry(room).or_insert_with(|| {
+                is_public(rooms, room)
+                    && chat.check_access(now_ms, account, room, Permission::Read).is_ok()
+            });
+            rooms.is_member(room, account)
+                || (*is_readable && !chat.gateways.users.is_invisible(other))
+        };
+        self.sees_everyone
+            || other == account
+            || rooms.memberships(other).any(|room| rooms.name(room).is_some() && is_listed_in(room))
+            || rooms.directs(other).any(|room| rooms.direct_with(room, other) == Some(account))
+    }
+
+    /// As much of a profile as this user can see.
+    pub(crate) fn profile(&mut self, other: AccountId) -> UserProfile {
+        if self.sees(other) {
+            UserProfile::of(self.chat, self.now_ms, other)
+        } else {
+            UserProfile::bare(self.chat, other)
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! Sends sessions the changes to the profiles that they have requested, and to the custom emoji.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::take;
+
+use super::visibility::Viewer;
+use super::{EmojiList, PROFILES_MAX, ProfileList, UserProfile};
+use crate::chat::Chat;
+use crate::chat::features::Tell as _;
+use crate::node::Node;
+use crate::types::id::{AccountId, SessionId};
+use crate::types::image::digest;
+use crate::types::to_bytes;
+use crate::wire::session::Item;
+
+/// The maximum number of profiles whose changes one session is sent.
+pub const WATCHED_MAX: usize = 1000;
+
+/// The watching sessions, and what has changed since their last update.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct PeopleWatchers {
+    sessions: BTreeMap<SessionId, Watcher>,
+    /// The accounts whose profiles may have changed.
+    changed: BTreeSet<AccountId>,
+    /// The sessions that were backlogged when their profiles changed.
+    lagging: BTreeSet<SessionId>,
+    emoji_sessions: BTreeSet<SessionId>,
+    /// Those of them that lack the current list.
+    emoji_outdated: BTreeSet<SessionId>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+struct Watcher {
+    profiles: BTreeMap<AccountId, Watched>,
+    /// How many profiles it has requested.
+    requested: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Watched {
+    /// The value of `requested` when it was last requested.
+    serial: u64,
+    /// The fingerprint of what the session has.
+    sent: u64,
+}
+
+fn fingerprint(profile: &UserProfile) -> u64 {
+    digest(&to_bytes(profile)) as u64
+}
+
+impl Watcher {
+    /// Those of the accounts that it watches.
+    fn among(&self, accounts: &BTreeSet<AccountId>) -> Vec<AccountId> {
+        if accounts.len() < self.profiles.len() {
+            accounts.iter().copied().filter(|it| self.profiles.contains_key(it)).collect()
+        } else {
+            self.profiles.keys().copied().filter(|it| accounts.contains(it)).collect()
+        }
+    }
+}
+
+impl PeopleWatchers {
+    /// Records the profiles that a session was sent on request.
+    pub(super) fn watch(&mut self, id: SessionId, profiles: &[UserProfile]) {
+        let watcher = self.sessions.entry(id).or_default();
+        for profile in profiles {
+            watcher.requested += 1;
+            let watched = Watched { serial: watcher.requested, sent: fingerprint(profile) };
+            watcher.profiles.insert(profile.account, watched);
+        }
+        if let Some(excess) = watcher.profiles.len().checked_sub(WATCHED_MAX) {
+            let mut serials = Vec::from_iter(watcher.profiles.values().map(|it| it.serial));
+            let (_, oldest, _) = serials.select_nth_unstable(excess);
+            watcher.profiles.retain(|_, watched| watched.serial >= *oldest);
+        }
+    }
+
+    pub(super) fn watch_emoji(&mut self, id: SessionId) {
+        self.emoji_sessions.insert(id);
+    }
+
+    pub(crate) fn forget(&mut self, id: SessionId) {
+        self.sessions.remove(&id);
+        self.emoji_sessions.remove(&id);
+        self.emoji_outdated.remove(&id);
+    }
+
+    pub(crate) fn profile_changed(&mut self, account: AccountId) {
+        if !self.sessions.is_empty() {
+            self.changed.insert(account);
+        }
+    }
+
+    pub(crate) fn emoji_changed(&mut self) {
+        self.emoji_outdated.clone_from(&self.emoji_sessions);
+    }
+
+    /// Whether [`flush`] has anything to do.
+    pub(crate) fn has_changes(&self) -> bool {
+        !(self.changed.is_empty() && self.lagging.is_empty() && self.emoji_outdated.is_empty())
+    }
+
+    /// Takes the profiles that each session lacks.
+    fn take_profiles(
+        &mut self,
+        chat: &Chat,
+        node: &Node,
+        now_ms: u64,
+    ) -> Vec<(SessionId, Vec<UserProfile>)> {
+        let (mut changed, lagging) = (take(&mut self.changed), take(&mut self.lagging));
+        changed.extend(Vec::from_iter(changed.iter().flat_map(|it| chat.rooms.namesakes(*it))));
+        let with_fingerprint = |profile| (fingerprint(&profile), profile);
+        let (mut current, mut updates) = (BTreeMap::new(), Vec::new());
+        for (id, watcher) in &mut self.sessions {
+            let due = if lagging.contains(id) {
+                watcher.profiles.keys().copied().collect()
+            } else {
+                watcher.among(&changed)
+            };
+            if due.is_empty() {
+                continue;
+            }
+            if chat.is_backlogged(node, *id) {
+                self.lagging.insert(*id);
+                continue;
+            }
+            let mut viewer = Viewer::new(chat, node, now_ms, chat.sessions.account(*id));
+            let profiles = due.into_iter().filter_map(|account| {
+                let key = (account, viewer.sees(account));
+                let (latest, profile) =
+                    current.entry(key).or_insert_with(|| with_fingerprint(viewer.profile(account)));
+                let sent = &mut watcher.profiles.get_mut(&account)?.sent;
+                (std::mem::replace(sent, *latest) != *latest).then(|| profile.clone())
+            });
+            updates.push((*id, profiles.collect()));
+        }
+        updates
+    }
+}
+
+/// Sends what has changed to the sessions that can take it.
+pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
+    if !chat.sessions.subscriptions.people.has_changes() {
+        return;
+    }
+    let mut watchers = take(&mut chat.sessions.subscriptions.people);
+    let updates = watchers.take_profiles(chat, node, now_ms);
+    let is_ready = |id: &SessionId| !chat.is_backlogged(node, *id);
+    let outdated = Vec::from_iter(watchers.emoji_outdated.extract_if(.., is_ready));
+    chat.sessions.subscriptions.people = watchers;
+    for (id, profiles) in updates {
+        for chunk in profiles.chunks(PROFILES_MAX) {
+            // As an answer, so that it can't overtake an older profile that waits for the disk.
+            chat.answer(node, id, Item::Fact(ProfileList::new(chunk.to_vec()).to_fact()));
+        }
+    }
+    if !outdated.is_empty() {
+        let list = EmojiList::of(&chat.rooms);
+        chat.send_update(node, outdated, &list);
+    }
+}

@@ -1,0 +1,129 @@
+//! Stored profiles, and the index for searching them and for finding names that look alike.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+use std::sync::Arc;
+
+use serde::de::DeserializeOwned;
+use unicode_normalization::UnicodeNormalization as _;
+
+use super::Rooms;
+use crate::chat::register_kinds::PROFILE;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::strings::name::fold;
+
+/// Each field is a register in its account's own room, so that changes to different ones don't compete.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ProfileField {
+    Name = 0,
+    Title = 1,
+    TimeZone = 2,
+    Status = 3,
+}
+
+/// Derived from the registers. It has every account with a nickname.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(super) struct ProfileIndex {
+    entries: BTreeMap<AccountId, IndexEntry>,
+    by_text: BTreeSet<(Arc<str>, AccountId)>,
+    by_appearance: BTreeSet<(u64, AccountId)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct IndexEntry {
+    /// The [`searchable`] form of the name, the nickname and the title.
+    text: Arc<str>,
+    /// The [`appearances`] of the name and the nickname.
+    appearances: Box<[u64]>,
+}
+
+const fn is_accent(c: char) -> bool {
+    matches!(c, '\u{300}'..='\u{36f}')
+}
+
+/// A text without case, width and accents.
+pub(crate) fn searchable(text: &str) -> String {
+    fold(text).replace('ß', "ss").nfd().filter(|c| !is_accent(*c)).collect()
+}
+
+/// The letters and digits of a name, with one form for all that look alike (Unicode Technical Standard 39).
+pub(crate) fn skeleton(name: &str) -> String {
+    let simplify = |text: &str| String::from_iter(unicode_security::skeleton(text));
+    let simple = simplify(&simplify(&String::from_iter(name.nfkc())).to_lowercase());
+    // A capital I has already become an l.
+    simple.replace('i', "l").replace(|c: char| !c.is_alphanumeric(), "")
+}
+
+/// Hashes of a name's skeletons. A capital can resemble another letter than its lower case does.
+fn appearances(name: &str) -> [u64; 2] {
+    [name, &fold(name)].map(|form| crate::types::image::digest(skeleton(form).as_bytes()) as u64)
+}
+
+impl ProfileIndex {
+    fn replace(&mut self, account: AccountId, entry: Option<IndexEntry>) {
+        if let Some(old) = self.entries.remove(&account) {
+            self.by_text.remove(&(old.text, account));
+            for hash in old.appearances {
+                self.by_appearance.remove(&(hash, account));
+            }
+        }
+        if let Some(entry) = entry {
+            self.by_text.insert((Arc::clone(&entry.text), account));
+            self.by_appearance.extend(entry.appearances.iter().map(|hash| (*hash, account)));
+            self.entries.insert(account, entry);
+        }
+    }
+
+    /// The first other account that looks like this.
+    fn namesake(&self, account: AccountId, hash: u64) -> Option<AccountId> {
+        let all = (hash, AccountId::new(0))..=(hash, AccountId::new(u128::MAX));
+        self.by_appearance.range(all).map(|(_, other)| *other).find(|other| *other != account)
+    }
+}
+
+impl Rooms {
+    /// A field of a profile, or its default.
+    pub(crate) fn profile_field<T: DeserializeOwned + Default>(
+        &self,
+        account: AccountId,
+        field: ProfileField,
+    ) -> T {
+        let stored = self.feature(PROFILE, RoomId::own(account), field as u128);
+        stored.and_then(|(value, _)| postcard::from_bytes(value).ok()).unwrap_or_default()
+    }
+
+    /// Updates the index after an account's nickname or profile has changed.
+    pub(super) fn reindex_profile(&mut self, account: AccountId) {
+        let entry = self.nick_request(account).map(|(_, nick)| {
+            let [name, title]: [String; 2] =
+                [ProfileField::Name, ProfileField::Title].map(|it| self.profile_field(account, it));
+            let names = [&name, nick].into_iter().filter(|name| !name.is_empty());
+            IndexEntry {
+                text: searchable(format!("{name}\n{nick}\n{title}").trim()).into(),
+                appearances: BTreeSet::from_iter(names.flat_map(appearances)).into_iter().collect(),
+            }
+        });
+        self.profiles.replace(account, entry);
+    }
+
+    /// The accounts after a position in the order of their names, each with its searchable text.
+    pub(crate) fn directory(
+        &self,
+        after: Option<(&str, AccountId)>,
+    ) -> impl Iterator<Item = (&str, AccountId)> {
+        let from = after.map_or(Bound::Unbounded, |(text, id)| Bound::Excluded((text.into(), id)));
+        self.profiles.by_text.range((from, Bound::Unbounded)).map(|(text, id)| (&**text, *id))
+    }
+
+    /// Whether an account's full name looks like another user's name or nickname.
+    pub(crate) fn has_namesake(&self, account: AccountId, name: &str) -> bool {
+        appearances(name).into_iter().any(|hash| self.profiles.namesake(account, hash).is_some())
+            || self.account(name).is_some_and(|holder| holder != account)
+    }
+
+    /// The accounts whose names may have been unique before this one got its names.
+    pub(crate) fn namesakes(&self, account: AccountId) -> impl Iterator<Item = AccountId> {
+        let hashes = self.profiles.entries.get(&account).into_iter().flat_map(|it| &it.appearances);
+        hashes.filter_map(move |hash| self.profiles.namesake(account, *hash))
+    }
+}
