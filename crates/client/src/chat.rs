@@ -11,6 +11,7 @@ mod moderation;
 mod rooms_and_nicks;
 mod admin;
 mod pins;
+mod profiles;
 mod push;
 mod api_tokens;
 mod removals;

@@ -68,6 +68,7 @@ pub use chat::{Chat, ConnectError, Events, History, Left, Options, Start};
 pub use chat::{DetailedHistory, SearchMatch, SearchMatches, parse_emoji};
 pub use chatty_core::chat::features::account::api_tokens::{ApiToken, ApiTokenId, CreatedApiToken};
 pub use chatty_core::chat::features::moderation::removed::Rejoin;
+pub use chatty_core::chat::features::profiles::{UpdateProfile, UserProfile, UserStatus};
 pub use chatty_core::chat::features::timeline::activity::{ActivityFilter, ActivityKind};
 pub use chatty_core::chat::features::timeline::annotations::MessagesStale;
 pub use chatty_core::chat::features::timeline::flags::MarkAllRead;

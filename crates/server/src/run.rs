@@ -309,6 +309,7 @@ impl RunningServer {
         sources.spawn(stored_settings::follow(config.clone(), cluster.clone()));
         let guests = GuestRules::of(&config);
         replica.describe_configuration(&config.setting_values(), guests.note());
+        replica.set_admits_guests(config.admits_guests_anywhere());
         let sessions_max = config.limits.sessions;
         let sessions = Sessions::new(
             inbox_sender.clone(),

@@ -6,6 +6,7 @@ mod events;
 mod privacy;
 mod refusals;
 mod support;
+mod users;
 
 use std::fs;
 

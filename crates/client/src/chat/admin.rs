@@ -158,7 +158,11 @@ impl Chat {
     }
 
     /// Resolves a name to an account. The name may include a disambiguating suffix.
-    pub(super) async fn account_of(&self, nick: &str) -> Result<AccountId, Failure> {
+    /// The account that has this nickname, which may include a suffix.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn account_of(&self, nick: &str) -> Result<AccountId, Failure> {
         match self.request(Ask::Who { room: format!("@{nick}") }).await? {
             Answer::Who(who) => {
                 who.people.first().map(|who| who.account).ok_or_else(unexpected_answer)

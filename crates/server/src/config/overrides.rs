@@ -105,6 +105,13 @@ impl GuestRules {
 }
 
 impl Config {
+    /// Whether the file lets people join without an invitation on any listener.
+    pub(crate) fn admits_guests_anywhere(&self) -> bool {
+        let web = (!self.web.listen.is_empty()).then_some(self.web.guests);
+        let irc = self.irc.as_ref().map(|irc| irc.guests);
+        [Some(self.guests), web, irc].contains(&Some(GuestPolicy::Allowed))
+    }
+
     /// The file's values of the settings that the core's configuration lacks.
     pub(crate) fn setting_values(&self) -> SettingValues {
         let (mut values, push) = (SettingValues::default(), &self.push);

@@ -6,6 +6,7 @@
 //! - `folder`: the files on disk
 //! - `stored_file`: verified reads and writes of one file
 //! - `transfer`: what a ticket's holder can do
+//! - `images`: profile photos and custom emoji
 //! - `spool`: an upload whose hash is not known yet
 //! - `fetcher`: fetching what this server lacks
 //! - `scrub`: checking the stored files
@@ -14,6 +15,7 @@
 mod cleanup;
 mod fetcher;
 pub(crate) mod folder;
+mod images;
 mod scrub;
 mod spool;
 mod stored_file;

@@ -37,11 +37,11 @@ pub(crate) struct Transfer {
     file: Arc<StoredFile>,
 }
 
-fn unavailable(reason: impl ToString) -> TransferRefusal {
+pub(super) fn unavailable(reason: impl ToString) -> TransferRefusal {
     TransferRefusal::new(RefusalCode::Unavailable, reason.to_string())
 }
 
-fn stopping() -> TransferRefusal {
+pub(super) fn stopping() -> TransferRefusal {
     unavailable("the server is stopping")
 }
 

@@ -189,6 +189,10 @@ pub enum Command {
     ///
     /// Unread items have a star. Listing them doesn't mark them as read.
     Activity(crate::commands::activity::Options),
+    /// Show a user's profile, or change yours.
+    ///
+    /// An empty value clears a field. Add a photo in the web app.
+    Profile(crate::commands::profile::Options),
     /// Follow new messages in rooms, and your direct messages.
     Tail {
         /// The rooms' names.

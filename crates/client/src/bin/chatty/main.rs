@@ -143,6 +143,7 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         Some(Command::Download(arguments)) => commands::download::run(context, arguments).await,
         Some(Command::Export(arguments)) => commands::export::run(context, arguments).await,
         Some(Command::Search(options)) => commands::search::run(context, options).await,
+        Some(Command::Profile(options)) => commands::profile::run(context, options).await,
         Some(Command::Activity(options)) => commands::activity::run(context, options).await,
         Some(Command::Tail { rooms, last, until_idle }) => {
             commands::tail::run(context, rooms, *last, *until_idle).await

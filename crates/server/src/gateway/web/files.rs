@@ -4,10 +4,12 @@
 //!
 //! - `download`: streaming a file or its thumbnail
 //! - `headers`: ranges, validators and file names
+//! - `image`: profile photos and custom emoji, under `/images/`
 //! - `limit`: how many requests hold parts in memory
 
 mod download;
 mod headers;
+mod image;
 mod limit;
 
 use std::io;
@@ -48,6 +50,11 @@ const DISCARD_LIMIT: Duration = Duration::from_secs(5);
 
 /// A response whose body may be streamed.
 pub(super) type StreamedResponse = Response<UnsyncBoxBody<Bytes, io::Error>>;
+
+/// Whether a path belongs to these routes.
+pub(super) fn has_route(path: &str) -> bool {
+    path.starts_with(PREFIX) || path.starts_with(image::PREFIX)
+}
 
 /// Converts a response that is in memory.
 pub(super) fn streamed(response: HttpResponse) -> StreamedResponse {
@@ -100,7 +107,7 @@ fn invalid(reason: impl Into<String>) -> TransferRefusal {
 }
 
 impl WebGateway {
-    /// Responds to a request for a path under [`PREFIX`].
+    /// Responds to a request for a path that [`has_route`].
     pub(super) async fn respond_with_file(
         &self,
         request: Request<Incoming>,
@@ -164,6 +171,12 @@ impl WebGateway {
     ) -> Result<StreamedResponse, TransferRefusal> {
         if !matches!(request.method, Method::GET | Method::HEAD | Method::PUT) {
             return Ok(streamed(methods_response(&request.method)));
+        }
+        if let Some((ticket, id)) = image::parse(request.uri.path())
+            && request.method != Method::PUT
+        {
+            deadline.extend();
+            return self.download_image(ticket, id, &request.headers).await;
         }
         let (ticket, route) = Route::parse(&request.method, request.uri.path())
             .ok_or_else(|| invalid("a file has no such path; check that the link is complete"))?;

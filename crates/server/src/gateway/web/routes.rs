@@ -136,8 +136,7 @@ impl WebGateway {
         if request.uri().path().starts_with(api::PREFIX) {
             return api::respond(self, request, caller, deadline).await;
         }
-        if request.uri().path().starts_with(files::PREFIX) && caller.exposure != Exposure::Plaintext
-        {
+        if files::has_route(request.uri().path()) && caller.exposure != Exposure::Plaintext {
             return self.respond_with_file(request, caller, deadline).await;
         }
         let mut answer = if request.uri().path().starts_with(hooks::PREFIX) {

@@ -17,6 +17,7 @@ pub(crate) mod moderation;
 pub(crate) mod password_input;
 pub(crate) mod password_reset;
 pub(crate) mod pins;
+pub(crate) mod profile;
 pub(crate) mod room_settings;
 pub(crate) mod rooms;
 mod routes;

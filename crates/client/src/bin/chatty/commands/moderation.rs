@@ -53,7 +53,7 @@ pub enum ModerationCommand {
     },
 }
 
-fn parse_duration(text: &str) -> Result<Duration, &'static str> {
+pub(super) fn parse_duration(text: &str) -> Result<Duration, &'static str> {
     let ms = chatty_view::commands::moderation::parse_duration_ms(text);
     ms.map(Duration::from_millis).ok_or("not a duration; use for example 30m, 2h, 7d or 2w")
 }

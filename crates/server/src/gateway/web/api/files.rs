@@ -131,7 +131,7 @@ async fn ticket(call: &mut Call, message: Identity) -> Result<String, ApiError> 
     access.map(|access| access.ticket).ok_or_else(ApiError::unexpected)
 }
 
-pub(super) struct Download(StreamedResponse);
+pub(super) struct Download(pub(super) StreamedResponse);
 
 impl Output for Download {
     fn describe(_: &mut SchemaGenerator) -> Value {

@@ -18,8 +18,8 @@ use super::error::ApiError;
 
 /// The largest JSON body. It fits the longest text with every byte escaped.
 const JSON_BYTES_MAX: usize = 128 << 10;
-/// The time for a whole JSON body.
-const JSON_LIMIT: Duration = Duration::from_secs(10);
+/// The time for a body that is read into memory.
+const READ_ALL_LIMIT: Duration = Duration::from_secs(10);
 /// How long the body of a refused request is read.
 const DISCARD_LIMIT: Duration = Duration::from_secs(2);
 
@@ -51,6 +51,20 @@ impl RequestBody {
     /// The length that the request declares for the rest of it.
     pub(super) fn declared_len(&self) -> Option<u64> {
         self.0.as_ref()?.size_hint().exact()
+    }
+
+    /// Reads a body of at most `max` bytes into memory.
+    pub(super) async fn read_all(mut self, max: usize) -> Result<Vec<u8>, ApiError> {
+        let (mut bytes, by) = (Vec::new(), Instant::now() + READ_ALL_LIMIT);
+        loop {
+            let expected = self.declared_len().unwrap_or(0).saturating_add(bytes.len() as u64);
+            if expected > max as u64 {
+                let reason = format!("the body is larger than the limit of {max} bytes");
+                return Err(ApiError::too_large(reason));
+            }
+            let Some(data) = self.next(by).await? else { return Ok(bytes) };
+            bytes.extend_from_slice(&data);
+        }
     }
 
     /// The next bytes, which must arrive before `by`.
@@ -121,23 +135,14 @@ impl<T: DeserializeOwned + JsonSchema + Send + 'static> Input for Json<T> {
         Some(json!({"required": true, "content": {"application/json": {"schema": schema}}}))
     }
 
-    async fn read(headers: &HeaderMap, mut body: RequestBody) -> Result<Self, ApiError> {
+    async fn read(headers: &HeaderMap, body: RequestBody) -> Result<Self, ApiError> {
         let media_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let media_type = media_type.and_then(|value| value.split(';').next()).unwrap_or_default();
         if !media_type.trim().eq_ignore_ascii_case("application/json") {
             let reason = "send the body as JSON, with `Content-Type: application/json`";
             return Err(ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "not-json", reason));
         }
-        let (mut bytes, by) = (Vec::new(), Instant::now() + JSON_LIMIT);
-        loop {
-            let expected = body.declared_len().unwrap_or(0).saturating_add(bytes.len() as u64);
-            if expected > JSON_BYTES_MAX as u64 {
-                let reason = format!("the body is larger than the limit of {JSON_BYTES_MAX} bytes");
-                return Err(ApiError::too_large(reason));
-            }
-            let Some(data) = body.next(by).await? else { break };
-            bytes.extend_from_slice(&data);
-        }
+        let bytes = body.read_all(JSON_BYTES_MAX).await?;
         // A struct would also accept an array of its fields.
         let object = serde_json::from_slice::<Map<String, Value>>(&bytes);
         let parsed = object.and_then(|object| serde_json::from_value(object.into()));

@@ -8,7 +8,7 @@ use chatty_core::chat::features::timeline::urgent::SendMessage;
 use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::id::Mid;
 use chatty_core::session::{Item, Level, Request, Send, Sent, Why, check_text};
-use chatty_core::types::annotation::check_emoji;
+use chatty_core::types::annotation::check_reaction;
 use chatty_core::types::message::{Extras, MessageRef, MessageUpdate, Reply};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -200,7 +200,7 @@ pub(super) async fn delete(mut call: Call, query: MessageQuery, (): ()) -> Resul
 async fn react(mut call: Call, query: MessageQuery, add: bool) -> Result<Level, ApiError> {
     let emoji = call.path_value("emoji");
     let reason = "that is not an emoji; put the emoji itself in the path, percent-encoded";
-    check_emoji(&emoji).map_err(|_| ApiError::not_found("no-such-emoji", reason))?;
+    check_reaction(&emoji).map_err(|_| ApiError::not_found("no-such-emoji", reason))?;
     let (_, message, _) = call.message(query.author).await?;
     call.change(React::new(message, emoji, add)).await
 }

@@ -9,6 +9,7 @@
 //! - `cursor`: the event stream's position
 
 mod routes;
+mod users;
 mod openapi;
 mod route;
 mod input;

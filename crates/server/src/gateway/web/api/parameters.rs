@@ -2,7 +2,9 @@
 
 use std::borrow::Cow;
 
+use chatty_core::chat::features::profiles::DirectoryPosition;
 use chatty_core::id::{AccountId, Mid};
+use chatty_core::types::strings::hex;
 use chatty_core::types::time::Key;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
@@ -39,7 +41,8 @@ pub(super) fn path_parameter(
             ("A room's name, or `@` and a user's name or account ID for direct messages.", text)
         }
         "mid" => ("The message's ID.", MessageId::json_schema(generator)),
-        "emoji" => ("An emoji, such as 👍.", text),
+        "emoji" => ("An emoji, such as 👍, or a custom one's `:name:`.", text),
+        "user" => ("A nickname or an account ID.", text),
         _ => ("", text),
     }
 }
@@ -112,6 +115,25 @@ impl TryFrom<String> for Position {
         text.parse()
             .map(Self)
             .map_err(|_| "a position must be a message's `key` or a page's `next`")
+    }
+}
+
+/// A position in the directory: an account and its sort key, in hexadecimal.
+#[derive(Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct UserPosition(pub(super) DirectoryPosition);
+
+schema!(UserPosition, {"type": "string", "pattern": "^([0-9a-fA-F]{2}){16,}$"});
+
+impl TryFrom<String> for UserPosition {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        let bytes = hex::decode(&text).unwrap_or_default();
+        let (account, key) =
+            bytes.split_first_chunk().ok_or("a position must be a page's `next`")?;
+        let account = AccountId::new(u128::from_be_bytes(*account));
+        Ok(Self(DirectoryPosition::new(String::from_utf8_lossy(key).into(), account)))
     }
 }
 

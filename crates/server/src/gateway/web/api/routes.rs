@@ -6,7 +6,7 @@ use hyper::Method;
 
 use super::parameters::{IDEMPOTENCY_KEY, LAST_EVENT_ID};
 use super::route::Route;
-use super::{activity, events, files, history, messages, rooms};
+use super::{activity, events, files, history, messages, rooms, users};
 
 pub(super) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     const MEMBERSHIP: &str = "/rooms/{room}/membership";
@@ -15,6 +15,15 @@ pub(super) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     const REACTION: &str = "/rooms/{room}/messages/{mid}/reactions/{emoji}";
     vec![
         Route::new(Method::GET, "/me", rooms::me).named("getMe", "Get the token's account"),
+        Route::new(Method::PATCH, "/me/profile", users::update)
+            .named("updateProfile", "Change your profile"),
+        Route::new(Method::PUT, "/me/photo", users::set_photo).named("setPhoto", "Set your photo"),
+        Route::new(Method::DELETE, "/me/photo", users::remove_photo)
+            .named("removePhoto", "Remove your photo"),
+        Route::new(Method::GET, "/users", users::list).named("listUsers", "List or search people"),
+        Route::new(Method::GET, "/users/{user}", users::get).named("getUser", "Get a profile"),
+        Route::new(Method::GET, "/users/{user}/photo", users::photo)
+            .named("getPhoto", "Download a user's photo"),
         Route::new(Method::GET, "/rooms", rooms::list).named("listRooms", "List the rooms"),
         Route::new(Method::GET, "/dms", rooms::direct_conversations)
             .named("listDirectConversations", "List your direct conversations"),

@@ -1,0 +1,32 @@
+//! Users' profiles.
+
+use chatty_core::chat::features::profiles::{GetProfiles, ProfileList, UpdateProfile, UserProfile};
+use chatty_core::client::Failure;
+use chatty_core::id::AccountId;
+use chatty_core::session::Code;
+
+use super::Chat;
+
+impl Chat {
+    /// As much of a user's profile as this account can see.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn profile(&self, account: AccountId) -> Result<UserProfile, Failure> {
+        let is_theirs = move |profile: &UserProfile| profile.account == account;
+        let request = GetProfiles::new(vec![account], Vec::new());
+        let has_it = move |list: &ProfileList| list.profiles.iter().any(is_theirs);
+        let lists = self.query_matching(request, has_it).await?;
+        // Changes since an earlier call come before the response.
+        let latest = lists.into_iter().flat_map(|list| list.profiles).rfind(is_theirs);
+        latest.ok_or_else(|| Failure::Refused(Code::Unknown, "there is no such account".into()))
+    }
+
+    /// Changes this account's profile.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn update_profile(&self, update: UpdateProfile) -> Result<(), Failure> {
+        self.request_feature(update).await.map(drop)
+    }
+}

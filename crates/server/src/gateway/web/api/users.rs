@@ -1,0 +1,167 @@
+//! Profiles and the directory.
+
+use chatty_core::chat::features::profiles::{
+    GetImageTicket, GetProfiles, IMAGE_BYTES_MAX, ImageTicket, NAME_CHARS_MAX, PROFILES_MAX,
+    PeoplePage, ProfileList, STATUS_CHARS_MAX, SearchPeople, SetPhoto, TITLE_CHARS_MAX,
+    UpdateProfile, UserProfile, UserStatus,
+};
+use chatty_core::session::{Level, Target, Why};
+use chatty_core::types::strings::hex;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::call::{Call, updates};
+use super::error::ApiError;
+use super::files::Download;
+use super::history::limit;
+use super::input::{Json, NoQuery, RequestBody};
+use super::parameters::{Number, Text, UserPosition};
+
+/// A user's profile. A text that they haven't set is empty.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct User {
+    account: String,
+    nick: String,
+    /// Their full name, which is not unique.
+    name: String,
+    /// Whether the name could be mistaken for someone else's. Show `nick` beside it then.
+    ambiguous: bool,
+    title: String,
+    /// An IANA time zone.
+    time_zone: String,
+    status: Option<Status>,
+    /// An ID that changes with their photo, or null if they have none.
+    photo: Option<String>,
+    online: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Status {
+    emoji: String,
+    text: String,
+    /// When it ends, in Unix milliseconds.
+    expires_ms: Option<u64>,
+}
+
+impl From<UserProfile> for User {
+    fn from(profile: UserProfile) -> Self {
+        let status =
+            |UserStatus { emoji, text, expires_ms, .. }| Status { emoji, text, expires_ms };
+        Self {
+            account: profile.account.to_string(),
+            nick: profile.nick,
+            name: profile.name,
+            ambiguous: profile.is_name_ambiguous,
+            title: profile.title,
+            time_zone: profile.time_zone,
+            status: profile.status.map(status),
+            photo: profile.photo.map(|id| id.to_string()),
+            online: profile.is_online,
+        }
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct UsersQuery {
+    /// The starts of words in a name, nickname or title. Without it, everyone is listed.
+    q: Option<Text<0, NAME_CHARS_MAX>>,
+    /// The `next` of the previous page.
+    after: Option<UserPosition>,
+    /// The maximum number of users, 50 by default.
+    limit: Option<Number<1, { PROFILES_MAX as u64 }>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Users {
+    /// By name.
+    users: Vec<User>,
+    /// The `after` for the next page, or null on the last one.
+    next: Option<String>,
+}
+
+pub(super) async fn list(
+    mut call: Call,
+    query: UsersQuery,
+    (): (),
+) -> Result<Json<Users>, ApiError> {
+    let (words, after) = (query.q.map(|it| it.0).unwrap_or_default(), query.after.map(|it| it.0));
+    let response = call.feature(SearchPeople::new(words, after, limit(query.limit))).await?;
+    let page: PeoplePage = updates(&response).next().ok_or_else(ApiError::unexpected)?;
+    let next =
+        page.next.map(|it| format!("{:032x}{}", it.account.bits(), hex::encode(it.key.as_bytes())));
+    Ok(Json(Users { users: page.profiles.into_iter().map(User::from).collect(), next }))
+}
+
+/// The profile of the user in the path.
+async fn profile(call: &mut Call) -> Result<UserProfile, ApiError> {
+    let name = format!("@{}", call.path_value("user").trim_start_matches('@'));
+    let Target::Account(account) = call.find_conversation(&name).await?.target else {
+        return Err(ApiError::unexpected());
+    };
+    let response = call.feature(GetProfiles::new(vec![account], Vec::new())).await?;
+    let found = updates(&response).find_map(|mut list: ProfileList| list.profiles.pop());
+    found.ok_or_else(|| ApiError::because(Why::NoSuchPerson, "there is no such user"))
+}
+
+pub(super) async fn get(mut call: Call, _: NoQuery, (): ()) -> Result<Json<User>, ApiError> {
+    Ok(Json(profile(&mut call).await?.into()))
+}
+
+pub(super) async fn photo(mut call: Call, _: NoQuery, (): ()) -> Result<Download, ApiError> {
+    let photo = profile(&mut call).await?.photo;
+    let photo =
+        photo.ok_or_else(|| ApiError::not_found("no-such-file", "that user has no photo"))?;
+    let response = call.feature(GetImageTicket).await?;
+    let ImageTicket { ticket, .. } = updates(&response).next().ok_or_else(ApiError::unexpected)?;
+    Ok(Download(call.gateway.download_image(&ticket, photo, &call.head.headers).await?))
+}
+
+/// A missing key keeps its field, and an empty value clears it.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ProfileChange {
+    name: Option<Text<0, NAME_CHARS_MAX>>,
+    title: Option<Text<0, TITLE_CHARS_MAX>>,
+    /// An IANA time zone, such as `Europe/Berlin`.
+    time_zone: Option<String>,
+    status: Option<NewStatus>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct NewStatus {
+    /// One emoji, such as 🌴.
+    #[serde(default)]
+    emoji: String,
+    text: Option<Text<0, STATUS_CHARS_MAX>>,
+    /// When it ends, in Unix milliseconds.
+    expires_ms: Option<u64>,
+}
+
+pub(super) async fn update(
+    mut call: Call,
+    _: NoQuery,
+    Json(change): Json<ProfileChange>,
+) -> Result<Level, ApiError> {
+    let mut update = UpdateProfile::default();
+    update.name = change.name.map(|it| it.0);
+    update.title = change.title.map(|it| it.0);
+    update.time_zone = change.time_zone;
+    update.status = change.status.map(|NewStatus { emoji, text, expires_ms }| {
+        UserStatus::new(emoji, text.map(|it| it.0).unwrap_or_default(), expires_ms)
+    });
+    call.change(update).await
+}
+
+pub(super) async fn set_photo(
+    mut call: Call,
+    _: NoQuery,
+    body: RequestBody,
+) -> Result<Level, ApiError> {
+    call.change(SetPhoto::new(Some(body.read_all(IMAGE_BYTES_MAX).await?))).await
+}
+
+pub(super) async fn remove_photo(mut call: Call, _: NoQuery, (): ()) -> Result<Level, ApiError> {
+    call.change(SetPhoto::new(None)).await
+}
