@@ -66,10 +66,6 @@ fn root_imports(file: &str, text: &str) -> Vec<String> {
 fn layer_order(lib: &str) -> BTreeMap<String, usize> {
     let folders = lib.lines().filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';'));
     let mut positions: BTreeMap<String, usize> = folders.map(str::to_string).zip(0..).collect();
-    // `types` defines these macros, which Rust exports from the root.
-    for name in ["text", "call_with_text"] {
-        positions.insert(name.into(), positions["types"]);
-    }
     for path in paths(&code(lib)) {
         if let (Some((folder, _)), Some((_, name))) = (path.split_once('/'), path.rsplit_once('/'))
             && let Some(position) = positions.get(folder).copied()
@@ -130,7 +126,11 @@ fn find_cycle(mut uses: Uses) -> Vec<String> {
 fn every_folder_uses_only_those_above_it() {
     let sources = sources("core/src").unwrap();
     let (_, lib) = sources.iter().find(|(file, _)| file == "lib.rs").unwrap();
-    let positions = layer_order(lib);
+    let mut positions = layer_order(lib);
+    // `types` defines these macros, which Rust exports from the root.
+    for name in ["text", "call_with_text"] {
+        positions.insert(name.into(), positions["types"]);
+    }
     assert!(positions["node"] < positions["chat"], "{positions:?}");
 
     let (mut wrong, mut arrows) = (Vec::new(), 0);

@@ -221,6 +221,7 @@ const UPDATES: Numbers = &[
     ("account::notifications::Alert", 74),
     ("room::room_mentions::RoomMentionRule", 75),
     ("account::positions::ReplayEnd", 76),
+    ("text_code::TextCode", 77),
     ("admin::offline::OfflinePolicy", 80),
     ("profiles::ProfileList", 81),
     ("profiles::PeoplePage", 82),

@@ -4,21 +4,6 @@
 //! `web/src/types.ts` is generated from them. A test checks that it is current, and rewrites it if
 //! `CHATTY_TYPES=write` is set.
 
-/// The arguments of a text, as the `args` of the web app's `CodedText`.
-pub fn text_arguments(args: &[(&str, Arg)]) -> String {
-    let quoted = |text: &str| serde_json::to_string(text).unwrap_or_default();
-    let field = |(name, value): &(&str, Arg)| {
-        let value = match value {
-            Arg::Number(number) => number.to_string(),
-            Arg::Bytes(bytes) => format!(r#"{{"bytes":{bytes}}}"#),
-            Arg::Time(unix_ms) => format!(r#"{{"time":{unix_ms}}}"#),
-            other => quoted(&other.to_string()),
-        };
-        format!("{}:{value}", quoted(name))
-    };
-    format!("{{{}}}", args.iter().map(field).collect::<Vec<_>>().join(","))
-}
-
 #[cfg(test)]
 mod tests;
 
@@ -40,4 +25,19 @@ pub struct Visitor {
     /// Whether to end with `name_taken` instead of making an account under a taken name.
     #[serde(default)]
     pub checks_name: bool,
+}
+
+/// The arguments of a text, as the `args` of the web app's `CodedText`.
+pub fn text_arguments(args: &[(&str, Arg)]) -> String {
+    let quoted = |text: &str| serde_json::to_string(text).unwrap_or_default();
+    let field = |(name, value): &(&str, Arg)| {
+        let value = match value {
+            Arg::Number(number) => number.to_string(),
+            Arg::Bytes(bytes) => format!(r#"{{"bytes":{bytes}}}"#),
+            Arg::Time(unix_ms) => format!(r#"{{"time":{unix_ms}}}"#),
+            other => quoted(&other.to_string()),
+        };
+        format!("{}:{value}", quoted(name))
+    };
+    format!("{{{}}}", args.iter().map(field).collect::<Vec<_>>().join(","))
 }

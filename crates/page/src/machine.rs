@@ -18,7 +18,8 @@ use chatty_core::wire::{DecodeError, Wire as _};
 use chatty_view::commands::grammar::{ParsedInput, parse};
 use chatty_view::commands::messages::MessageCommand;
 use chatty_view::offline::{CacheWrite, OfflineData};
-use chatty_view::{Action, ComposerMode, ConnectionState, View, Viewport, Visibility, view};
+use chatty_view::translation::{translate, translate_failure};
+use chatty_view::{Action, ComposerMode, View, Viewport, Visibility, view};
 
 use crate::frames::{FrameBuffer, MESSAGE_BYTES_MAX, frame};
 use crate::json::{Visitor, read};
@@ -220,14 +221,7 @@ impl Machine {
     /// The JSON is not a valid viewport.
     pub fn show(&self, json: &str) -> Result<String, String> {
         let viewport: Viewport = read(json).map_err(|error| error.to_string())?;
-        let mut snapshot = self.view.snapshot(&viewport);
-        if let ConnectionState::Connecting { errors, .. } = &mut snapshot.connection {
-            for error in errors {
-                // A WebSocket needs no UDP.
-                *error = error.replace("; is UDP let through?", "");
-            }
-        }
-        serde_json::to_string(&snapshot).map_err(|error| error.to_string())
+        serde_json::to_string(&self.view.snapshot(&viewport)).map_err(|error| error.to_string())
     }
 
     /// Returns the user's [`chatty_view::AccountState`] as JSON.
@@ -427,30 +421,27 @@ impl Machine {
                 ClientEvent::Attached(_) | ClientEvent::Answered { .. },
             )) => self.save_token(),
             view::Output::Net(Output::Emit(ClientEvent::Ended(reason))) => {
-                let end = match reason {
-                    None => EndReason::Goodbye,
-                    Some(Failure::Refused(Code::BadToken, reason)) if reason == FOREIGN_TOKEN => {
-                        EndReason::Stranger(reason)
-                    }
-                    Some(Failure::Refused(Code::BadToken, reason))
-                        if reason == DELETED || reason == DELETED_WITH_MESSAGES =>
-                    {
-                        EndReason::Deleted(reason)
-                    }
-                    Some(Failure::Refused(Code::BadToken, reason)) => EndReason::Locked(reason),
-                    Some(Failure::Refused(_, reason)) if reason == NAME_IN_USE => {
-                        EndReason::NameTaken(reason)
-                    }
-                    Some(reason) => {
-                        if matches!(reason, Failure::Refused(Code::Conflict, _)) {
-                            self.forget_outbox();
-                        }
-                        EndReason::Refused(reason.to_string())
-                    }
-                };
+                let end = reason.map_or(EndReason::Goodbye, |failure| self.on_failure(&failure));
                 self.todo.push_back(HostCommand::Ended(end));
             }
             view::Output::Net(Output::Emit(_) | Output::Tell(_)) => {}
+        }
+    }
+
+    /// Handles a failure that ends the session. It compares the released English, because older servers send no codes.
+    fn on_failure(&mut self, failure: &Failure) -> EndReason {
+        let shown = translate(&translate_failure(self.view.client(), failure.clone(), None));
+        let Failure::Refused(code, english) = failure else { return EndReason::Refused(shown) };
+        match (code, english.as_str()) {
+            (Code::BadToken, FOREIGN_TOKEN) => EndReason::Stranger(shown),
+            (Code::BadToken, DELETED | DELETED_WITH_MESSAGES) => EndReason::Deleted(shown),
+            (Code::BadToken, _) => EndReason::Locked(shown),
+            (_, NAME_IN_USE) => EndReason::NameTaken(shown),
+            (Code::Conflict, _) => {
+                self.forget_outbox();
+                EndReason::Refused(shown)
+            }
+            _ => EndReason::Refused(shown),
         }
     }
 

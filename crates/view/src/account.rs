@@ -53,7 +53,7 @@ pub use crate::released::Affair;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
 use crate::tr;
-use crate::translation::translate;
+use crate::translation::{translate, translate_reason};
 
 /// What to reload after a request succeeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -352,7 +352,7 @@ impl Account {
         let state = &mut self.state;
         if invitations::store(state, update)
             || passwords::store(state, update)
-            || credentials::store(state, update)
+            || credentials::store(state, update, session)
         {
             return;
         }
@@ -363,7 +363,7 @@ impl Account {
         } else if let Some(list) = ClusterSettingList::read(update) {
             state.settings = list.settings.into_iter().map(Into::into).collect();
         } else if let Some(warning) = ErasureWarning::read(update) {
-            state.setting_warning = Some(warning.text);
+            state.setting_warning = Some(translate_reason(session.client(), &warning.text, None));
         } else if let Some(modes) = RoomModes::read(update) {
             state.restrictions = Some(modes.into());
         } else if let Some(report) = HealthReport::read(update) {
@@ -372,7 +372,10 @@ impl Account {
             let quiet::ReadOnlyStatus { room, account, is_read_only } = status;
             state.read_only = Some(ReadOnlyStatus { room, account, is_read_only });
         } else if let Some(CensusPage { people, rooms }) = CensusPage::read(update) {
-            let people: Vec<UserSummary> = people.into_iter().map(Into::into).collect();
+            let mut people: Vec<UserSummary> = people.into_iter().map(Into::into).collect();
+            for reason in people.iter_mut().filter_map(|user| user.suspended.as_mut()) {
+                *reason = translate_reason(session.client(), reason, None);
+            }
             let rooms: Vec<RoomSummary> = rooms.into_iter().map(Into::into).collect();
             let account = |people: Option<&UserSummary>| people.map(|user| user.account);
             if !people.is_empty() && account(people.first()) <= account(state.users.last()) {

@@ -8,6 +8,7 @@ use chatty_core::chat::features::timeline::conversations::{
 };
 use chatty_core::client::Ticket;
 use chatty_core::id::RoomId;
+use chatty_core::session::Why;
 
 use crate::conversations::state::{ConversationStatus, room_of};
 use crate::conversations::topic::request_topic_event;
@@ -18,6 +19,7 @@ use crate::preferences::Preferences;
 use crate::reading::Reading;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::translation::translate_reason;
 use crate::view::Output;
 
 /// Follows the account, and keeps the conversation list as the current server reports it.
@@ -118,7 +120,8 @@ impl Follower {
             } = &listing.with
             {
                 (conversation.join_policy, conversation.rank) = (*join_policy, Some(*rank));
-                conversation.read_only_reason.clone_from(read_only_reason);
+                conversation.read_only_reason =
+                    translate_reason(session.client(), read_only_reason, Some(Why::CannotWrite));
             }
             let counts = &mut conversation.counts;
             let has_more = listing.mentions > counts.mentions;

@@ -17,6 +17,7 @@ use crate::connection::ConnectionTracker;
 use crate::conversations::state::room_of;
 use crate::conversations::timeline;
 use crate::tr;
+use crate::translation::{translate_event, translate_failure};
 
 use crate::model::{
     Author, ConnectionState, ConversationId, DeliveryState, ServerStatus, SiteAway,
@@ -111,7 +112,7 @@ impl Session {
     pub(crate) fn poll_output(&mut self) -> Option<client::Output> {
         let output = self.client.poll_output()?;
         if let client::Output::Emit(event) = &output {
-            self.connection.on_event(self.now, event);
+            self.connection.on_event(self.now, &translate_event(&self.client, event));
         }
         Some(output)
     }
@@ -213,11 +214,13 @@ impl Session {
     }
 
     pub(crate) fn log_in(&mut self, login: Login) -> Result<(), Failure> {
-        self.client.log_in(self.now, login)
+        self.client.log_in(self.now, login).map_err(|it| translate_failure(&self.client, it, None))
     }
 
     pub(crate) fn reset_password(&mut self, reset: &ResetPassword) -> Result<(), Failure> {
-        self.client.reset_password(self.now, reset)
+        self.client
+            .reset_password(self.now, reset)
+            .map_err(|it| translate_failure(&self.client, it, None))
     }
 
     pub(crate) fn send_with(&mut self, ticket: Ticket, to: Target, text: String, extras: Extras) {

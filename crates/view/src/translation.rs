@@ -2,6 +2,8 @@
 
 use std::cell::Cell;
 
+use chatty_core::client::{Client, ClientEvent, Failure, LostWhy};
+use chatty_core::session::Why;
 use chatty_core::types::translatable::{Arg, Text, ToArg};
 
 /// Like [`chatty_core::text!`], but returns a `String` in the user's language.
@@ -34,6 +36,54 @@ pub fn translate(value: &dyn ToArg) -> String {
 #[doc(hidden)]
 pub fn format(id: &str, template: &str, args: &[(&str, &dyn ToArg)]) -> String {
     translate(&Text::new(id, template, args))
+}
+
+/// An English text from the client or a server, in the user's language. If it has no known code, a user of another
+/// language gets the general sentence for `fallback` instead.
+pub fn translate_reason(client: &Client, english: &str, fallback: Option<Why>) -> String {
+    if english.is_empty() || TRANSLATOR.get().is_none() {
+        return english.to_owned();
+    }
+    lookup(&client.text_of(english))
+        .or_else(|| instead_of_english(&format!("why-{}", fallback?.word()), &[]))
+        .unwrap_or_else(|| english.to_owned())
+}
+
+/// A general message that replaces more detailed English, unless that is the user's language.
+pub(crate) fn instead_of_english(id: &str, args: &[(&str, &dyn ToArg)]) -> Option<String> {
+    lookup(&Text::new(id, "", args)).filter(|_| tr!("view-language", "en") != "en")
+}
+
+/// Translates the reason in a failure, given its detailed [`Why`] if that is known.
+pub fn translate_failure(client: &Client, mut failure: Failure, why: Option<Why>) -> Failure {
+    if let Failure::Refused(code, reason) | Failure::Unsure(code, reason) = &mut failure {
+        *reason = translate_reason(client, reason, why.or(Some(Why::from(*code))));
+    }
+    failure
+}
+
+/// A copy of an event with its reasons in the user's language.
+pub(crate) fn translate_event(client: &Client, event: &ClientEvent) -> ClientEvent {
+    let mut event = event.clone();
+    match &mut event {
+        ClientEvent::Failed { ticket, failure } => {
+            let why = client.refusals().why(*ticket, failure);
+            *failure = translate_failure(client, failure.clone(), why);
+        }
+        ClientEvent::Ended(Some(failure)) => {
+            *failure = translate_failure(client, failure.clone(), None)
+        }
+        ClientEvent::Notice(text) => *text = translate_reason(client, text, Some(Why::Other)),
+        ClientEvent::Lost { why, .. }
+        | ClientEvent::Unreachable { why, .. }
+        | ClientEvent::Held { why, .. } => {
+            if let LostWhy::Unable(code, reason) = why {
+                *reason = translate_reason(client, reason, Some(Why::from(*code)));
+            }
+        }
+        _ => {}
+    }
+    event
 }
 
 fn lookup(text: &Text) -> Option<String> {

@@ -46,6 +46,7 @@ use crate::rooms::Rooms;
 use crate::saved_state::SavedState;
 use crate::search::Searcher;
 use crate::session::Session;
+use crate::translation::translate_event;
 use crate::typing::Typists;
 
 /// The number of entries per history page.
@@ -373,8 +374,9 @@ impl View {
                     {
                         reported = Some(line.key());
                     }
-                    self.on_event(event.clone());
-                    self.account.observe(&event, &self.session);
+                    let translated = translate_event(self.session.client(), &event);
+                    self.on_event(translated.clone());
+                    self.account.observe(&translated, &self.session);
                     if let Some(cache) = &mut self.cache {
                         cache.on_event(&event, &mut self.session);
                     }

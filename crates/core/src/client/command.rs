@@ -8,6 +8,7 @@ use crate::chat::features::Feature;
 use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::urgent::SendMessage;
+use crate::text;
 use crate::types::id::{Mid, RequestId};
 use crate::types::message::{Extras, Reply};
 use crate::types::time::Time;
@@ -152,7 +153,9 @@ impl Client {
     }
 
     fn refuse_unsupported(&mut self, now: Time, request: RequestId, label: &str) {
-        let reason = format!("this server is too old for {label}; upgrade it");
+        let reason =
+            text!("server-outdated-for", "this server is too old for {label}; upgrade it", label);
+        let reason = self.texts.note(reason);
         self.on_refused(now, Refused { request, code: Code::Unknown, reason, retry_ms: 0 });
     }
 
@@ -167,8 +170,12 @@ impl Client {
         let unknown = self.requests.take_unsupported(minor);
         if !unknown.is_empty() {
             let server = &session.server;
-            let cause =
-                format!("{server} does not support that: it runs an older version; upgrade it");
+            let cause = text!(
+                "server-outdated",
+                "{server} does not support that: it runs an older version; upgrade it",
+                server
+            );
+            let cause = self.texts.note(cause);
             for (ticket, doubtful) in unknown {
                 let failure = Failure::refused(Code::Unknown, cause.clone(), doubtful);
                 self.fail(ticket, failure, Some(Why::UnknownRequest));

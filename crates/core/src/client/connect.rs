@@ -13,6 +13,7 @@ use super::session::Session;
 use super::{Client, Phase};
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::invite::UseInvitation;
+use crate::text;
 use crate::types::id::AccountId;
 use crate::types::time::Time;
 use crate::wire::session::{Attach, CLIENT_MINOR, Code, IDS_SINCE, Plain, Request, Welcome};
@@ -268,7 +269,11 @@ impl Client {
         let is_anothers = left.and_then(Journal::account).is_some_and(|of| of != account);
         if is_anothers {
             self.outputs.push_back(Output::Hangup(conn));
-            let reason = "the unsent messages from last time belong to another account".to_owned();
+            let reason = text!(
+                "outbox-of-another-account",
+                "the unsent messages from last time belong to another account"
+            );
+            let reason = self.texts.note(reason);
             self.end(Some(Failure::Refused(Code::Conflict, reason)));
         }
         is_anothers

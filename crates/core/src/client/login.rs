@@ -12,6 +12,7 @@ use crate::chat::features::account::check_name::CheckName;
 use crate::chat::features::account::login::{LoggedIn, Login};
 use crate::chat::features::account::reset::ResetPassword;
 use crate::chat::features::{Feature, Tell as _};
+use crate::text;
 use crate::types::id::{AccountId, RequestId};
 use crate::types::time::Time;
 use crate::types::vector::Vector;
@@ -56,10 +57,11 @@ impl Client {
     fn authenticate<F: Feature>(&mut self, now: Time, feature: &F) -> Result<(), Failure> {
         let refused = |code, reason: &str| Err(Failure::Refused(code, reason.into()));
         if self.outbox.len() > 0 && !self.waits_for_login() {
-            return refused(
-                Code::Busy,
-                "your last message has not been replicated yet; try again in a moment",
+            let reason = text!(
+                "login-outbox-pending",
+                "your last message has not been replicated yet; try again in a moment"
             );
+            return refused(Code::Busy, &self.texts.note(reason));
         }
         let conn = match &self.phase {
             Phase::Ended => return Err(Failure::Ended),

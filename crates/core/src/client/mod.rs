@@ -35,6 +35,7 @@ mod session;
 mod server_clock;
 mod pending;
 mod sites;
+mod texts;
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -44,6 +45,7 @@ use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
 use crate::types::rng::Rng;
 use crate::types::secret::Secret;
 use crate::types::time::{Key, Time};
+use crate::types::translatable::Text;
 use crate::types::vector::Vector;
 use crate::wire::session::{Asked, Code, Item, Request, ServerAddr};
 
@@ -129,6 +131,7 @@ pub struct Client {
     /// The detailed reason for the next rejection.
     refused_for: Option<RefusalDetail>,
     refusals: Refusals,
+    texts: texts::RecentTexts,
     tip: ServerClock,
     /// Whether the application knows that no server accepts messages.
     hold_reported: bool,
@@ -176,6 +179,7 @@ impl Client {
             updates: SeenUpdates::default(),
             refused_for: None,
             refusals: Refusals::default(),
+            texts: texts::RecentTexts::default(),
             tip,
             hold_reported: false,
             lost_at: None,
@@ -186,6 +190,11 @@ impl Client {
             unattended: false,
             invitation: None,
         }
+    }
+
+    /// The code and arguments of an English text in a recent event or update. Older servers send no codes.
+    pub fn text_of(&self, english: &str) -> Text {
+        self.texts.find(english)
     }
 
     /// Marks the client as unattended: direct messages delivered to it stay unread for the
@@ -503,6 +512,7 @@ impl Client {
                         self.attach_now(now, conn);
                     }
                     Item::Token(token) => self.token = token.token,
+                    Item::Fact(update) if self.texts.on_update(&update) => {}
                     Item::Fact(update) => {
                         self.rooms.on_update(&update);
                         self.on_update_before_attach(now, conn, &update);

@@ -8,13 +8,14 @@
 use std::collections::BTreeMap;
 
 use crate::chat::features::History;
+use crate::text;
 use crate::types::id::{RequestId, RoomId};
 use crate::types::message::MessageUpdate;
 use crate::types::time::{Key, Time};
+use crate::types::translatable::Text;
 use crate::types::vector::Vector;
 use crate::wire::session::{Line, PAGE_LINES_MAX, Page, Target};
 
-use super::io::ClientEvent;
 use super::room_ref::encode_target;
 use super::session::StreamPhase;
 use super::{Client, Phase};
@@ -112,11 +113,13 @@ impl Refetches {
     }
 
     /// Abandons a refetch and returns a description of its conversation.
-    pub(super) fn give_up(&mut self, request: RequestId) -> String {
+    pub(super) fn give_up(&mut self, request: RequestId) -> Text {
         let refetch = self.room_of(request).and_then(|room| self.rooms.remove(&room));
         match refetch.map(|refetch| refetch.of) {
-            Some(Target::Room(name)) => name,
-            Some(Target::Nick(_) | Target::Account(_)) | None => "a direct conversation".into(),
+            Some(Target::Room(name)) => name.into(),
+            Some(Target::Nick(_) | Target::Account(_)) | None => {
+                text!("a-direct-conversation", "a direct conversation")
+            }
         }
     }
 
@@ -166,8 +169,9 @@ impl Client {
         let mut entries = refetch.entries;
         entries.sort_by_key(Line::key);
         if cut {
-            self.emit(ClientEvent::Notice(
-                "you missed more messages than are shown here: see the history".into(),
+            self.notify(text!(
+                "messages-missed",
+                "you missed more messages than are shown here: see the history"
             ));
         }
         for entry in entries {

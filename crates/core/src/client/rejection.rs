@@ -10,8 +10,10 @@ use super::io::{ClientEvent, Failure, LostWhy, Output, Ticket};
 use super::outbox::RejectedMessage;
 use super::request::{Ask, OutgoingRequest};
 use super::{Client, Phase};
+use crate::text;
 use crate::types::id::RequestId;
 use crate::types::time::Time;
+use crate::types::translatable::Text;
 use crate::wire::session::{ClosedWhy, Code, Refused, RoomClosed, Why};
 
 /// The minimum delay before a rejected write is retried.
@@ -163,9 +165,12 @@ impl Client {
             }
         } else if self.rereads.expects(request) {
             let conversation = self.rereads.give_up(request);
-            self.emit(ClientEvent::Notice(format!(
-                "some messages in {conversation} could not be reloaded: {reason}"
-            )));
+            self.notify(text!(
+                "reload-failed",
+                "some messages in {conversation} could not be reloaded: {reason}",
+                conversation,
+                reason = self.text_of(&reason)
+            ));
             self.resume_cursor();
         } else {
             let (doubtful, room) =
@@ -202,13 +207,17 @@ impl Client {
         self.emit(ClientEvent::Failed { ticket, failure });
     }
 
+    /// Reports a [`ClientEvent::Notice`].
+    pub(super) fn notify(&mut self, text: Text) {
+        let english = self.texts.note(text);
+        self.emit(ClientEvent::Notice(english));
+    }
+
     /// Warns only once per server, because many messages may be affected.
     fn warn_of_stored(&mut self, reason: &str) {
         let Phase::Attached(session) = &mut self.phase else { return };
         if !std::mem::replace(&mut session.warned, true) {
-            self.emit(ClientEvent::Notice(format!(
-                "one of your messages can't be resent ({reason}): it may exist only on the server that stored it"
-            )));
+            self.notify(text!("resend-refused", "one of your messages can't be resent ({reason}): it may exist only on the server that stored it", reason = self.text_of(reason)));
         }
     }
 }

@@ -278,6 +278,7 @@ impl Client {
             Item::Gap(gap) => self.on_gap(now, gap),
             Item::Leaving(moving) => return self.on_leaving(now, &moving),
             Item::Pong(pong) => self.on_pong(now, pong),
+            Item::Fact(update) if self.texts.on_update(&update) => {}
             Item::Fact(update) => match RefusalDetail::read(&update) {
                 Some(detail) => self.refused_for = Some(detail),
                 None => {

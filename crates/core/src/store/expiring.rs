@@ -4,8 +4,10 @@ use std::fmt;
 
 use super::View;
 use crate::store::timeline::Timeline;
+use crate::text;
 use crate::types::id::RoomId;
 use crate::types::time::{Hlc, Key};
+use crate::types::translatable::Text;
 
 /// How many keys are scanned at most.
 const KEYS_MAX: usize = 100_000;
@@ -20,18 +22,41 @@ pub struct Expiring {
 
 impl fmt::Display for Expiring {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.messages == 0 {
-            return f.write_str("Nothing is erased now, but messages will be erased permanently as they pass the limit.");
+        f.write_str(&self.to_text())
+    }
+}
+
+impl Expiring {
+    pub(crate) fn to_text(self) -> Text {
+        let messages = match self.messages {
+            0 => {
+                return text!(
+                    "erasure-none",
+                    "Nothing is erased now, but messages will be erased permanently as they pass the limit."
+                );
+            }
+            1 => text!("erasure-one-message", "1 message"),
+            count => text!("erasure-messages", "{count} messages", count),
+        };
+        let conversations = match self.rooms {
+            1 => text!("erasure-one-conversation", "1 conversation"),
+            count => text!("erasure-conversations", "{count} conversations", count),
+        };
+        if self.is_partial {
+            text!(
+                "erasure-at-least",
+                "This permanently erases at least {messages} in {conversations}.",
+                messages,
+                conversations
+            )
+        } else {
+            text!(
+                "erasure-about",
+                "This permanently erases about {messages} in {conversations}.",
+                messages,
+                conversations
+            )
         }
-        let counted =
-            |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
-        let precision = if self.is_partial { "at least" } else { "about" };
-        write!(
-            f,
-            "This permanently erases {precision} {} in {}.",
-            counted(self.messages, "message"),
-            counted(self.rooms, "conversation")
-        )
     }
 }
 

@@ -79,6 +79,15 @@ impl Text {
         Self { code: code.to_owned(), args, english }
     }
 
+    /// A text as a server has sent it.
+    pub(crate) const fn from_parts(
+        code: String,
+        args: Vec<(String, Arg)>,
+        english: String,
+    ) -> Self {
+        Self { code, args, english }
+    }
+
     /// The ID of its translations, if it has any.
     pub fn code(&self) -> Option<&str> {
         (!self.code.is_empty()).then_some(&self.code)

@@ -37,7 +37,7 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
         payload["title_text"] = serde_json::json!({ "code": "push-title", "args": args });
     }
     if !includes_text {
-        payload["body_text"] = serde_json::json!({ "code": "push-new-message" });
+        payload["body_text"] = serde_json::json!({ "code": "push-hidden-text" });
     }
     if let Some(round) = push.urgent_round {
         payload["urgent"] = true.into();

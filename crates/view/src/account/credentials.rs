@@ -16,6 +16,7 @@ use crate::model::{AccountState, CredentialList, CredentialSummary, NewCredentia
 use crate::requests::RequestPurpose;
 use crate::session::Session;
 use crate::tr;
+use crate::translation::translate_reason;
 
 impl Account {
     pub(super) fn create_credential(
@@ -60,7 +61,7 @@ pub(super) fn load(room: Option<RoomId>, purpose: RequestPurpose, session: &mut 
 }
 
 /// Stores an update about credentials. Returns whether it was one.
-pub(super) fn store(state: &mut AccountState, update: &Fact) -> bool {
+pub(super) fn store(state: &mut AccountState, update: &Fact, session: &Session) -> bool {
     if let Some(WebhookList { room, webhooks, .. }) = WebhookList::read(update) {
         let items = webhooks.into_iter().map(of_webhook).collect();
         state.credentials = Some(CredentialList { room: Some(room), items });
@@ -70,6 +71,7 @@ pub(super) fn store(state: &mut AccountState, update: &Fact) -> bool {
     } else if let Some(CreatedWebhook { room, info, urls, warning, .. }) =
         CreatedWebhook::read(update)
     {
+        let warning = warning.map(|it| translate_reason(session.client(), &it, None));
         state.new_credential =
             Some(NewCredential { room: Some(room), id: info.id, secrets: urls, warning });
     } else if let Some(CreatedApiToken { info, secret, .. }) = CreatedApiToken::read(update) {

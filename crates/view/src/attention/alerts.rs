@@ -50,7 +50,7 @@ impl Alerts {
             conversation: conv,
             name: room_name.unwrap_or_else(|| conversations.name_for(conv, &line, session)),
             author: entry.author_label(),
-            text: markup::plain(&entry.labelled(&entry.text)),
+            text: markup::plain(&entry.labelled_for_display(&entry.text)),
             time_ms: entry.time_ms,
             link: Some(link::format(message)),
             is_urgent,

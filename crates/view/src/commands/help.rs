@@ -3,10 +3,13 @@
 
 use chatty_core::event::Rank;
 use chatty_core::types::strings::invisible::is_invisible;
+use chatty_core::types::translatable::Text;
 
 use crate::commands::grammar::{
     ALSO, COMMANDS, Command, MESSAGES, OPS, OWNER, commands, rows_of, unknown_command,
 };
+use crate::tr;
+use crate::translation::translate;
 
 /// The headings that have a help page of their own, and what is under them.
 const SPECIALIST_GROUPS: [(&str, &str); 4] = [
@@ -72,12 +75,22 @@ pub(crate) fn about(subject: &str) -> String {
 }
 
 fn explained(row: &Command) -> String {
-    let mut help = format!("{}\n{}\nExample: {}", row.usage, row.what, row.example);
-    for (at, (word, _)) in row.also.iter().enumerate() {
-        help.push_str(if at == 0 { "\nAliases: /" } else { ", /" });
-        help.push_str(word);
+    let example = tr!("view-command-example", "Example: {example}", example = row.example);
+    let help =
+        format!("{}\n{}\n{example}", row.usage, translate(&description(row.usage, row.what)));
+    if row.also.is_empty() {
+        return help;
     }
-    help
+    let aliases = Vec::from_iter(row.also.iter().map(|(word, _)| format!("/{word}"))).join(", ");
+    format!("{help}\n{}", tr!("view-command-aliases", "Aliases: {aliases}", aliases))
+}
+
+/// What a command does. Its code has the fixed words of the first form, as in `view-help-appoint-as-inviter`.
+fn description(usage: &str, english: &str) -> Text {
+    let first = usage.trim_start_matches('/').split(',').next().unwrap_or_default();
+    let words =
+        first.split(' ').filter(|word| word.chars().all(|c| c.is_ascii_lowercase() || c == '-'));
+    Text::new(&format!("view-help-{}", Vec::from_iter(words).join("-")), english, &[])
 }
 
 fn to_rows(commands: impl Iterator<Item = &'static Command>) -> Vec<HelpRow> {
@@ -95,6 +108,7 @@ fn to_rows(commands: impl Iterator<Item = &'static Command>) -> Vec<HelpRow> {
 pub(crate) fn text(rows: &[HelpRow]) -> String {
     let width = rows.iter().map(|row| row.heading.len() + 1).fold(7, usize::max);
     let row = |HelpRow { heading, typed, does }: &HelpRow| {
+        let does = translate(&description(typed, does));
         format!("{heading:<width$}{typed:<38}{does}").trim_end().to_owned()
     };
     rows.iter().map(row).collect::<Vec<_>>().join("\n")
@@ -129,6 +143,17 @@ mod tests {
         assert!(words(specialist_group("OWNER").unwrap()).contains(&"/suspend".to_owned()));
         assert_eq!(specialist_group("join"), None);
         assert!(about("talk").starts_with("Talk   /me TEXT"));
+    }
+
+    #[test]
+    fn every_row_has_its_own_message() {
+        let messages = include_str!("../../../page/web/locales/en/view.ftl");
+        let groups = SPECIALIST_GROUPS.map(|(group, _)| format!("/help {}", group.to_lowercase()));
+        let mut ids = std::collections::BTreeSet::new();
+        for usage in COMMANDS.iter().map(|row| row.usage).chain(groups.iter().map(String::as_str)) {
+            let id = description(usage, "").code().unwrap().to_owned();
+            assert!(messages.contains(&format!("\n{id} =")) && ids.insert(id.clone()), "{id}");
+        }
     }
 
     #[test]

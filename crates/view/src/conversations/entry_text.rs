@@ -8,6 +8,7 @@ use chatty_core::session::Line;
 use chatty_core::types::file::Attachment;
 use chatty_core::types::message::{Annotations, MessageRef};
 use chatty_core::types::message_style::Manner;
+use chatty_core::types::translatable::Arg;
 
 use crate::attention::sending::SendOptions;
 use crate::conversations::timeline::RawEntry;
@@ -85,9 +86,22 @@ impl RawEntry {
         self.file.as_ref().map_or_else(|| text.to_owned(), |file| file.text_with(text))
     }
 
+    /// Like [`Self::labelled`], in the user's language.
+    pub(crate) fn labelled_for_display(&self, text: &str) -> String {
+        let Some(file) = &self.file else { return text.to_owned() };
+        let label = tr!(
+            "view-file-label",
+            "[file: {name}, {size}]",
+            name = file.name,
+            size = Arg::Bytes(file.size)
+        );
+        if text.is_empty() { label } else { format!("{label} {text}") }
+    }
+
     /// Its start, on one line and without markup.
     pub(crate) fn preview(&self) -> String {
-        let plain = self.labelled(&markup::plain_of(&self.text, self.markup.as_deref()));
+        let plain =
+            self.labelled_for_display(&markup::plain_of(&self.text, self.markup.as_deref()));
         let mut line = Vec::from_iter(plain.split_whitespace().take(PREVIEW_CHARS_MAX)).join(" ");
         if let Some((end, _)) = line.char_indices().nth(PREVIEW_CHARS_MAX) {
             line.truncate(end);

@@ -14,6 +14,7 @@ use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, EntryId, author_tag};
 use crate::preferences::Preferences;
 use crate::session::Session;
+use crate::tr;
 
 /// A room's name until the server has opened it.
 const UNNAMED: &str = "room";
@@ -141,9 +142,10 @@ impl Conversations {
                 direct.to_nick
             }
             (None, Some(Body::Direct(direct))) => direct.nick,
-            (None, _) => {
-                session.client().known_room_name(line.event.room).unwrap_or(UNNAMED).to_owned()
-            }
+            (None, _) => session
+                .client()
+                .known_room_name(line.event.room)
+                .map_or_else(|| tr!("view-unnamed-room", UNNAMED), str::to_owned),
         }
     }
 

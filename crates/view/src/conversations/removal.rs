@@ -4,13 +4,14 @@ use chatty_core::chat::features::moderation::removed::Rejoin;
 use chatty_core::chat::features::room::naming::DELETED_REASON;
 use chatty_core::chat::features::room::policy::Door;
 use chatty_core::event::Rank;
-use chatty_core::session::{ClosedWhy, RoomClosed};
+use chatty_core::session::{ClosedWhy, RoomClosed, Why};
 
 use crate::conversations::Conversations;
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::model::{ConversationId, EntryKind};
 use crate::session::Session;
 use crate::tr;
+use crate::translation::translate_reason;
 
 impl Conversations {
     pub(crate) fn on_closed(&mut self, closed: &RoomClosed, session: &Session) {
@@ -38,6 +39,9 @@ impl Conversations {
                 )
             }
             ClosedWhy::Kicked { by, reason } => {
+                // A moderator's own words have no code, and stay as they are.
+                let fallback = by.is_empty().then_some(Why::Forbidden);
+                let reason = translate_reason(session.client(), reason, fallback);
                 let (what, advice) = match rejoin {
                     Rejoin::Banned => {
                         (tr!("view-you-were-banned", "{by} banned you from {name}", by, name), None)
@@ -53,9 +57,9 @@ impl Conversations {
                 };
                 let cause = match (by.is_empty(), reason.is_empty()) {
                     // Nobody removed the user: the server did not open the room.
-                    (true, _) => reason.clone(),
+                    (true, _) => reason,
                     (false, true) => what,
-                    (false, false) => format!("{what}:  {reason}"),
+                    (false, false) => format!("{what}: {reason}"),
                 };
                 (cause, advice)
             }

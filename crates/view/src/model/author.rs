@@ -4,6 +4,8 @@ use chatty_core::chat::features::room::webhooks::NAME_SUFFIX;
 use chatty_core::id::AccountId;
 use serde::Serialize;
 
+use crate::tr;
+
 /// The author of a timeline entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
@@ -46,9 +48,12 @@ pub const fn author_tag(account: AccountId) -> Option<&'static str> {
 /// An author's name in plain text: `ann`, `ann (bot)` or `ann (imported)`. Nicknames have no spaces, so no user can
 /// imitate a tag.
 pub fn author_label(account: AccountId, nick: &str) -> String {
-    match author_tag(account) {
-        Some(tag) => format!("{} ({tag})", bare(nick)),
-        None => nick.to_owned(),
+    if account.is_webhook() {
+        tr!("view-author-bot", "{nick} (bot)", nick = bare(nick))
+    } else if account.is_imported() {
+        tr!("view-author-imported", "{nick} (imported)", nick = bare(nick))
+    } else {
+        nick.to_owned()
     }
 }
 

@@ -8,6 +8,7 @@ use super::{
     ActiveConversation, ActivityState, ChatSummary, ConversationId, ConversationSummary, PushState,
     RoomsState, SearchState, Upload, UploadCheck,
 };
+use crate::translation::instead_of_english;
 
 /// Everything that a front end draws.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -101,8 +102,12 @@ pub struct ServerProblem {
 }
 
 impl From<Problem> for ServerProblem {
-    fn from(Problem { summary, action, .. }: Problem) -> Self {
-        Self { summary, action }
+    fn from(Problem { code, server, summary, action, .. }: Problem) -> Self {
+        let id = format!("health-{}", code.replace('_', "-"));
+        Self {
+            summary: instead_of_english(&id, &[("server", &server)]).unwrap_or(summary),
+            action: instead_of_english("health-action", &[]).unwrap_or(action),
+        }
     }
 }
 

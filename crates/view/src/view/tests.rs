@@ -16,6 +16,7 @@ mod push;
 mod reading;
 mod sending;
 mod topics;
+mod translation;
 mod typed_requests;
 
 use std::sync::Arc;

@@ -500,7 +500,8 @@ mod tests {
         let over = Invite { room: None, until_ms: 1000, people: 1 };
         let reason = "by the servers' clock this invitation has already expired; check your \
                    computer's clock, or choose a later expiry";
-        assert_eq!(over.check(1000), Err((Why::Invalid, reason.into())));
+        let (why, text) = over.check(1000).unwrap_err();
+        assert_eq!((why, &*text), (Why::Invalid, reason));
     }
 
     #[test]

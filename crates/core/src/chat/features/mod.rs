@@ -29,6 +29,8 @@ pub(crate) mod capacity;
 pub mod durability;
 pub mod invite;
 pub mod refusal_detail;
+pub mod text_code;
+pub(crate) mod fixed_texts;
 pub mod user_ref;
 
 // The released paths of renamed modules.
@@ -344,6 +346,7 @@ updates! {
     74 => account::notifications::Alert,
     75 => room::room_mentions::RoomMentionRule,
     76 => account::positions::ReplayEnd,
+    77 => text_code::TextCode,
     80 => admin::offline::OfflinePolicy,
     81 => profiles::ProfileList,
     82 => profiles::PeoplePage,

@@ -90,6 +90,8 @@ struct ClientInfo {
     message_updates: bool,
     /// Whether it is told how durable its changes are.
     change_status: bool,
+    /// Whether it is sent the codes of English texts.
+    text_codes: bool,
     /// Whether it has no human reader, so that what it receives still counts as unread.
     unattended: bool,
 }
@@ -308,6 +310,7 @@ impl Session {
                 direct: false,
                 message_updates: false,
                 change_status: false,
+                text_codes: false,
                 unattended: false,
             },
             follows: false,

@@ -46,3 +46,5 @@ pub const CHANGE_STATUS_SINCE: u16 = 5;
 pub const AUTHORS_SINCE: u16 = 5;
 /// The first minor version with Activity, replies that stay in their thread, and urgent messages.
 pub const ACTIVITY_SINCE: u16 = 5;
+/// The first minor version of clients that are sent the codes and arguments of English texts.
+pub const TEXT_CODES_SINCE: u16 = 5;

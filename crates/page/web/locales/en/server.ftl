@@ -286,6 +286,9 @@ limit-own-conversations = you have reached the limit of { $max } new conversatio
 
 ## Errors that the app finds itself
 
+server-outdated-for = this chat needs an upgrade before you can do that
+server-outdated = this chat needs an upgrade before you can do that
+outbox-of-another-account = the unsent messages from last time belong to another account
 lost-closed = connection lost: { $cause }
 lost-silent = not responding
 lost-dead = its process has exited
@@ -294,6 +297,11 @@ lost-read-only = not accepting messages
 failure-unsure = { $reason } (it may have worked anyway)
 failure-timed-out = there was no answer in time
 failure-ended = the connection was closed before the answer arrived
+login-outbox-pending = your last message is still being saved; try again in a moment
+a-direct-conversation = a direct conversation
+messages-missed = You missed more messages than are shown here. Scroll up to load them.
+reload-failed = some messages in { $conversation } could not be reloaded: { $reason }
+resend-refused = one of your messages may not have reached everyone ({ $reason })
 
 ## Invalid names and texts
 
@@ -313,6 +321,14 @@ name-invisible = that name can't contain spaces, control characters or invisible
 ## Other requests
 
 limit-recent-changes = { $max } of these were added and removed within 30 days; try again later
+closed-by-mask = you are no longer allowed to read the room
+closed-needs-key = the room now needs a key
+closed-now-private = the room is now private
+closed-identity-lost = the imported identity that made you a member is no longer yours
+closed-not-owner = the room is private, and you no longer own the chat
+closed-not-moderator = you left the room and are no longer its moderator
+closed-created-twice = the room is private, and someone else created it first
+webhook-no-failover = Each of these URLs may be unavailable at times. Ask an administrator for one address that always works.
 away-reason-invalid = the reason can't contain line breaks or control characters
 search-busy = search is busy; try again
 disk-unreadable = that could not be loaded; try again later
@@ -329,6 +345,13 @@ server-disk-unwritable = nothing can be saved right now, because the chat's stor
 value-from-future = that can't be changed right now; try again later
 upgrade-needed = this chat's upgrade is not finished; try again later, or ask an administrator
 event-too-long = it is { $length } bytes long in total; the limit is { $max }
+erasure-none = Nothing is erased now, but messages will be erased permanently as they pass the limit.
+erasure-one-message = 1 message
+erasure-messages = { $count } messages
+erasure-one-conversation = 1 conversation
+erasure-conversations = { $count } conversations
+erasure-at-least = This permanently erases at least { $messages } in { $conversations }.
+erasure-about = This permanently erases about { $messages } in { $conversations }.
 
 ## The owner's settings
 

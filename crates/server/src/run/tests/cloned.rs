@@ -135,7 +135,11 @@ async fn check_clone_of_running_server(waits_for_detection: bool) {
         loop {
             let mut carl = cluster.connect_to(clone_config.listen).await;
             carl.attach("carl").await;
-            match carl.next().await {
+            let mut answer = carl.next().await;
+            while let Some(Item::Fact(_)) = answer {
+                answer = carl.next().await;
+            }
+            match answer {
                 Some(Item::Refused(refused))
                     if refused.reason.contains("this server is running twice") =>
                 {

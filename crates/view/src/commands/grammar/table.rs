@@ -319,21 +319,29 @@ pub const COMMANDS: &[Command] = &[
 ];
 
 /// Commands of other programs that do not exist here, and what to use instead.
-const UNSUPPORTED_HINTS: &[(&[&str], &str)] = &[
-    (
-        &["server", "connect", "reconnect", "disconnect"],
-        "chatty connects to an available server automatically. /status lists the servers",
-    ),
-    (super::IRC_LOGINS, "Use /login NAME PASS to log in"),
-    (
-        &["voice", "devoice"],
-        "/room voice NICK lets a member post in a moderated room, and /room no voice NICK undoes that",
-    ),
-    (
-        &["archive"],
-        "/room moderated lets only moderators post, and /delete ROOM deletes the room and its messages",
-    ),
+const UNSUPPORTED_HINTS: &[(&[&str], Hint)] = &[
+    (&["server", "connect", "reconnect", "disconnect"], || {
+        tr!(
+            "view-hint-server",
+            "chatty connects to an available server automatically. /status lists the servers"
+        )
+    }),
+    (super::IRC_LOGINS, || tr!("view-hint-login", "Use /login NAME PASS to log in")),
+    (&["voice", "devoice"], || {
+        tr!(
+            "view-hint-voice",
+            "/room voice NICK lets a member post in a moderated room, and /room no voice NICK undoes that"
+        )
+    }),
+    (&["archive"], || {
+        tr!(
+            "view-hint-archive",
+            "/room moderated lets only moderators post, and /delete ROOM deletes the room and its messages"
+        )
+    }),
 ];
+
+type Hint = fn() -> String;
 
 /// Each command's word without the slash, its usage, and its row.
 fn forms() -> impl Iterator<Item = (&'static str, &'static str, &'static Command)> {
@@ -395,7 +403,12 @@ pub(crate) fn unknown_command(typed: &str) -> String {
     let near = nearest(typed, all_words().map(|(word, _)| word)).and_then(canonical_command);
     let typed = truncated(typed);
     match (instead, near) {
-        (Some((_, how)), _) => format!("Unknown command /{typed}. {how}."),
+        (Some((_, how)), _) => tr!(
+            "view-unknown-command-hint",
+            "Unknown command /{typed}. {hint}.",
+            typed,
+            hint = how()
+        ),
         (None, Some(near)) => tr!(
             "view-unknown-command-near",
             "Unknown command /{typed}. Did you mean /{near}?",

@@ -158,6 +158,12 @@ impl FeatureHandler for GetCensus {
                 let accounts = seen.rooms().accounts_after(after).take(LIST_ENTRIES_MAX);
                 let users: Vec<Resident> =
                     accounts.map(|account| Resident::of(seen, account)).collect();
+                let reasons = users
+                    .iter()
+                    .filter_map(|user| suspension(seen.rooms(), seen.clock_ms(), user.account));
+                let codes: Vec<Item> =
+                    reasons.filter_map(|text| seen.chat.text_code(seen.id, &text)).collect();
+                codes.into_iter().for_each(|code| context.answer(code));
                 context.answer_list(users, |users, _| page_item(users, Vec::new()));
             }
             Self::Rooms(after) => {

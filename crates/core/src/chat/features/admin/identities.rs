@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::census::LIST_ENTRIES_MAX;
+use crate::chat::features::fixed_texts;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
 };
@@ -203,7 +204,7 @@ pub(crate) fn assigned(context: &mut CommitContext<'_>) {
     let identity = context.subject();
     for room in Vec::from_iter(context.rooms().identity_rooms(identity)) {
         context.members_changed(room);
-        let reason = "the imported identity that made you a member is no longer yours";
+        let reason = fixed_texts::CLOSED_IDENTITY_LOST;
         context.evict_unauthorized(room, context.change.nick.clone(), reason);
     }
     if let Some(holder) = context.rooms().identity_holder(identity) {

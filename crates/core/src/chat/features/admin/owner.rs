@@ -9,6 +9,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::is_restricted;
+use crate::chat::features::fixed_texts;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
@@ -198,7 +199,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.changed_for_all_devices();
     for room in context.open_rooms() {
         if is_restricted(context.rooms(), room) {
-            let reason = "the room is private, and you no longer own the cluster";
+            let reason = fixed_texts::CLOSED_NOT_OWNER;
             context.evict_unauthorized(room, context.change.nick.clone(), reason);
         }
     }

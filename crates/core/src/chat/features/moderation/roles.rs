@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
+use crate::chat::features::fixed_texts;
 use crate::chat::features::room::modes::resume_moderating;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
@@ -71,7 +72,7 @@ pub(crate) fn set_rank(
 /// key that they have left.
 pub(crate) fn changed(context: &mut CommitContext<'_, event::Role>) {
     let (account, by) = (context.change.account, context.change.nick.clone());
-    let reason = "you left the room and are no longer its moderator".into();
+    let reason = fixed_texts::CLOSED_NOT_MODERATOR.into();
     context.evict(account, &ClosedWhy::Kicked { by, reason });
     context.changed_for(account);
     context.changed_for_subscribers();

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::policy;
 use crate::bugs::bug;
 use crate::chat::access::Permission;
+use crate::chat::features::fixed_texts;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
@@ -254,7 +255,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
 /// After a partition, a different user may turn out to be the founder. The previous one loses
 /// access to a private room that they had open without being a member.
 pub(crate) fn created(context: &mut CommitContext<'_, RoomCreate>) {
-    let reason = "the room is private, and someone else created it first";
+    let reason = fixed_texts::CLOSED_CREATED_TWICE;
     context.evict_unauthorized(context.event.room, String::new(), reason);
     close_if_deleted(context, String::new());
 }

@@ -5,6 +5,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
+use crate::chat::features::fixed_texts;
 use crate::chat::features::{
     CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
     room::naming,
@@ -148,7 +149,11 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let room = context.event.room;
     if !context.rooms().is_deleted(room) {
         context.changed_for_all();
-        context.evict_unauthorized(room, context.change.nick.clone(), "the room is now private");
+        context.evict_unauthorized(
+            room,
+            context.change.nick.clone(),
+            fixed_texts::CLOSED_NOW_PRIVATE,
+        );
     }
     context.changed_for_subscribers();
 }

@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use crate::chat::access::Permission;
 use crate::chat::features::admin::owner::owner;
 use crate::chat::features::capacity::RECENT_MS;
+use crate::chat::features::fixed_texts;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
@@ -208,8 +209,7 @@ impl FeatureHandler for CreateWebhook {
         };
         let (origins, has_failover) = context.chat.listeners.webhook_origins();
         let url = |origin| Secret::new(format!("{origin}{PATH_PREFIX}{}", secret.reveal()));
-        let warning = "The servers don't share a public name, so a URL works only while its \
-                       server is up. Ask the operator for one name that leads to all servers.";
+        let warning = fixed_texts::WEBHOOK_NO_FAILOVER;
         let created = CreatedWebhook {
             room: webhook.room,
             info: describe(context, &webhook),

@@ -112,6 +112,7 @@ impl Chat {
                 attach.minor >= crate::wire::session::ANNOTATIONS_SINCE;
             session.client.change_status =
                 attach.minor >= crate::wire::session::CHANGE_STATUS_SINCE;
+            session.client.text_codes = attach.minor >= crate::wire::session::TEXT_CODES_SINCE;
             session.gateway.take_if(|_| has_api_token(&attach));
         }
         if let Err(rejection) = self.check_admission(node, now, id, &attach) {

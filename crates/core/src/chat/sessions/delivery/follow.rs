@@ -74,6 +74,8 @@ struct Follower {
     loading: BTreeSet<RoomId>,
     /// Those whose count changed without any new message.
     recounted: BTreeSet<RoomId>,
+    /// The latest reasons for a read-only room whose codes it was sent.
+    explained: BTreeSet<String>,
     /// The `conversation_updates` that it last received, for the rooms that have any.
     details: BTreeMap<RoomId, Vec<Fact>>,
     /// Whether it is in `Followers::due`.

@@ -263,6 +263,9 @@ impl Chat {
                 }
             }
             (ReadPurpose::Expiring(request), Rows::Expiring(expiring)) => {
+                if let Some(code) = self.text_code(id, &expiring.to_text()) {
+                    self.answer(node, id, code);
+                }
                 self.answer(
                     node,
                     id,

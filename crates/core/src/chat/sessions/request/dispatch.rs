@@ -70,6 +70,9 @@ impl Chat {
     ) {
         let left = node.config.limits.requests_bytes.saturating_sub(self.sessions.inbox_bytes);
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
+        // Its version is unknown before the attach, but a client that knows features skips unknown updates.
+        session.client.text_codes |=
+            session.phase == Phase::New && matches!(request, Request::Feature(_));
         match (&session.phase, request) {
             (Phase::Closing, _) => {}
             (Phase::New, Request::Attach(attach)) => self.attach(node, now, id, attach),

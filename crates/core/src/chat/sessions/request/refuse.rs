@@ -1,10 +1,11 @@
 //! The responses to refused requests.
 //!
 //! Every client gets a [`Refused`] with the closest first-release code. Clients that can decode it
-//! first get the exact reason, if there is one.
+//! first get the code of its text and the exact reason, if it has those.
 
 use crate::chat::Chat;
 use crate::chat::features::refusal_detail::RefusalDetail;
+use crate::chat::features::text_code::TextCode;
 use crate::chat::features::{Refusal, Tell as _};
 use crate::chat::sessions::Session;
 use crate::node::Node;
@@ -74,12 +75,27 @@ impl Chat {
     /// The items that report a rejection to a session.
     fn rejection_items(&self, id: SessionId, rejection: RequestRejection) -> Vec<Item> {
         let RequestRejection { request, code: cause, reason, retry_ms } = rejection;
-        let refused =
-            Item::Refused(Refused { request, code: cause.into(), reason: reason.into(), retry_ms });
-        let supports_updates = self.sessions.all.get(&id).is_some_and(Session::supports_updates);
-        if supports_updates && cause.is_finer() {
-            return vec![Item::Fact(RefusalDetail { request, why: cause }.to_fact()), refused];
+        let session = self.sessions.all.get(&id);
+        // An attached client retries these without showing them.
+        let is_retried = cause == Why::Busy && session.is_some_and(Session::is_live);
+        let mut items = Vec::from_iter(if is_retried { None } else { self.text_code(id, &reason) });
+        if session.is_some_and(Session::supports_updates) && cause.is_finer() {
+            items.push(Item::Fact(RefusalDetail { request, why: cause }.to_fact()));
         }
-        vec![refused]
+        items.push(Item::Refused(Refused {
+            request,
+            code: cause.into(),
+            reason: reason.into(),
+            retry_ms,
+        }));
+        items
+    }
+
+    /// The update with which a session can translate a text. Gateways and unattended clients show only English.
+    pub(crate) fn text_code(&self, id: SessionId, text: &Text) -> Option<Item> {
+        let session = self.sessions.all.get(&id)?;
+        let translates =
+            session.client.text_codes && !session.client.unattended && session.gateway.is_none();
+        (translates && text.code().is_some()).then(|| Item::Fact(TextCode::of(text).to_fact()))
     }
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::chat::features::text_code::TextCode;
 use crate::chat::features::{Feature, Open};
 use crate::config::{Config, Limits};
 use crate::io::Input;
@@ -151,6 +152,13 @@ impl World {
 
     /// Drains and returns what a session has received since the last call.
     pub(super) fn take(&mut self, id: SessionId) -> Vec<Arc<Item>> {
+        let mut items = self.take_with_codes(id);
+        items.retain(|item| !is_text_code(item));
+        items
+    }
+
+    /// Like [`Self::take`], with the updates that give the codes of texts.
+    pub(super) fn take_with_codes(&mut self, id: SessionId) -> Vec<Arc<Item>> {
         let (mine, others) =
             std::mem::take(&mut self.delivered).into_iter().partition(|t| t.0 == id);
         self.delivered = others;
@@ -218,4 +226,8 @@ pub(super) fn refused(items: &[Arc<Item>]) -> Vec<(RequestId, Code)> {
         _ => None,
     };
     items.iter().filter_map(refused).collect()
+}
+
+pub(super) fn is_text_code(item: &Item) -> bool {
+    matches!(item, Item::Fact(update) if update.number == <TextCode as crate::chat::features::Tell>::NUMBER)
 }

@@ -7,6 +7,7 @@ use super::{
     banned_account, settings,
 };
 use crate::chat::access::Permission;
+use crate::chat::features::fixed_texts;
 use crate::chat::features::moderation::ban::lift_ban;
 use crate::chat::features::moderation::roles::set_rank;
 use crate::chat::features::room::entry::find_as_member;
@@ -309,8 +310,8 @@ fn store_mask(
 /// Tells members whether they can post, and closes the room for outsiders who have lost access.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let reason = match context.change.feature {
-        ROOM_MASKS => "you are no longer allowed to read the room",
-        _ => "the room now needs a key",
+        ROOM_MASKS => fixed_texts::CLOSED_BY_MASK,
+        _ => fixed_texts::CLOSED_NEEDS_KEY,
     };
     context.changed_for_all();
     context.evict_unauthorized(context.event.room, context.change.nick.clone(), reason);

@@ -4,8 +4,11 @@ use std::time::Duration;
 
 use super::TICK;
 use crate::chat::Chat;
+use crate::chat::access::Permission;
 use crate::chat::features::conversation_updates;
-use crate::chat::features::timeline::conversations::ConversationsUpdate;
+use crate::chat::features::timeline::conversations::{
+    Conversation, ConversationKind, ConversationsUpdate,
+};
 use crate::chat::history_cache::Reader;
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId, SessionId};
@@ -20,6 +23,8 @@ const BATCH_PAUSE: Duration = Duration::from_millis(10);
 const CONVERSATIONS_PER_UPDATE: usize = 100;
 /// The maximum number of bare room IDs per update.
 const IDS_PER_UPDATE: usize = 1000;
+/// The maximum number of reasons for read-only rooms that are remembered per session.
+const EXPLAINED_MAX: usize = 32;
 
 impl Chat {
     pub(crate) fn follow_timeout(&mut self, node: &mut Node, now: Now) {
@@ -94,6 +99,9 @@ impl Chat {
         {
             looked += 1;
             self.add_conversation(now_ms, id, &reader, room, &mut mine);
+            if let Some(added) = mine.conversations.last().filter(|last| last.room == room) {
+                self.explain_read_only(node, now_ms, id, added);
+            }
             if mine.conversations.last().is_some_and(|added| added.room == room) {
                 self.send_details(node, id, reader.account, room);
             }
@@ -119,6 +127,34 @@ impl Chat {
         let before = follower.details.insert(room, updates.clone()).unwrap_or_default();
         for update in updates.into_iter().filter(|update| !before.contains(update)) {
             self.deliver_answer(node, vec![id], Item::Fact(update));
+        }
+    }
+
+    /// Sends the code of the reason that a room is read-only, once rather than with each of its updates.
+    fn explain_read_only(
+        &mut self,
+        node: &mut Node,
+        now_ms: u64,
+        id: SessionId,
+        conversation: &Conversation,
+    ) {
+        let ConversationKind::Room { name, silence: reason, .. } = &conversation.with else {
+            return;
+        };
+        if reason.is_empty() {
+            return;
+        }
+        let Some(follower) = self.sessions.followers.all.get_mut(&id) else { return };
+        if follower.explained.len() >= EXPLAINED_MAX {
+            follower.explained.clear();
+        }
+        let account = follower.reader.account;
+        if follower.explained.insert(reason.clone())
+            && let Err(denied) =
+                self.check_access(now_ms, account, conversation.room, Permission::Say)
+            && let Some(code) = self.text_code(id, &denied.to_refusal(name, Permission::Say).1)
+        {
+            self.deliver_answer(node, vec![id], code);
         }
     }
 

@@ -12,6 +12,8 @@ use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::refusal_detail::RefusalDetail;
 use crate::chat::features::room::modes::{RoomMode, SetRoomMode};
 use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::features::text_code::TextCode;
+use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Close, Feature, Kick, Nick, Open, Tell, Topic, Who};
 use crate::chat::sessions::tests::world::*;
@@ -19,6 +21,8 @@ use crate::config::Limits;
 use crate::io::{ClientSource, Input};
 use crate::types::id::{Mid, RequestId, RoomId, SessionId};
 use crate::types::secret::Secret;
+use crate::types::translatable::Text;
+use crate::wire::session::TEXT_CODES_SINCE;
 use crate::wire::session::{
     Asked, Attach, CLIENT_MINOR, CloseMode, Code, Item, Level, Mode, Request, Send, Why,
 };
@@ -181,4 +185,40 @@ fn rejected_attach_gives_reason_to_capable_clients() {
         assert_eq!((received.len(), world.closed.last()), (items, Some(&id)), "{received:?}");
         assert_eq!(detailed_reason(&received), (items > 1).then_some(Why::Full));
     }
+}
+
+fn text_of(item: &Arc<Item>) -> Option<Text> {
+    let Item::Fact(update) = &**item else { return None };
+    TextCode::read(update)?.into_text()
+}
+
+#[test]
+fn code_of_text_precedes_refusal() {
+    let (mut world, users) = populated_room(CLIENT_MINOR);
+    for (_, who, request) in table(users) {
+        world.submit(who, request);
+        let received = world.take_with_codes(who);
+        let Item::Refused(refused) = &*received[2] else { panic!("{received:?}") };
+        assert_eq!(text_of(&received[0]).unwrap(), refused.reason.as_str());
+    }
+}
+
+#[test]
+fn only_newer_clients_get_code_of_refused_attach() {
+    for (minor, code) in [(TEXT_CODES_SINCE - 1, None), (TEXT_CODES_SINCE, Some("nick-bad-start"))]
+    {
+        let mut world = with_disk(Limits::default(), 1);
+        let id = world.session();
+        world.submit(id, Request::Attach(Attach { minor, ..guest("#ann") }));
+        let text = world.take_with_codes(id).iter().find_map(text_of);
+        assert_eq!(text.as_ref().and_then(Text::code), code);
+    }
+}
+
+#[test]
+fn follower_gets_code_of_read_only_reason() {
+    let (mut world, [_, bob, ..]) = populated_room(CLIENT_MINOR);
+    world.submit(bob, numbered_request(REQUEST.0, &FollowAccount {}));
+    let texts: Vec<Text> = world.take_with_codes(bob).iter().filter_map(text_of).collect();
+    assert_eq!(Vec::from_iter(texts.iter().map(Text::code)), [Some("you-are-read-only")]);
 }
