@@ -7,7 +7,8 @@ export const WAIT_MS = Number(process.env.CHATTY_WAIT_MS ?? 60_000);
 
 const path_of = (program) => execFileSync("which", [program], { encoding: "utf8" }).trim();
 
-export async function launch_chromium() {
+/** Returns a browser, or with the folder of a profile, that profile's context. */
+export async function launch_chromium({ profile, ...context } = {}) {
   // The browser connects only to the test servers.
   const args = [
     "--disable-quic",
@@ -25,7 +26,10 @@ export async function launch_chromium() {
   const { CHATTY_TRUST: trust } = process.env;
   if (trust) args.push(`--ignore-certificate-errors-spki-list=${trust}`);
   const { chromium } = await import("playwright-core");
-  return chromium.launch({ executablePath: path_of("chromium"), args });
+  const options = { executablePath: path_of("chromium"), args };
+  return profile
+    ? chromium.launchPersistentContext(profile, { ...options, ...context })
+    : chromium.launch(options);
 }
 
 /** Returns a browser, or with the folder of a profile, that profile's context. */

@@ -83,6 +83,8 @@ login-password-reminder = Password reminder
 login-reminder-owner = You own this chat, but your account exists only in this browser. Set a password so you don't lose it.
 login-reminder = Your account exists only in this browser. Set a password so you don't lose it.
 login-not-now = Not now
+login-name-refused = Your name “{ $name }” wasn't saved: { $reason }
+login-change-name = Change name
 
 ## Password resets
 
@@ -392,6 +394,7 @@ push-title = { $author } in { $room }
 push-urgent = Urgent: { $title }
 push-new-message = You have a new message.
 push-renew = Open chatty to keep receiving notifications.
+push-test = This is a test notification.
 
 ## Activity
 

@@ -28,6 +28,9 @@ const TIMEOUT_MS = 5000;
 /** How long a link to a user waits for their conversation to be listed. */
 const LIST_MS = 30_000;
 
+/** Matches work in progress that a reload would lose. */
+const UNSTORED = ".composer-mode, .voice-recorder";
+
 let currentSession: Session | undefined;
 /** Whether the login or invitation screen is shown. */
 let isAtLogin = false;
@@ -226,7 +229,8 @@ register_service_worker(load_machine());
 void startLanguage((isChosen) => {
   redraw();
   // The session has already put some texts into words.
-  if (isChosen && !isAtLogin && !resetLink) void currentSession?.reloadIfSafe();
+  if (isChosen && !isAtLogin && !resetLink && !document.querySelector(UNSTORED))
+    void currentSession?.reloadIfSafe();
 }).then(() => {
   if (resetLink) showReset(resetLink);
   else if (localSettings.name) open().catch(fail);

@@ -1,5 +1,6 @@
 /** The service worker's handlers for Web Push and for clicks on notifications. */
 
+import { type CodedText, translate } from "../i18n/coded-text.js";
 import { setTranslation, t } from "../i18n/messages.js";
 import { readTranslation } from "../i18n/stored-translation.js";
 import { type NotificationData, as_urgent, show_notification, store_target } from "./notification-data.js";
@@ -10,6 +11,9 @@ declare const self: ServiceWorkerGlobalScope;
 interface Payload {
   title: string;
   body: string;
+  /** The same for translation, unless they are only what users wrote. */
+  title_text?: CodedText;
+  body_text?: CodedText;
   /** The conversation's key: `#ROOM` or `@ACCOUNT`. */
   tag: string;
   /** The message's URL fragment. */
@@ -38,13 +42,15 @@ export async function show_push(push: PushMessageData | null): Promise<void> {
     const payload = push?.json() as Payload | { test: string };
     if ("test" in payload) {
       await self.registration.showNotification("chatty", {
-        body: payload.test,
+        body: t("push-test"),
         silent: false,
         data: { link: "/" },
       });
       return;
     }
-    const { title, body, tag, link, time_ms, urgent, round = 0 } = payload;
+    const title = (payload.title_text && translate(payload.title_text)) ?? payload.title;
+    const body = (payload.body_text && translate(payload.body_text)) ?? payload.body;
+    const { tag, link, time_ms, urgent, round = 0 } = payload;
     // A tab that runs the previous build can only open conversations.
     const go = tag.startsWith("#") ? { room: tag.slice(1) } : { person: tag.slice(1) };
     const data = { go, message: link, link: `/#${link}`, time_ms };

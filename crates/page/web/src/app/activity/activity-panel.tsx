@@ -3,10 +3,11 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { t } from "../../i18n";
 import type { ActivityFilter, ActivityItem, ActivityPanel as Panel, AttentionAction } from "../../types";
-import { AuthorName, labelOf } from "../components/author-name";
+import { AuthorName } from "../components/author-name";
 import { IconButton } from "../components/icon";
 import { SidePanel } from "../components/side-panel";
 import { Avatar } from "../components/avatar";
+import { usePeople } from "../people/use-people";
 import { MessageText } from "../timeline/message-text";
 import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
 
@@ -121,11 +122,11 @@ function Item({ item, now, open, dismiss }: ItemProps) {
   const { author, kind, time_ms: time, is_unread: isUnread } = item;
   // A button can't contain links.
   const excerpt = item.excerpt.map((span) => ("link" in span ? { text: span.link } : span));
-  const subject = { title: item.title, author: labelOf(author) };
+  const subject = { title: item.title, author: usePeople().name(author) };
   return (
     <li class={isUnread ? "item unread" : "item"}>
       <button class="open-item" onClick={open}>
-        <Avatar nick={author.nick} />
+        <Avatar {...author} />
         <small class={kind === "urgent" ? "warning" : undefined}>
           {isUnread && <span class="visually-hidden">{t("activity-panel-unread-prefix")} </span>}
           <bdi>{item.title}</bdi>

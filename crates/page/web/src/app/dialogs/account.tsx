@@ -9,6 +9,7 @@ import { Field, RequestForm } from "../components/request-form";
 import { Dialog } from "../components/dialog";
 import { DeleteOwnAccount } from "./delete-account";
 import type { ChatSession } from "../chat-session";
+import { localSettings } from "../local-settings";
 import { formatDay, formatTime } from "../util/time-format";
 
 /** The password command that opened the dialog, with the arguments typed so far. */
@@ -151,7 +152,10 @@ function LoginForm({
       session={session}
       submitLabel={t("app-log-in")}
       request={() => (name.trim() && password ? { log_in: [name.trim(), password] } : null)}
-      onDone={onDone}
+      onDone={() => {
+        localSettings.pendingFullName = "";
+        onDone();
+      }}
     >
       <Field name={t("account-other-nickname")} value={name} set={setName} fill="username" />
       <Field

@@ -3,6 +3,7 @@
 import { t } from "../../i18n";
 import type { ConnectionState, SiteAway, Snapshot } from "../../types";
 import { PasswordReminder } from "../auth/password-reminder";
+import { PendingName } from "../auth/pending-name";
 import { UrgentBanner } from "../messages/urgency";
 import { useNavigation } from "../navigation";
 import type { useNotifications } from "../use-notifications";
@@ -34,6 +35,7 @@ export function Banners({ session, snapshot, notifications, outageMs, redraw }: 
   return (
     <>
       <ConnectionBanner connectionState={connection} sinceMs={outageMs} />
+      <PendingName isConnected={connection === "connected"} />
       <SitesNote away={snapshot.sites_away} />
       <HealthBanner problems={snapshot.problems} />
       {snapshot.offers_password && !isClosed && (

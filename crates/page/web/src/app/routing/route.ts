@@ -4,7 +4,7 @@
 import type { ConversationId } from "../../types";
 
 /** The dialogs that have an address. To add one, name it here and render it in `ActiveDialog`. */
-const DIALOGS = [
+export const DIALOGS = [
   "account",
   "admin",
   "browse",
@@ -26,7 +26,7 @@ const DIALOGS = [
 ] as const;
 
 /** The side panels. To add one, name it here and render it in `ActivePanel`. */
-const PANELS = ["activity", "people", "pins", "profile", "saved", "search", "thread"] as const;
+export const PANELS = ["activity", "people", "pins", "profile", "saved", "search", "thread"] as const;
 
 export type DialogName = (typeof DIALOGS)[number];
 export type PanelName = (typeof PANELS)[number];

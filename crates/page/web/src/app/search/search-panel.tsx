@@ -6,6 +6,7 @@ import { t, tx } from "../../i18n";
 import type { Action, SearchMatch, SearchState, Snapshot } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { SidePanel } from "../components/side-panel";
+import { usePeople } from "../people/use-people";
 import { MessageText } from "../timeline/message-text";
 import { nickColorClass } from "../util/nick-color";
 import { formatDateTime, formatIso, formatShortDay } from "../util/time-format";
@@ -81,8 +82,15 @@ function Filters({ snapshot, query, setQuery, run }: FiltersProps) {
     onInput: ({ currentTarget }: Change) => setQuery(withFilter(query, filter, currentTarget.value)),
     onChange: ({ currentTarget }: Change) => run(withFilter(query, filter, currentTarget.value)),
   });
-  const listed = snapshot.conversations.map(({ id, name }) => ("room" in id ? name : `@${name}`));
-  const scopes = new Set([...listed, filterOf(query, "in")].filter(Boolean));
+  const reader = usePeople();
+  const scopes = new Map(
+    snapshot.conversations.map((one) => [
+      "room" in one.id ? one.name : `@${one.name}`,
+      reader.conversationName(one),
+    ]),
+  );
+  const typedScope = filterOf(query, "in");
+  if (typedScope && !scopes.has(typedScope)) scopes.set(typedScope, typedScope);
   const people = new Set([
     snapshot.me,
     ...(snapshot.active?.members.people.map(({ nick }) => nick) ?? []),
@@ -96,8 +104,10 @@ function Filters({ snapshot, query, setQuery, run }: FiltersProps) {
           <small>{t("search-panel-in")}</small>
           <select aria-label={t("search-panel-in")} {...control("in")}>
             <option value="">{t("search-panel-everywhere")}</option>
-            {[...scopes].map((scope) => (
-              <option key={scope}>{scope}</option>
+            {[...scopes].map(([scope, label]) => (
+              <option key={scope} value={scope}>
+                {label}
+              </option>
             ))}
           </select>
         </label>
@@ -189,6 +199,7 @@ function Hit({
   hit: SearchMatch;
   now: number;
 }) {
+  const people = usePeople();
   return (
     <div>
       <span class={`nickname ${nickColorClass(author.nick)}`}>
@@ -196,7 +207,7 @@ function Hit({
       </span>{" "}
       <small>
         {tx("room" in conversation ? "search-panel-in-room" : "search-panel-in-direct", {
-          name: <bdi>{name}</bdi>,
+          name: <bdi>{people.conversationName({ id: conversation, name })}</bdi>,
         })}{" "}
         ·{" "}
         <time dateTime={formatIso(time)} title={formatDateTime(time)}>

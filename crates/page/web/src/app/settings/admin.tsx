@@ -13,6 +13,7 @@ import { ResetButton } from "./reset-button";
 import { Field, RequestForm } from "../components/request-form";
 import { Dialog } from "../components/dialog";
 import type { ChatSession } from "../chat-session";
+import { usePeople, usePeopleSearch } from "../people/use-people";
 import { formatDuration } from "../util/time-format";
 
 interface Props {
@@ -41,12 +42,14 @@ export function AdminDialog({ session, now, invite, onClose }: Props) {
   }, [session]);
   const { users: people, rooms, identities, status: outcome } = session.accountState();
   const fits = (name: string) => name.toLowerCase().includes(query.trim().toLowerCase());
+  // The list has only nicknames, so the directory finds full names.
+  const named = usePeopleSearch(part === "people" && query.trim() ? query : null).people;
   const counts = { people: people.length, rooms: rooms.length, imported: identities.length };
   const parts = (["people", "rooms", "imported"] as const).filter((one) => one !== "imported" || counts[one]);
   const found = {
     people: () =>
       people
-        .filter((one) => fits(one.nick))
+        .filter((one) => fits(one.nick) || named.some(({ account }) => account === one.account))
         .sort((a, b) => a.nick.localeCompare(b.nick))
         .map((one) => <UserRow key={one.account} one={one} now={now} session={session} />),
     rooms: () =>
@@ -117,7 +120,9 @@ function UserRow({ one, now, session }: UserRowProps) {
   const send = (request: AccountAction) => () => session.act({ account: request });
   const { account, nick, role, presence: state, suspended } = one;
   const since = state !== "online" && "offline" in state ? state.offline.since_ms : 0;
+  const fullName = usePeople().profile(one)?.name ?? "";
   const notes = [
+    fullName && `@${nick}`,
     role === "founder" ? t("admin-note-owner") : role === "moderator" ? t("admin-note-can-invite") : "",
     suspended === null ? "" : t("admin-note-suspended"),
     one.is_registered ? "" : t("admin-note-no-password"),
@@ -130,7 +135,7 @@ function UserRow({ one, now, session }: UserRowProps) {
           : t("admin-note-offline"),
   ];
   return (
-    <Row name={nick} note={notes.filter(Boolean).join(", ")}>
+    <Row name={fullName || nick} note={notes.filter(Boolean).join(", ")}>
       {suspended !== null && <p>{suspended}</p>}
       {role === "founder" ? (
         <p>{t("admin-you-are-owner")}</p>

@@ -188,3 +188,25 @@ test("a tab that is still starting finds the target of a click, once", async () 
   expect(await take_target()).toMatchObject({ message: "message/soup" });
   expect(await take_target()).toBeUndefined();
 });
+
+test("a push is shown in the stored language, and in the server's English if its code is unknown", async () => {
+  const source = "push-title = { $author } dans { $room }\npush-urgent = Urgent : { $title }";
+  vi.stubGlobal("caches", { match: () => Promise.resolve(Response.json({ locale: "fr", source })) });
+  const texts = {
+    title_text: { code: "push-title", args: { author: "cook", room: "tea" } },
+    body_text: { code: "push-newer" },
+  };
+  await pushText(
+    JSON.stringify({
+      title: "cook in tea",
+      body: "News",
+      tag: "#7",
+      link: "",
+      time_ms: 1,
+      urgent: true,
+      ...texts,
+    }),
+  );
+  expect(shown).toMatchObject([{ title: "Urgent : cook dans tea", body: "News" }]);
+  vi.stubGlobal("caches", undefined);
+});
