@@ -1,2 +1,2 @@
 /** Returns the emoji data as JSON. */
-export function emojiData(): string;
+export function emojiData(language?: string): string;

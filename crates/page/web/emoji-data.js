@@ -3,8 +3,9 @@
  * `EmojiFile` of src/app/emoji/emoji.ts.
  */
 
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
 
 const require = createRequire(import.meta.url);
 
@@ -21,9 +22,15 @@ function fullyQualified({ hexcode, type }) {
   return String.fromCodePoint(...points, ...(isTextByDefault ? [0xfe0f] : []));
 }
 
-/** Returns the data as JSON. */
-export function emojiData() {
-  const all = require("emojibase-data/en/data.json").filter(({ version }) => version <= VERSION_MAX);
+/** Returns the data as JSON, with names in this language. English names remain as keywords. */
+export function emojiData(language = "en") {
+  const folder = existsSync(join(dirname(require.resolve("emojibase-data/LICENSE")), language))
+    ? language
+    : "en";
+  const english = new Map(
+    require("emojibase-data/en/data.json").map(({ hexcode, label }) => [hexcode, label]),
+  );
+  const all = require(`emojibase-data/${folder}/data.json`).filter(({ version }) => version <= VERSION_MAX);
   const shortcodes = require("emojibase-data/en/shortcodes/github.json");
   const slack = require("emojibase-data/en/shortcodes/iamcal.json");
   // Where GitHub and Slack give one name to different emoji, GitHub's counts.
@@ -33,7 +40,7 @@ export function emojiData() {
     fullyQualified(emoji),
     emoji.label,
     [shortcodes[emoji.hexcode] ?? [], slackNames(emoji)].flat(),
-    (emoji.tags ?? []).filter((tag) => !emoji.label.includes(tag)).join(" "),
+    [...(emoji.tags ?? []), english.get(emoji.hexcode)].filter((tag) => !emoji.label.includes(tag)).join(" "),
     // Sequences with two different skin tones are left out.
     (emoji.skins ?? []).filter(({ tone }) => typeof tone === "number").map(fullyQualified),
   ];

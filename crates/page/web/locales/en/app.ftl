@@ -395,6 +395,7 @@ push-urgent = Urgent: { $title }
 push-new-message = You have a new message.
 push-renew = Open chatty to keep receiving notifications.
 push-test = This is a test notification.
+push-hidden-text = New message
 
 ## Activity
 

@@ -11,7 +11,7 @@ const origins_in = (policy: string): string[] =>
 export async function fetch_anywhere(path: string, integrity: string, policy: string): Promise<Response> {
   const attempts: Promise<Response>[] = [];
   for (const origin of ["", ...origins_in(policy)]) {
-    attempts.push(fetch_checked(origin + path, integrity));
+    attempts.push(fetch_checked(origin + path, integrity, policy));
     // Earlier attempts go on, because the network may just be slow.
     const patience = new Promise<undefined>((resolve) => setTimeout(resolve, RESPONSE_MS));
     const response = await Promise.race([Promise.any(attempts), patience]).catch(() => undefined);
@@ -20,9 +20,9 @@ export async function fetch_anywhere(path: string, integrity: string, policy: st
   return Promise.any(attempts);
 }
 
-async function fetch_checked(url: string, integrity: string): Promise<Response> {
+async function fetch_checked(url: string, integrity: string, policy: string): Promise<Response> {
   const response = await fetch(url, { integrity });
   if (!response.ok) throw new Error(`${url}: ${String(response.status)}`);
   // A new response has no URL, so the page's policy accepts it, and its imports resolve to this origin.
-  return new Response(await response.blob());
+  return new Response(await response.blob(), { headers: { "content-security-policy": policy } });
 }
