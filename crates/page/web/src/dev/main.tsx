@@ -1,5 +1,5 @@
 // The development entry point: the app with a fake session. `?scene=` selects the initial state, and each
-// `?files=` names a server for files.
+// `?files=` names a server for files. `?language=` sets the language.
 
 import "../app/app.css";
 import { startLanguage } from "../app/language";
@@ -7,6 +7,9 @@ import { redraw, showScreen } from "../app/screen";
 import { App } from "../app/app";
 import { guardComposition } from "../app/input/ime-guard";
 import { LoginScreen } from "../app/auth/login-screen";
+import { ResetScreen } from "../app/auth/password-reset";
+import { type Credentials, NameTaken } from "../app/auth/sign-in-form";
+import { localSettings } from "../app/local-settings";
 import { addActivity } from "./activity-fixtures";
 import { discussion } from "./conversation-fixtures";
 import { FakeSession, entry, room } from "./fake-session";
@@ -27,19 +30,28 @@ const open = () => {
   return Promise.resolve();
 };
 
+const join = ({ name, fullName = "" }: Credentials) => {
+  localSettings.pendingFullName = fullName;
+  return name === "cid-moreau" ? Promise.reject(new NameTaken()) : open();
+};
+
+localSettings.language = parameters.get("language") ?? localSettings.language;
 await startLanguage(redraw);
 switch (parameters.get("scene")) {
   case "login":
     showScreen(() => <LoginScreen link={{ room: "deck" }} signIn={open} />);
     break;
   case "welcome":
-    showScreen(() => <LoginScreen link={null} signIn={open} />);
+    showScreen(() => <LoginScreen link={null} signIn={join} />);
     break;
   case "invite_only":
     showScreen(() => <LoginScreen link={linkOf(location.hash)} isInviteOnly signIn={open} />);
     break;
   case "invitation":
     showScreen(() => <InvitationScreen link={{ join: "secret" }} isInviteOnly signIn={open} />);
+    break;
+  case "reset":
+    showScreen(() => <ResetScreen name="bosun" current="cook" reset={open} cancel={() => void open()} />);
     break;
   case "locked":
     showScreen(() => (
