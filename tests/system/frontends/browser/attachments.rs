@@ -34,6 +34,7 @@ const HOLD_SECOND_HALF: &str = "(() => {
 #[track_caller]
 fn upload_half(cluster: &TestCluster, page: &Page<'_>, file: &Path) {
     page.evaluate(&HOLD_SECOND_HALF.replace("HALF", &(PIECES / 2).to_string()));
+    page.click("Attach or format");
     page.choose_file("Attach a file", file);
     page.click_selector(".send-files [type=submit]");
     for server in cluster.names() {
@@ -142,6 +143,7 @@ fn photo_arrives_upright_without_its_location_and_is_shown_from_another_server()
     bob.join_as_guest("bob");
     let photo = cluster.folder().join("deck.jpg");
     fs::write(&photo, sideways_photo(&ann)).expect("a file");
+    ann.click("Attach or format");
     ann.choose_file("Attach a file", &photo);
     ann.click_selector(".send-files [type=submit]");
     assert_eq!(image_size(&bob, ".preview img"), [426, 640]);

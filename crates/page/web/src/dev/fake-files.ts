@@ -1,13 +1,15 @@
 // The fake session's attachments. It imitates the view's list of uploads; the bytes go to `fake-file-servers.ts`.
 
 import type { Action, FileSummary, PreparedFile, TimelineEntry, Upload, UploadCheck } from "../types";
-import { formatSize } from "../app/files/file-parts";
+import { formatSize } from "../i18n";
 import { entry } from "./conversation-fixtures";
 
 /** The largest file that the fake servers accept. */
 const FILE_BYTES_MAX = 5_000_000;
 
 const TYPES: Record<string, string> = {
+  gif: "image/gif",
+  m4a: "video/mp4",
   jpg: "image/jpeg",
   png: "image/png",
   wav: "audio/wav",

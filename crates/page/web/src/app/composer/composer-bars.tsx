@@ -1,5 +1,6 @@
 // The lines above and below a composer's text: what the draft edits or replies to, whether it is urgent, and who is typing.
 
+import { t, tx } from "../../i18n";
 import type { Author } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { Icon, IconButton } from "../components/icon";
@@ -9,9 +10,9 @@ export function EditBar({ onCancel }: { onCancel: () => void }) {
     <div class="composer-mode">
       <Icon name="edit" />
       <p role="status">
-        <b>Editing message</b> <span class="key-hint">Esc to cancel</span>
+        <b>{t("composer-editing")}</b> <span class="key-hint">{t("composer-escape-hint")}</span>
       </p>
-      <IconButton icon="close" label="Cancel editing" keepsFocus onClick={onCancel} />
+      <IconButton icon="close" label={t("composer-cancel-edit")} keepsFocus onClick={onCancel} />
     </div>
   );
 }
@@ -29,9 +30,14 @@ export function ReplyBar({
     <div class="composer-mode">
       <Icon name="reply" />
       <p role="status">
-        <b>Replying to {author ? <AuthorName author={author} /> : "a message"}</b> <bdi>{text}</bdi>
+        <b>
+          {author
+            ? tx("composer-replying-to", { name: <AuthorName author={author} /> })
+            : t("composer-replying")}
+        </b>{" "}
+        <bdi>{text}</bdi>
       </p>
-      <IconButton icon="close" label="Cancel reply" keepsFocus onClick={onCancel} />
+      <IconButton icon="close" label={t("composer-cancel-reply")} keepsFocus onClick={onCancel} />
     </div>
   );
 }
@@ -41,9 +47,9 @@ export function UrgentBar({ isRoom, onCancel }: { isRoom: boolean; onCancel: () 
     <div class="composer-mode urgent">
       <Icon name="urgent" />
       <p role="status">
-        <b>Urgent</b> {isRoom ? "@mention who must acknowledge it" : "Repeats until it is acknowledged"}
+        <b>{t("urgent-tag")}</b> {isRoom ? t("urgent-room-hint") : t("urgent-direct-hint")}
       </p>
-      <IconButton icon="close" label="Cancel urgent" keepsFocus onClick={onCancel} />
+      <IconButton icon="close" label={t("urgent-cancel")} keepsFocus onClick={onCancel} />
     </div>
   );
 }
@@ -59,16 +65,12 @@ export function ReadOnlyNote({ reason }: { reason: string }) {
 
 /** Who is typing. The line is always there, so that nothing moves when its text appears. */
 export function TypingIndicator({ names }: { names: string[] }) {
-  const [first, second] = names.map((name) => <bdi key={name}>{name}</bdi>);
+  const [first = "", second = ""] = names.map((nick) => <AuthorName key={nick} author={{ nick }} />);
   return (
     <p class="typing">
-      {names.length === 1 && <>{first} is typing…</>}
-      {names.length === 2 && (
-        <>
-          {first} and {second} are typing…
-        </>
-      )}
-      {names.length > 2 && "Several people are typing…"}
+      {names.length === 1 && tx("composer-one-typing", { first })}
+      {names.length === 2 && tx("composer-two-typing", { first, second })}
+      {names.length > 2 && t("composer-many-typing")}
     </p>
   );
 }

@@ -1,11 +1,14 @@
 // The composer of a conversation or a thread. The session stores each draft, and whether it is an edit or a reply.
 
-import { Component, createRef } from "preact";
+import { Component, type JSX, createRef } from "preact";
+import { t } from "../../i18n";
 import type { Action, ActiveConversation, EntryId } from "../../types";
-import { IconButton } from "../components/icon";
 import { type PasswordIntent, passwordIntentOf } from "../dialogs/account";
 import { SHORTCUTS_COMMANDS } from "../input/shortcuts";
 import { editedEntry, threadEntries } from "../messages/message-actions";
+import { usePeople } from "../people/use-people";
+import type { MenuItem } from "./composer-menu";
+import { VoiceRecorder } from "./voice-recorder";
 import { EditBar, ReadOnlyNote, ReplyBar, UrgentBar } from "./composer-bars";
 import { InputHistory } from "./input-history";
 import { MessageField } from "./message-field";
@@ -47,7 +50,24 @@ export function withThreadDraft(conversation: ActiveConversation): ActiveConvers
   return { ...conversation, draft, draft_has_password, composer_mode };
 }
 
-export class Composer extends Component<Props> {
+/** Renders again when the conversation's name changes, which may be a person's. */
+function WithName({
+  conversation,
+  children,
+}: {
+  conversation: ActiveConversation;
+  children: (name: string) => JSX.Element;
+}): JSX.Element {
+  return children(usePeople().conversationName(conversation));
+}
+
+interface State {
+  /** The conversations and threads that have an unsent voice message. */
+  recordings: string[];
+}
+
+export class Composer extends Component<Props, State> {
+  override state: State = { recordings: [] };
   #field = createRef<MessageField>();
   #history = new InputHistory();
   /** The draft that was last synced to the session. */
@@ -144,6 +164,7 @@ export class Composer extends Component<Props> {
 
   #setUrgent(isUrgent: boolean) {
     this.#act({ attention: { set_urgent: isUrgent } });
+    if (isUrgent) this.focus();
     this.props.redraw();
   }
 
@@ -202,39 +223,77 @@ export class Composer extends Component<Props> {
     onSent();
   };
 
-  override render({ id, conversation, session, isInThread, canBeUrgent, onAttach }: Props) {
-    const { name, draft, composer_mode: mode, read_only_reason: readOnlyReason } = conversation;
+  /** Identifies where the draft will be sent. */
+  #destination(): string {
+    const {
+      conversation: { id, thread },
+      isInThread,
+    } = this.props;
+    return conversationKey(id) + (isInThread ? String((thread?.root ?? thread?.replies[0])?.link) : "");
+  }
+
+  #closeRecorder(key: string) {
+    this.setState(
+      ({ recordings }) => ({ recordings: recordings.filter((other) => other !== key) }),
+      () => matchMedia("(hover: hover)").matches && this.focus(),
+    );
+  }
+
+  /** What can be added to a new message. */
+  #menu(): MenuItem[] {
+    const { conversation, canBeUrgent, onAttach } = this.props;
+    const record = () => this.setState({ recordings: [...this.state.recordings, this.#destination()] });
+    const items: (MenuItem | false)[] = [
+      { icon: "file", label: t("composer-attach"), run: () => onAttach("files") },
+      matchMedia("(hover: none)").matches && {
+        icon: "camera",
+        label: t("composer-camera"),
+        run: () => onAttach("camera"),
+      },
+      { icon: "microphone", label: t("voice-record"), run: record },
+      canBeUrgent &&
+        !conversation.is_draft_urgent && {
+          icon: "urgent",
+          label: t("urgent-mark"),
+          run: () => this.#setUrgent(true),
+        },
+    ];
+    return items.filter((item) => item !== false);
+  }
+
+  override render({ conversation }: Props) {
+    return <WithName conversation={conversation}>{(name) => this.#renderField(name)}</WithName>;
+  }
+
+  #renderField(name: string): JSX.Element {
+    const { id, conversation, session, isInThread, canBeUrgent, onSent } = this.props;
+    const { draft, composer_mode: mode, read_only_reason: readOnlyReason } = conversation;
     const isEditing = editedEntry(conversation) !== null;
-    const hasUrgent = canBeUrgent && !isEditing && readOnlyReason === null;
-    const isUrgent = hasUrgent && conversation.is_draft_urgent;
+    const isNewMessage = !isEditing && readOnlyReason === null;
+    const isUrgent = canBeUrgent && isNewMessage && conversation.is_draft_urgent;
     return (
       <MessageField
         handle={this.#field}
         id={id}
         session={session}
-        label={isEditing ? "Edit message" : isInThread ? "Reply in thread" : `Message to ${name}`}
-        placeholder={readOnlyReason ?? (isInThread ? "Reply" : `Message ${name}`)}
-        submitLabel={isEditing ? "Save" : "Send"}
+        label={
+          isEditing
+            ? t("composer-edit-label")
+            : isInThread
+              ? t("composer-thread-label")
+              : t("composer-label", { name })
+        }
+        placeholder={
+          readOnlyReason ?? (isInThread ? t("message-reply") : t("composer-placeholder", { name }))
+        }
+        submitLabel={isEditing ? t("composer-save") : t("composer-send")}
         hasCommands={!isEditing}
         onInput={this.#onInput}
         onSubmit={this.#send}
         onEditLast={this.#editLast}
         onRecall={this.#recall}
         onBlur={this.flush}
-        onAttach={isEditing || readOnlyReason !== null ? undefined : onAttach}
-        button={
-          hasUrgent && (
-            <span class="urgent-toggle">
-              <IconButton
-                icon="urgent"
-                label="Mark as urgent"
-                keepsFocus
-                isPressed={isUrgent}
-                onClick={() => this.#setUrgent(!isUrgent)}
-              />
-            </span>
-          )
-        }
+        menu={isNewMessage ? this.#menu() : []}
       >
         {isUrgent && <UrgentBar isRoom={"room" in conversation.id} onCancel={() => this.#setUrgent(false)} />}
         {isEditing && <EditBar onCancel={this.cancelMode} />}
@@ -242,6 +301,15 @@ export class Composer extends Component<Props> {
           <ReplyBar author={mode.reply.author} text={mode.reply.text} onCancel={this.cancelMode} />
         )}
         {readOnlyReason !== null && draft && <ReadOnlyNote reason={readOnlyReason} />}
+        {this.state.recordings.map((key) => (
+          <VoiceRecorder
+            key={key}
+            {...{ isInThread, onSent }}
+            conversation={conversation.id}
+            isHidden={key !== this.#destination() || !isNewMessage}
+            onClose={() => this.#closeRecorder(key)}
+          />
+        ))}
       </MessageField>
     );
   }

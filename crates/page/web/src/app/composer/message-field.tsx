@@ -2,12 +2,17 @@
 // changed during IME composition.
 
 import { Component, type ComponentChildren, createPortal, createRef } from "preact";
+import { t } from "../../i18n";
 import type { ChatSession } from "../chat-session";
 import { IconButton } from "../components/icon";
-import { hasShortcode, loadEmoji, loadedEmoji, rememberEmoji, withSkinTone } from "../emoji/emoji";
+import { hasShortcode, loadEmoji, loadedEmoji, rememberEmoji } from "../emoji/emoji";
 import { EmojiPicker } from "../emoji/emoji-picker";
 import { isMac } from "../input/shortcuts";
 import { type TextAndCursor, applyCompletion, commonPrefix, wordOf } from "./completion";
+import { ComposerMenu, type MenuItem } from "./composer-menu";
+import { FormatBar, formatFor } from "./format-bar";
+import { type Format, applyFormat } from "./formatting";
+import { NameSearch, type Suggestion, SuggestionLabel, emojiFor } from "./suggestions";
 
 /** In a text longer than this, nothing is suggested. */
 const SUGGEST_LENGTH = 20_000;
@@ -36,19 +41,10 @@ interface Props {
   /** Called for Ctrl with Arrow Up or Down. */
   onRecall?: (by: -1 | 1) => void;
   onBlur?: () => void;
-  /** Opens the file picker or the camera. Without it, their buttons are hidden. */
-  onAttach?: ((source: "files" | "camera") => void) | undefined;
-  /** A further button after the text. */
-  button?: ComponentChildren;
+  /** The first items of the plus menu. Without them, there is no menu. */
+  menu?: MenuItem[];
   /** What to show above the text. */
   children?: ComponentChildren;
-}
-
-interface Suggestion {
-  /** What replaces the word. */
-  text: string;
-  /** The emoji's name, if it is one. */
-  name?: string;
 }
 
 interface State {
@@ -56,10 +52,13 @@ interface State {
   suggestions: { all: Suggestion[]; at: number } | null;
   /** Where the emoji picker is open. */
   picker: DOMRect | null;
+  /** The `@name` or `#room` that the chat is searched for. */
+  searched: string | null;
+  hasFormatBar: boolean;
 }
 
 export class MessageField extends Component<Props, State> {
-  override state: State = { suggestions: null, picker: null };
+  override state: State = { suggestions: null, picker: null, searched: null, hasFormatBar: false };
   #area = createRef<HTMLTextAreaElement>();
   #isComposing = false;
   /** Whether a physical Shift key is held. */
@@ -98,7 +97,7 @@ export class MessageField extends Component<Props, State> {
   /** Shows another text, without calling `onInput`. */
   load(text: string): void {
     const area = this.#area.current;
-    if (this.state.suggestions) this.setState({ suggestions: null });
+    this.#closeSuggestions();
     if (!area || area.value === text) return;
     area.value = text;
     area.setSelectionRange(text.length, text.length);
@@ -106,7 +105,7 @@ export class MessageField extends Component<Props, State> {
   }
 
   /** Replaces the text as an edit that the browser can undo. Only the part that differs is replaced. */
-  write({ text, at }: TextAndCursor): void {
+  write({ text, at, end = at }: TextAndCursor & { end?: number }, undoableLength = UNDOABLE_LENGTH): void {
     const area = this.#area.current;
     if (!area) return;
     const { value } = area;
@@ -122,8 +121,8 @@ export class MessageField extends Component<Props, State> {
     area.focus();
     area.setSelectionRange(from, value.length - rest);
     // A long undoable insertion takes browsers about a second.
-    if (text !== value && (piece.length > UNDOABLE_LENGTH || !insert(piece))) area.value = text;
-    area.setSelectionRange(at, at);
+    if (text !== value && (piece.length > undoableLength || !insert(piece))) area.value = text;
+    area.setSelectionRange(at, end);
     this.#onInput();
   }
 
@@ -147,15 +146,41 @@ export class MessageField extends Component<Props, State> {
       // Without the list, names stay as typed.
       loadEmoji(this.props.session).then(this.#suggest, () => undefined);
     }
-    const all = isEmoji
-      ? emojiFor(word)
-      : /^[@#/]/.test(word)
-        ? this.#completions().map((text) => ({ text }))
-        : [];
-    const isUseful = all.length > 0 && all[0]?.text !== word;
-    const suggestions = isUseful ? { all: all.slice(0, SUGGESTIONS_MAX), at: isEmoji ? 0 : -1 } : null;
-    if (suggestions ?? this.state.suggestions) this.setState({ suggestions });
+    // A command may contain a password, which must not be searched for.
+    const searched = /^[@#]/.test(word) && !this.#isMasked ? word : null;
+    if (searched ?? this.state.searched) this.setState({ searched });
+    if (isEmoji) this.#list(emojiFor(word), 0);
+    else this.#listNames(word, /^[@#/]/.test(word) ? this.#completions() : []);
   };
+
+  /** Adds the results of a search after the names that are already listed. */
+  #onFound = (word: string, found: string[]) => {
+    if (word !== wordOf(this.#typed())) return;
+    const { all = [], at = -1 } = this.state.suggestions ?? {};
+    this.#listNames(
+      word,
+      [...new Set([...this.#completions(), ...found])],
+      at > 0 ? all[at]?.text : undefined,
+    );
+  };
+
+  #listNames(word: string, names: string[], selected = "") {
+    // Part of a name mentions nobody, so Enter completes it instead of sending it.
+    const isPartial = /^@./.test(word) && !names.some((name) => name.toLowerCase() === word.toLowerCase());
+    this.#list(
+      names[0] === word ? [] : names.map((text) => ({ text })),
+      Math.max(names.indexOf(selected), isPartial ? 0 : -1),
+    );
+  }
+
+  #list(all: Suggestion[], at: number) {
+    const suggestions = all.length > 0 ? { all: all.slice(0, SUGGESTIONS_MAX), at } : null;
+    if (suggestions ?? this.state.suggestions) this.setState({ suggestions });
+  }
+
+  #closeSuggestions() {
+    this.setState({ suggestions: null, searched: null });
+  }
 
   #completions(): string[] {
     const { text, at } = this.#typed();
@@ -166,7 +191,7 @@ export class MessageField extends Component<Props, State> {
   #choose({ text, name }: Suggestion) {
     if (name !== undefined) rememberEmoji(text);
     this.write(applyCompletion(this.#typed(), text));
-    this.setState({ suggestions: null });
+    this.#closeSuggestions();
   }
 
   /** Handles Tab: completes the common prefix, then lists the candidates. Returns whether there were any. */
@@ -191,9 +216,25 @@ export class MessageField extends Component<Props, State> {
     return true;
   }
 
-  #insertEmoji = (emoji: string) => {
+  #format = (format: Format) => {
+    if (this.#isComposing) return;
+    this.write(
+      applyFormat({ ...this.#typed(), end: this.#area.current?.selectionEnd ?? 0 }, format),
+      SUGGEST_LENGTH,
+    );
+    this.#closeSuggestions();
+  };
+
+  #toggleFormatBar = () => {
+    this.setState({ hasFormatBar: !this.state.hasFormatBar });
+    this.focus();
+  };
+
+  #insertEmoji = (picked: string) => {
     const { text, at } = this.#typed();
     const end = this.#area.current?.selectionEnd ?? at;
+    // A custom emoji's name doesn't count inside a word.
+    const emoji = picked.startsWith(":") ? `${text[at - 1]?.trim() ? " " : ""}${picked} ` : picked;
     // Wait until the picker has closed, because nothing behind it can have the focus.
     this.setState({ picker: null }, () =>
       this.write({ text: text.slice(0, at) + emoji + text.slice(end), at: at + emoji.length }),
@@ -203,7 +244,7 @@ export class MessageField extends Component<Props, State> {
   #submit() {
     const text = this.#isMasked ? undefined : loadedEmoji()?.replaceShortcodes(this.text);
     if (text !== undefined && text !== this.text) this.write({ text, at: text.length });
-    this.setState({ suggestions: null });
+    this.#closeSuggestions();
     this.props.onSubmit();
   }
 
@@ -238,7 +279,7 @@ export class MessageField extends Component<Props, State> {
     if (chosen) this.#choose(chosen);
     else if (event.key === "ArrowDown") select((at + 1) % all.length);
     else if (event.key === "ArrowUp") select((Math.max(at, 0) || all.length) - 1);
-    else if (event.key === "Escape") this.setState({ suggestions: null });
+    else if (event.key === "Escape") this.#closeSuggestions();
     else return false;
     event.stopPropagation();
     return true;
@@ -251,7 +292,9 @@ export class MessageField extends Component<Props, State> {
     if ((key === "Enter" && event.altKey) || (key === "j" && event.ctrlKey)) return insert("\n");
     // A Mac uses Control with the arrow keys itself.
     const hasControl = (event.ctrlKey || (event.metaKey && isMac())) && !event.shiftKey && !event.altKey;
-    if (onRecall && hasControl && (key === "ArrowUp" || key === "ArrowDown"))
+    const format = formatFor(event);
+    if (format) this.#format(format);
+    else if (onRecall && hasControl && (key === "ArrowUp" || key === "ArrowDown"))
       onRecall(key === "ArrowUp" ? -1 : 1);
     else if (!this.#isPlain(event)) return false;
     else if (key === "Enter") this.#submit();
@@ -263,9 +306,17 @@ export class MessageField extends Component<Props, State> {
   #suggestionId = (at: number) => `${this.props.id}-suggestion-${String(at)}`;
 
   override render(
-    { id, session, label, placeholder, submitLabel, onBlur, onAttach, button, children }: Props,
-    { suggestions, picker }: State,
+    { id, session, label, placeholder, submitLabel, onBlur, menu, children }: Props,
+    { suggestions, picker, searched, hasFormatBar }: State,
   ) {
+    const tools: MenuItem[] = [
+      {
+        icon: "format",
+        label: hasFormatBar ? t("format-hide") : t("format-show"),
+        run: this.#toggleFormatBar,
+      },
+      { icon: "emoji", label: t("composer-emoji-item"), run: (picker) => this.setState({ picker }) },
+    ];
     return (
       <>
         <form
@@ -281,7 +332,7 @@ export class MessageField extends Component<Props, State> {
               class="suggestions"
               id={`${id}-suggestions`}
               role="listbox"
-              aria-label="Suggestions"
+              aria-label={t("composer-suggestions")}
               tabIndex={-1}
               onMouseDown={(event) => event.preventDefault()}
             >
@@ -293,14 +344,15 @@ export class MessageField extends Component<Props, State> {
                   aria-selected={at === suggestions.at}
                   onClick={() => this.#choose(suggestion)}
                 >
-                  <bdi>{suggestion.text}</bdi>
-                  {suggestion.name && ` ${suggestion.name}`}
+                  <SuggestionLabel {...suggestion} />
                 </li>
               ))}
             </ul>
           )}
           {children}
-          {onAttach && <IconButton icon="plus" label="Attach a file" onClick={() => onAttach("files")} />}
+          {searched !== null && <NameSearch session={session} word={searched} onFound={this.#onFound} />}
+          {hasFormatBar && <FormatBar apply={this.#format} />}
+          {menu && <ComposerMenu items={[...menu, ...tools]} />}
           <textarea
             ref={this.#area}
             rows={1}
@@ -318,7 +370,7 @@ export class MessageField extends Component<Props, State> {
             onKeyDown={this.#onKey}
             onKeyUp={this.#trackShift}
             onBlur={() => {
-              this.setState({ suggestions: null });
+              this.#closeSuggestions();
               onBlur?.();
             }}
             onCompositionStart={() => (this.#isComposing = true)}
@@ -327,18 +379,21 @@ export class MessageField extends Component<Props, State> {
               this.#onInput();
             }}
           />
-          {onAttach && (
-            <span class="camera">
-              <IconButton icon="camera" label="Take a photo" onClick={() => onAttach("camera")} />
-            </span>
-          )}
-          {button}
-          <IconButton
-            icon="emoji"
-            label="Insert emoji"
-            opensDialog
-            onClick={(button) => this.setState({ picker: button.getBoundingClientRect() })}
-          />
+          <span class="composer-tools">
+            <IconButton
+              icon="format"
+              label={t("format-title")}
+              keepsFocus
+              isPressed={hasFormatBar}
+              onClick={this.#toggleFormatBar}
+            />
+            <IconButton
+              icon="emoji"
+              label={t("composer-emoji")}
+              opensDialog
+              onClick={(button) => this.setState({ picker: button.getBoundingClientRect() })}
+            />
+          </span>
           <button type="submit">{submitLabel}</button>
         </form>
         {picker &&
@@ -354,15 +409,6 @@ export class MessageField extends Component<Props, State> {
       </>
     );
   }
-}
-
-/** The emoji that a word such as `:ta` may stand for. Each is listed under a name that contains the word. */
-function emojiFor(word: string): Suggestion[] {
-  const typed = word.slice(1);
-  return (loadedEmoji()?.search(typed) ?? []).flatMap((emoji) => {
-    const name = emoji.shortcodes.find((name) => name.includes(typed));
-    return name === undefined ? [] : { text: withSkinTone(emoji), name: `:${name}:` };
-  });
 }
 
 /** Replaces the selection. `execCommand` is deprecated, but no other API preserves undo. */

@@ -1,9 +1,14 @@
 // The emoji picker. The focus stays in its search field while the arrow keys move through the grid.
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { t } from "../../i18n";
+import type { CustomEmoji } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { Dialog } from "../components/dialog";
 import { localSettings } from "../local-settings";
+import { usePeople } from "../people/use-people";
+import { CustomEmojiDialog } from "./custom-emoji-dialog";
+import { EmojiGlyph } from "./emoji-glyph";
 import {
   type Emoji,
   type EmojiGroup,
@@ -11,16 +16,38 @@ import {
   loadEmoji,
   loadedEmoji,
   rememberEmoji,
+  searchCustom,
   withSkinTone,
 } from "./emoji";
 
 /** The width of the grid. `emoji-picker.css` has the same number. */
 const COLUMNS = 8;
-const SKIN_TONES = ["✋ Default", "✋🏻 Light", "✋🏼 Medium-light", "✋🏽 Medium", "✋🏾 Medium-dark", "✋🏿 Dark"];
+const SKIN_TONES = [
+  "emoji-tone-default",
+  "emoji-tone-light",
+  "emoji-tone-medium-light",
+  "emoji-tone-medium",
+  "emoji-tone-medium-dark",
+  "emoji-tone-dark",
+];
+/** The names of Unicode's groups, in order. */
+const GROUPS = [
+  "emoji-group-smileys",
+  "emoji-group-people",
+  "emoji-group-animals",
+  "emoji-group-food",
+  "emoji-group-travel",
+  "emoji-group-activities",
+  "emoji-group-objects",
+  "emoji-group-symbols",
+  "emoji-group-flags",
+];
 
 interface Props {
   session: ChatSession;
   beside: DOMRect;
+  /** Whether to leave out custom emoji. */
+  isStandardOnly?: boolean;
   onPick: (emoji: string) => void;
   onClose: () => void;
 }
@@ -34,13 +61,20 @@ interface Cursor {
 const START: Cursor = { group: 0, index: 0 };
 const cellId = ({ group, index }: Cursor) => `emoji-${String(group)}-${String(index)}`;
 
-export function EmojiPicker({ session, beside, onPick, onClose }: Props) {
+export function EmojiPicker({ session, beside, isStandardOnly = false, onPick, onClose }: Props) {
+  const people = usePeople();
+  const hasCustom = !isStandardOnly && people.isSupported();
+  const custom = hasCustom ? people.emoji() : [];
+  const [isManaging, setManaging] = useState(false);
   const [list, setList] = useState<EmojiList | "failed" | undefined>(loadedEmoji);
   const [query, setQuery] = useState("");
   const [cursor, setCursor] = useState(START);
   const [skinTone, setSkinTone] = useState(localSettings.skinTone);
   const field = useRef<HTMLInputElement>(null);
-  const groups = useMemo(() => (typeof list === "object" ? groupsOf(list, query) : []), [list, query]);
+  const groups = useMemo(
+    () => (typeof list === "object" ? groupsOf(list, custom, query) : []),
+    [list, query, custom.map(({ name }) => name).join()],
+  );
   const selected = groups[cursor.group]?.emoji[cursor.index];
 
   useEffect(() => {
@@ -75,17 +109,18 @@ export function EmojiPicker({ session, beside, onPick, onClose }: Props) {
     event.preventDefault();
   };
 
+  if (isManaging) return <CustomEmojiDialog session={session} onClose={() => setManaging(false)} />;
   return (
-    <Dialog name="Choose an emoji" variant="card emoji-picker" beside={beside} onClose={onClose}>
+    <Dialog name={t("emoji-choose")} variant="card emoji-picker" beside={beside} onClose={onClose}>
       <div>
         <input
           ref={field}
           role="combobox"
-          aria-label="Search emoji"
+          aria-label={t("emoji-search")}
           aria-expanded={groups.length > 0}
           aria-controls={groups.length > 0 ? "emoji-grid" : undefined}
           aria-activedescendant={selected && cellId(cursor)}
-          placeholder="Search emoji"
+          placeholder={t("emoji-search")}
           autocomplete="off"
           autocapitalize="none"
           spellcheck={false}
@@ -103,11 +138,11 @@ export function EmojiPicker({ session, beside, onPick, onClose }: Props) {
             <button
               key={name}
               tabIndex={-1}
-              aria-label={name}
-              title={name}
+              aria-label={t(name)}
+              title={t(name)}
               onClick={() => show({ group, index: 0 }, "start")}
             >
-              {name === RECENT ? "🕘" : emoji[0]?.text}
+              {name === RECENT ? "🕘" : <EmojiGlyph emoji={emoji[0]?.text ?? ""} />}
             </button>
           ))}
         </div>
@@ -118,7 +153,7 @@ export function EmojiPicker({ session, beside, onPick, onClose }: Props) {
           id="emoji-grid"
           class="emoji-grid"
           role="listbox"
-          aria-label="Emoji"
+          aria-label={t("emoji-list")}
           tabIndex={-1}
           // The focus stays in the search field.
           onMouseDown={(event) => event.preventDefault()}
@@ -133,13 +168,13 @@ export function EmojiPicker({ session, beside, onPick, onClose }: Props) {
         </div>
       ) : (
         <p class="emoji-grid" role="status">
-          {list === undefined && "Loading emoji…"}
-          {typeof list === "object" && "No emoji found."}
+          {list === undefined && t("emoji-loading")}
+          {typeof list === "object" && t("emoji-none")}
           {list === "failed" && (
             <>
-              The emoji couldn't be loaded.{" "}
+              {t("emoji-failed")}{" "}
               <button class="link" onClick={() => setList(undefined)}>
-                Try again
+                {t("emoji-retry")}
               </button>
             </>
           )}
@@ -147,8 +182,13 @@ export function EmojiPicker({ session, beside, onPick, onClose }: Props) {
       )}
       <footer>
         <small>{selected && (selected.shortcodes[0] ? `:${selected.shortcodes[0]}:` : selected.label)}</small>
+        {hasCustom && (
+          <button class="link" aria-haspopup="dialog" onClick={() => setManaging(true)}>
+            {t("emoji-custom")}
+          </button>
+        )}
         <select
-          aria-label="Skin tone"
+          aria-label={t("emoji-skin-tone")}
           value={skinTone}
           onChange={({ currentTarget: { selectedIndex } }) =>
             setSkinTone((localSettings.skinTone = selectedIndex))
@@ -156,7 +196,7 @@ export function EmojiPicker({ session, beside, onPick, onClose }: Props) {
         >
           {SKIN_TONES.map((name, tone) => (
             <option key={name} value={tone}>
-              {name}
+              {t(name)}
             </option>
           ))}
         </select>
@@ -181,19 +221,20 @@ function Group({ group, at, selected, skinTone, pick, setCursor }: GroupProps) {
   latestPick.current = pick;
   return useMemo(
     () => (
-      <div role="group" aria-label={group.name}>
-        <small aria-hidden="true">{group.name}</small>
+      <div role="group" aria-label={t(group.name)}>
+        <small aria-hidden="true">{t(group.name)}</small>
         {group.emoji.map((emoji, index) => (
           <span
             key={emoji.text}
             id={cellId({ group: at, index })}
             role="option"
+            lang="en"
             aria-label={emoji.label}
             aria-selected={index === selected}
             onClick={() => latestPick.current(emoji)}
             onMouseMove={index === selected ? undefined : () => setCursor({ group: at, index })}
           >
-            {emoji.tones[skinTone - 1] ?? emoji.text}
+            <EmojiGlyph emoji={emoji.tones[skinTone - 1] ?? emoji.text} />
           </span>
         ))}
       </div>
@@ -202,14 +243,23 @@ function Group({ group, at, selected, skinTone, pick, setCursor }: GroupProps) {
   );
 }
 
-const RECENT = "Recently used";
+const RECENT = "emoji-recent";
 
-/** The groups to show. None is empty. */
-function groupsOf(list: EmojiList, query: string): EmojiGroup[] {
-  const recent = new Set(localSettings.recentEmoji.flatMap((text) => list.find(text) ?? []));
+/** The groups to show, named by message IDs. None is empty. */
+function groupsOf(list: EmojiList, allCustom: CustomEmoji[], query: string): EmojiGroup[] {
+  const custom = searchCustom(allCustom, query);
+  const recent = new Set(
+    localSettings.recentEmoji.flatMap(
+      (text) => list.find(text) ?? custom.filter((emoji) => emoji.text === text),
+    ),
+  );
   const groups = query.trim()
-    ? [{ name: "Results", emoji: list.search(query) }]
-    : [{ name: RECENT, emoji: [...recent] }, ...list.groups];
+    ? [{ name: "emoji-results", emoji: [...custom, ...list.search(query)] }]
+    : [
+        { name: RECENT, emoji: [...recent] },
+        { name: "emoji-group-custom", emoji: custom },
+        ...GROUPS.map((name, at) => ({ name, emoji: list.groups[at]?.emoji ?? [] })),
+      ];
   return groups.filter((group) => group.emoji.length > 0);
 }
 

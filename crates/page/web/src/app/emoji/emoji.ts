@@ -1,5 +1,6 @@
 // The list of emoji, which is downloaded on first use: searching it, shortcodes such as `:tada:`, and recent emoji.
 
+import type { CustomEmoji } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { localSettings } from "../local-settings";
 
@@ -15,7 +16,7 @@ export interface EmojiFile {
 }
 
 export interface Emoji {
-  /** Its fully qualified form. */
+  /** Its fully qualified form, or `:name:` for a custom emoji. */
   text: string;
   /** Its name in Unicode, such as "thumbs up". */
   label: string;
@@ -68,6 +69,10 @@ export class EmojiList {
     return this.#byText.get(text);
   }
 
+  named(shortcode: string): Emoji | undefined {
+    return this.#byShortcode.get(shortcode);
+  }
+
   /** The emoji whose names or keywords have a word that starts with each word of the query, best first. */
   search(query: string): Emoji[] {
     const words = wordsOf(query);
@@ -98,6 +103,12 @@ const wordsOf = (text: string) =>
     .toLowerCase()
     .split(/[\s_:,]+/)
     .filter(Boolean);
+
+/** The custom emoji whose names contain each word of the query. */
+export const searchCustom = (all: CustomEmoji[], query: string): Emoji[] =>
+  all
+    .filter(({ name }) => wordsOf(query).every((word) => name.includes(word)))
+    .map(({ name }) => ({ text: `:${name}:`, label: name, shortcodes: [name], keywords: "", tones: [] }));
 
 /** Whether the text has something that looks like a shortcode. */
 export const hasShortcode = (text: string) => [...text.matchAll(SHORTCODE)].some((found) => found[2]);

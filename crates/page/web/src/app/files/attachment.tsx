@@ -1,13 +1,17 @@
 // A message's file in the timeline: a preview of a photo or a video, or else a card. Its size is known from the
 // message, so nothing moves when the bytes arrive.
 
-import { useContext, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
+import { formatSize, t } from "../../i18n";
 import type { FileSummary, TimelineEntry } from "../../types";
+import { Icon } from "../components/icon";
+import { useMedia } from "../util/hooks";
 import { FileIcon, FileName } from "./file-parts";
 import { DownloadButton, type Status, StatusButtons, StatusText, ticketOf, useStatus } from "./file-status";
-import { type Files, FilesContext } from "./files";
+import { type Files, useFiles } from "./files";
 import { FileImage, LocalImage, Player } from "./media";
-import { kindOf, previewStyle } from "./preview-size";
+import { canAutoplay, isGif, kindOf, previewStyle } from "./preview-size";
+import { voiceSeconds } from "./recording";
 
 interface Props {
   files: Files;
@@ -20,25 +24,46 @@ interface Props {
 export const isViewable = (file: FileSummary) =>
   (kindOf(file) === "image" || kindOf(file) === "video") && ticketOf(file) !== null;
 
-export function Attachment(props: Omit<Props, "files">) {
-  const files = useContext(FilesContext);
-  return files && <PreviewOrCard {...props} files={files} />;
-}
-
-function PreviewOrCard(props: Props) {
-  const { files, entry, file } = props;
+export function Attachment({ entry, file, tabIndex }: Omit<Props, "files">) {
+  const files = useFiles();
+  const props = { files, entry, file, tabIndex };
   const status = useStatus(files, entry, file);
+  const [seconds, ticket] = [voiceSeconds(file), ticketOf(file)];
+  if (seconds !== null && ticket !== null)
+    return (
+      <div class="voice-message" role="group" aria-label={t("voice-message")}>
+        <Player
+          kind="audio"
+          session={files.session}
+          ticket={ticket}
+          name={file.name}
+          voice={{ seconds, tabIndex }}
+        />
+        {status?.cancel ? (
+          <StatusButtons status={status} />
+        ) : (
+          <DownloadButton {...{ files, file, tabIndex }} />
+        )}
+        {status && <StatusText status={status} />}
+      </div>
+    );
   // An error needs more space than a preview has.
   const style = status?.isError ? null : previewStyle(file);
   return style ? <Preview {...props} {...{ status, style }} /> : <Card {...props} status={status} />;
 }
 
-const openLabel = (file: FileSummary) => `${kindOf(file) === "video" ? "Play" : "View"} ${file.name}`;
+const openLabel = (file: FileSummary) =>
+  t(kindOf(file) === "video" ? "files-play-named" : "files-view-named", { name: file.name });
 
 function Preview(props: Props & { status: Status | null; style: Record<string, string> }) {
   const { files, entry, file, tabIndex, status, style } = props;
   const [local] = useState(() => files.uploads.thumbnailOf(file.hash));
   const ticket = ticketOf(file);
+  const isStill = useMedia("(prefers-reduced-motion: reduce)");
+  /** Whether the user has started or paused a GIF. */
+  const [choice, setChoice] = useState<boolean | null>(null);
+  const isPlaying = isGif(file) && (choice ?? (!isStill && canAutoplay(file)));
+  const hasStill = file.has_thumbnail || !isGif(file);
   return (
     <div class="preview" style={style}>
       <button
@@ -50,7 +75,8 @@ function Preview(props: Props & { status: Status | null; style: Record<string, s
         onClick={() => files.view(entry.id)}
       >
         {local && <LocalImage blob={local} />}
-        {!local && ticket !== null && (
+        {!hasStill && <FileName name={file.name} />}
+        {!local && hasStill && ticket !== null && (
           <FileImage session={files.session} ticket={ticket} isThumbnail={file.has_thumbnail} alt="">
             <FileName name={file.name} />
           </FileImage>
@@ -60,10 +86,19 @@ function Preview(props: Props & { status: Status | null; style: Record<string, s
             <FileIcon name="play" />
           </span>
         )}
-        {ticket !== null && file.media_type === "image/gif" && file.has_thumbnail && (
-          <span class="preview-badge">GIF</span>
-        )}
+        {isPlaying && ticket !== null && <FileImage session={files.session} ticket={ticket} alt="" />}
       </button>
+      {isGif(file) && ticket !== null && (
+        <button
+          class="gif-toggle"
+          tabIndex={tabIndex}
+          aria-label={isPlaying ? t("files-pause-gif") : t("files-play-gif")}
+          onClick={() => setChoice(!isPlaying)}
+        >
+          <Icon name={isPlaying ? "pause" : "play"} />
+          {canAutoplay(file) ? t("files-gif") : t("files-large-gif", { size: formatSize(file.size) })}
+        </button>
+      )}
       {status && (
         <div class="preview-status">
           <div>
@@ -78,14 +113,14 @@ function Preview(props: Props & { status: Status | null; style: Record<string, s
 
 function Card({ files, entry, file, tabIndex, status }: Props & { status: Status | null }) {
   const ticket = ticketOf(file);
-  const kind = kindOf(file) ?? "";
+  const kind = kindOf(file);
   return (
     <div class={`file-card ${kind}`}>
       <div class="file-row">
         <FileIcon name="file" />
         <div>
-          <FileName name={file.name} />
-          <StatusText status={status ?? { text: file.size_text }} />
+          {voiceSeconds(file) === null ? <FileName name={file.name} /> : t("voice-message")}
+          <StatusText status={status ?? { text: formatSize(file.size) }} />
         </div>
         {status && <StatusButtons status={status} />}
         {!status?.cancel && isViewable(file) && (
@@ -96,7 +131,7 @@ function Card({ files, entry, file, tabIndex, status }: Props & { status: Status
             tabIndex={tabIndex}
             onClick={() => files.view(entry.id)}
           >
-            {kind === "video" ? "Play" : "View"}
+            {kind === "video" ? t("files-play") : t("files-view")}
           </button>
         )}
         {!status?.cancel && ticket !== null && <DownloadButton {...{ files, file, tabIndex }} />}

@@ -1,13 +1,22 @@
 // Transfers that continue on another server when theirs fails. A file's ticket works on all of them.
 
+import { t } from "../../i18n";
+
 /** A transfer that makes no progress for this long moves to the next server. */
 export const STALL_MS = 20_000;
 /** The pause after every server has failed. It doubles up to the maximum. */
 const RETRY_MS = 500;
 const RETRY_MAX_MS = 8000;
 const REPORT_MS = 100;
-/** The refusals that waiting doesn't resolve. Another server may still accept the transfer. */
-const PERMANENT = ["forbidden", "deleted", "invalid", "incomplete", "no_space"];
+/** The messages for the refusals that waiting doesn't resolve. Another server may still accept the transfer. */
+const PERMANENT: Record<string, string> = {
+  forbidden: "files-forbidden",
+  deleted: "files-deleted",
+  invalid: "files-invalid",
+  incomplete: "files-incomplete",
+  no_space: "files-no-space",
+  proxy_limit: "files-proxy-limit",
+};
 
 /** What a transfer needs. The servers and the ticket can change while it runs. */
 export interface Transfer {
@@ -21,22 +30,17 @@ export interface Transfer {
 
 /** A server refused a request, or didn't respond. See `docs/protocol.md` for the codes. */
 export class ServerError extends Error {
-  constructor(
-    readonly code = "unavailable",
-    reason = "the server is unreachable",
-  ) {
-    super(reason);
+  constructor(readonly code = "unavailable") {
+    super(t(PERMANENT[code] ?? "files-incomplete"));
   }
 }
 
 /** The error for an unsuccessful response. One that isn't JSON comes from a proxy, or from an older server. */
 export function refusalOf(status: number, body: string): ServerError {
   try {
-    const { code, reason } = JSON.parse(body) as { code: string; reason: string };
-    return new ServerError(code, reason);
+    return new ServerError((JSON.parse(body) as { code: string }).code);
   } catch {
-    if (status !== 413) return new ServerError();
-    return new ServerError("invalid", "a proxy refused the upload; it must accept requests of 512 KiB");
+    return new ServerError(status === 413 ? "proxy_limit" : undefined);
   }
 }
 
@@ -57,7 +61,7 @@ export async function onAnyServer<T>(transfer: Transfer, attempt: (url: string) 
       } catch (error) {
         signal.throwIfAborted();
         if (!(error instanceof ServerError)) throw error;
-        if (PERMANENT.includes(error.code)) refusal ??= error;
+        if (error.code in PERMANENT) refusal ??= error;
       }
     }
     if (refusal) throw refusal;

@@ -2,6 +2,7 @@
 // viewer.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { t } from "../../i18n";
 import type { Action, ActiveConversation, EntryId } from "../../types";
 import { type ChatSession, conversationKey } from "../chat-session";
 import { withThreadDraft } from "../composer/composer";
@@ -93,7 +94,7 @@ export function FileLayer({ files, conversation, viewed, setViewed, act, onSent 
         hidden
         onChange={onPicked}
       />
-      {isDragging && !chosen && <p class="drop-hint">Drop files to send them</p>}
+      {isDragging && !chosen && <p class="drop-hint">{t("files-drop")}</p>}
       {chosen && (
         <SendDialog
           {...{ files, conversation, ...chosen }}

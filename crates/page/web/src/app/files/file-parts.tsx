@@ -1,5 +1,6 @@
-// What the timeline, the viewer and the dialog for sending show of a file: its name, size and icon.
+// What the timeline, the viewer and the dialog for sending show of a file: its name and icon.
 
+import { t } from "../../i18n";
 import { Glyph } from "../components/icon";
 
 const PATHS = {
@@ -23,14 +24,8 @@ export function FileName({ name }: { name: string }) {
   );
 }
 
-/** A size in decimal units, like `format_size` in the core: `1.2 MB`. */
-export function formatSize(bytes: number): string {
-  const units = ["B", "kB", "MB", "GB"];
-  let power = 0;
-  while (power < units.length - 1 && Math.round(bytes / 1000 ** power) >= 1000) power += 1;
-  const amount = bytes / 1000 ** power;
-  return `${String(amount < 10 ? Math.round(amount * 10) / 10 : Math.round(amount))} ${units[power] ?? ""}`;
-}
-
 /** The reasons from servers and transfers are written to follow a colon. */
-export const asSentence = (reason: string) => `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`;
+export function asSentence(reason: string): string {
+  const text = reason.charAt(0).toUpperCase() + reason.slice(1);
+  return /\p{Sentence_Terminal}$/u.test(text) ? text : t("files-sentence", { text });
+}

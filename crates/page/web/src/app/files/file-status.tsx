@@ -1,9 +1,10 @@
 // How far a file's upload or download has got, with the buttons that go with that.
 
+import { formatSize, t } from "../../i18n";
 import type { FileSummary, TimelineEntry } from "../../types";
 import { Icon } from "../components/icon";
 import { useDownload } from "./downloads";
-import { FileIcon, formatSize } from "./file-parts";
+import { FileIcon } from "./file-parts";
 import type { Files } from "./files";
 
 export interface Status {
@@ -28,30 +29,30 @@ export function useStatus(
   const { session, downloads } = files;
   const { upload, state, size } = file;
   const download = useDownload(downloads, file.hash);
-  const transferring = (verb: string, bytes: number) => ({
-    text: `${verb}, ${formatSize(bytes)} of ${file.size_text}`,
+  const transferring = (id: string, bytes: number) => ({
+    text: t(id, { done: formatSize(bytes), size: formatSize(size) }),
     progress: bytes / (size || 1),
   });
   // The message shows why it wasn't sent.
   if (typeof delivery === "object") return null;
   if (download) {
-    const cancel = { label: "Cancel download", run: () => downloads.cancel(file.hash) };
-    if (download.error === null) return { ...transferring("Downloading", download.received), cancel };
+    const cancel = { label: t("files-cancel-download"), run: () => downloads.cancel(file.hash) };
+    if (download.error === null) return { ...transferring("files-downloading", download.received), cancel };
     const retry = () => void downloads.start(file);
-    return { text: `Download failed: ${download.error}`, isError: true, retry, cancel };
+    return { text: t("files-download-failed", { reason: download.error }), isError: true, retry, cancel };
   }
   if (upload) {
-    const cancel = { label: "Cancel upload", run: () => session.act({ cancel_upload: upload.id }) };
+    const cancel = { label: t("files-cancel-upload"), run: () => session.act({ cancel_upload: upload.id }) };
     const retry = () => session.act({ retry_upload: upload.id });
     if (upload.error !== null)
-      return { text: `Upload failed: ${upload.error}`, isError: true, retry, cancel };
-    if (state === "stored") return { text: "Copying to other servers", progress: 1, cancel };
-    return { ...transferring("Uploading", upload.sent_bytes), cancel };
+      return { text: t("files-upload-failed", { reason: upload.error }), isError: true, retry, cancel };
+    if (state === "stored") return { text: t("files-finishing"), progress: 1, cancel };
+    return { ...transferring("files-upload-progress", upload.sent_bytes), cancel };
   }
-  if (state === "uploading") return { text: "Uploading…" };
+  if (state === "uploading") return { text: t("files-uploading") };
   if (state === "incomplete")
-    return { text: author?.is_me ? "Not finished. Attach it again." : "Upload not finished" };
-  return state === "stored" && author?.is_me ? { text: "On one server only" } : null;
+    return { text: author?.is_me ? t("files-attach-again") : t("files-unfinished") };
+  return state === "stored" && author?.is_me ? { text: t("files-stored") } : null;
 }
 
 /** Screen readers don't announce it, because it changes several times a second. */
@@ -61,7 +62,7 @@ export function StatusText({ status: { text, progress, isError } }: { status: St
       <small class={isError ? "warning" : undefined} aria-live={isError ? undefined : "off"}>
         <bdi>{text}</bdi>
       </small>
-      {progress !== undefined && <progress value={progress} aria-label="Progress" />}
+      {progress !== undefined && <progress value={progress} aria-label={t("files-progress")} />}
     </>
   );
 }
@@ -71,7 +72,7 @@ export function StatusButtons({ status: { retry, cancel } }: { status: Status })
     <>
       {retry && (
         <button class="link" onClick={retry}>
-          Retry
+          {t("files-retry")}
         </button>
       )}
       {cancel && (
@@ -88,8 +89,8 @@ export function DownloadButton(props: { files: Files; file: FileSummary; tabInde
   return (
     <button
       class="icon-button"
-      aria-label={`Download ${file.name}`}
-      title="Download"
+      aria-label={t("files-download-named", { name: file.name })}
+      title={t("files-download")}
       tabIndex={tabIndex}
       onClick={() => void files.downloads.start(file)}
     >

@@ -1,6 +1,7 @@
 // What the components for attachments share.
 
 import { createContext } from "preact";
+import { useContext } from "preact/hooks";
 import type { EntryId } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { Downloads } from "./downloads";
@@ -8,6 +9,12 @@ import type { LayerHandle } from "./file-layer";
 import { Uploads } from "./uploads";
 
 export const FilesContext = createContext<Files | null>(null);
+
+export function useFiles(): Files {
+  const files = useContext(FilesContext);
+  if (!files) throw new Error("useFiles needs an App above it");
+  return files;
+}
 
 /** One session's transfers, its file picker and its viewer. */
 export class Files {

@@ -2,8 +2,11 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { t } from "../../i18n";
 import type { ChatSession } from "../chat-session";
+import { backdropOf } from "./backdrop";
 import { fileUrl } from "./failover";
+import { VoicePlayer } from "./voice-player";
 
 /** The pause before an image that no server delivered is tried again. It doubles every time. */
 const IMAGE_RETRY_MS = 3000;
@@ -79,14 +82,24 @@ export function FileImage({ isThumbnail = false, alt, children, ...props }: Imag
       draggable={false}
       alt={alt}
       src={source.url}
-      onLoad={() => setLoaded(true)}
+      onLoad={({ currentTarget: image }) => {
+        setLoaded(true);
+        image.style.background = backdropOf(image);
+      }}
       onError={source.next}
     />
   );
 }
 
+interface PlayerProps extends Props {
+  kind: "audio" | "video";
+  name: string;
+  /** Gives it the compact controls of a voice message. */
+  voice?: { seconds: number; tabIndex: number };
+}
+
 /** A video starts at once. Audio loads nothing until the user plays it. */
-export function Player({ kind: Tag, name, ...props }: Props & { kind: "audio" | "video"; name: string }) {
+export function Player({ kind: Tag, name, voice, ...props }: PlayerProps) {
   const source = useFileUrl(props);
   const element = useRef<HTMLVideoElement>(null);
   /** Where to continue on the next server. */
@@ -121,31 +134,39 @@ export function Player({ kind: Tag, name, ...props }: Props & { kind: "audio" | 
   if (source.url === null) {
     return (
       <p class="unplayable" role="status">
-        This can't be played here. Download it, or{" "}
+        {t("files-unplayable")}{" "}
         <button class="link" onClick={source.restart}>
-          try again
+          {t("files-try-again")}
         </button>
       </p>
     );
   }
+  const attributes = {
+    crossorigin: "anonymous",
+    src: source.url,
+    onProgress: noteProgress,
+    onError: failOver,
+  } as const;
+  if (voice) return <VoicePlayer {...{ element, attributes, ...voice }} />;
   return (
     <Tag
       ref={element}
-      crossorigin="anonymous"
       controls
       playsInline
       preload={Tag === "video" ? "auto" : "none"}
       aria-label={name}
-      src={source.url}
-      onProgress={noteProgress}
-      onError={failOver}
+      {...attributes}
     />
   );
 }
 
-/** An image that this browser made itself, so its URL is harmless in any tab. */
-export function LocalImage({ blob }: { blob: Blob }) {
+/** A URL for a blob that this browser made itself, so that it is harmless in any tab. */
+export function useObjectUrl(blob: Blob): string {
   const url = useMemo(() => URL.createObjectURL(blob), [blob]);
   useEffect(() => () => URL.revokeObjectURL(url), [url]);
-  return <img src={url} alt="" draggable={false} />;
+  return url;
+}
+
+export function LocalImage({ blob }: { blob: Blob }) {
+  return <img src={useObjectUrl(blob)} alt="" draggable={false} />;
 }

@@ -1,11 +1,15 @@
 // Prepares photos and videos for sending. Drawing a photo on a canvas turns it upright and drops all of its metadata,
 // including the location.
 
+import { t } from "../../i18n";
+import { backdropOf } from "./backdrop";
 import { isPlainImage } from "./metadata";
 import { read } from "./upload";
 
 /** The largest canvas on iOS. Larger photos are scaled down. */
 const PIXELS_MAX = 4096 * 4096;
+/** The largest image that is decoded. A small file can claim a size that exhausts the memory. */
+const MEGAPIXELS_MAX = 210;
 /** The longer side of a thumbnail: twice its size in the timeline, for dense screens. */
 const THUMBNAIL_PX = 640;
 const PHOTO_QUALITY = 0.9;
@@ -56,10 +60,14 @@ export async function prepareMedia(file: File, isOriginal: boolean): Promise<Med
   const hasMetadata = (bytes: Uint8Array) =>
     isAnimation ? METADATA.test(latin1(bytes)) : !isPlainImage(bytes);
   const mustStrip = hasLocation && !isOriginal && hasMetadata(await read(file));
-  const image = await createImageBitmap(file).catch(() => null);
+  const isTooLarge = (await pixelsOf(file)) > MEGAPIXELS_MAX * 1e6;
+  const image = isTooLarge ? null : await createImageBitmap(file).catch(() => null);
+  if (isTooLarge && !isOriginal)
+    throw new UnreadableImage(t("files-image-too-large", { max: MEGAPIXELS_MAX }));
+  if (!image && !isOriginal && !OTHER_PHOTO.test(head)) throw new UnreadableImage(t("files-image-damaged"));
   try {
     // A canvas holds only one frame of an animation.
-    if (mustStrip && (!image || isAnimation)) throw new Error(CANNOT_STRIP);
+    if (mustStrip && (!image || isAnimation)) throw new Error(t("files-cannot-strip"));
     if (!image) return unchanged;
     const preview = await previewOf(image, image);
     return { ...unchanged, ...preview, ...(mustStrip && (await redraw(image, file.name, head))) };
@@ -68,15 +76,26 @@ export async function prepareMedia(file: File, isOriginal: boolean): Promise<Med
   }
 }
 
-const CANNOT_STRIP =
-  "this browser can't remove the photo's location; choose “Send the original” to send it anyway";
+/** An image that can only be sent as it is. */
+export class UnreadableImage extends Error {}
+
+/** The number of pixels that an image's header claims, or 0 if it has none. Nothing is decoded. */
+async function pixelsOf(file: File): Promise<number> {
+  const image = new Image();
+  await new Promise((resolve) => {
+    image.onload = image.onerror = resolve;
+    image.src = URL.createObjectURL(file);
+  });
+  URL.revokeObjectURL(image.src);
+  return image.naturalWidth * image.naturalHeight;
+}
 
 /** Encodes a photo again. PNG stays lossless, and WebP keeps its transparency. */
 async function redraw(image: ImageBitmap, name: string, head: string) {
   const type = head.startsWith(PNG) ? "image/png" : WEBP.test(head) ? "image/webp" : "image/jpeg";
   const size = scaled(image, Math.sqrt(PIXELS_MAX / (image.width * image.height)));
   const content = await encode(image, size, type, PHOTO_QUALITY);
-  if (!content) throw new Error(CANNOT_STRIP);
+  if (!content) throw new Error(t("files-cannot-strip"));
   // A browser that can't write the format writes PNG.
   const isSameFormat = content.type === type && (type !== "image/jpeg" || head.startsWith(JPEG));
   const extension = content.type === "image/png" ? "png" : "jpg";
@@ -134,7 +153,7 @@ async function encode(image: CanvasImageSource, size: Size, type: string, qualit
   if (!context || !isCanvasReadable()) return null;
   // JPEG would turn transparent pixels black.
   if (type === "image/jpeg") {
-    context.fillStyle = "white";
+    context.fillStyle = backdropOf(image);
     context.fillRect(0, 0, size.width, size.height);
   }
   context.imageSmoothingQuality = "high";

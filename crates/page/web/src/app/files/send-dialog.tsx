@@ -1,25 +1,25 @@
 // The dialog in which the user reviews the chosen files and adds a caption. Each file becomes a message.
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { formatSize, t, tx } from "../../i18n";
 import type { ActiveConversation } from "../../types";
-import { labelOf } from "../components/author-name";
 import type { ChatSession } from "../chat-session";
 import { Dialog } from "../components/dialog";
 import { IconButton } from "../components/icon";
 import { MessageField } from "../composer/message-field";
 import { passwordIntentOf } from "../dialogs/account";
+import { usePeople } from "../people/use-people";
 import { reasonOf } from "./failover";
-import { FileIcon, FileName, asSentence, formatSize } from "./file-parts";
+import { FileIcon, FileName, asSentence } from "./file-parts";
 import type { Files } from "./files";
 import { LocalImage } from "./media";
-import { isPhoto } from "./photo";
+import { UnreadableImage, isPhoto } from "./photo";
 import { type Prepared, prepare } from "./prepare";
 
 /** The most files that are sent together. */
 const FILES_MAX = 30;
 /** A command that does something other than post its text. */
 const COMMAND = /^\s*\/(?!(me|notice|say|shrug)\b)\p{L}[^\s/]*(\s|$)/iu;
-const COMMAND_IN_CAPTION = "A caption can't be a command. Start it with two slashes to send it as text.";
 
 interface Props {
   files: Files;
@@ -44,6 +44,7 @@ interface Item {
 
 export function SendDialog({ files, conversation, list, isInThread, draft, setList, onSent }: Props) {
   const { session } = files;
+  const people = usePeople();
   const field = useRef<MessageField>(null);
   const [originals, setOriginals] = useState<File[]>([]);
   /** What the user has confirmed. It is sent as soon as it is ready, unless they change it. */
@@ -55,7 +56,7 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
   const hasError = items.some(({ error }) => error !== undefined);
   const obstacle =
     conversation.read_only_reason ??
-    (hasError ? "Remove the files that can't be sent." : isCommand ? COMMAND_IN_CAPTION : null);
+    (hasError ? t("files-remove-failed") : isCommand ? t("files-caption-command") : null);
   const checkCaption = () => {
     const caption = field.current?.text ?? "";
     field.current?.mask(passwordIntentOf(caption) !== null);
@@ -80,12 +81,15 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
   });
   const { composer_mode: mode } = conversation;
   const parent =
-    !isInThread && mode && "reply" in mode ? mode.reply.author && labelOf(mode.reply.author) : null;
+    !isInThread && mode && "reply" in mode ? mode.reply.author && people.name(mode.reply.author) : null;
   return (
-    <Dialog name="Send files" variant="centered send-files" onClose={() => setList([])}>
+    <Dialog name={t("files-send")} variant="centered send-files" onClose={() => setList([])}>
       <h2 tabIndex={-1} autofocus>
-        {isInThread ? "Send to the thread" : parent ? "Reply to " : "Send to "}
-        {!isInThread && <bdi>{parent ?? conversation.name}</bdi>}
+        {isInThread
+          ? t("files-send-to-thread")
+          : tx(parent ? "files-reply-to" : "files-send-to", {
+              name: <bdi>{parent ?? people.conversationName(conversation)}</bdi>,
+            })}
       </h2>
       <ul>
         {shown.map((file, at) => (
@@ -100,20 +104,16 @@ export function SendDialog({ files, conversation, list, isInThread, draft, setLi
           />
         ))}
       </ul>
-      {list.length > FILES_MAX && <p class="warning">Only the first {FILES_MAX} files will be sent.</p>}
-      {items.some((item) => item.isPhoto) && (
-        <p>Photos lose their location and camera details. An original may reveal where it was taken.</p>
-      )}
-      {shown.some(({ type }) => type.startsWith("video/")) && (
-        <p>Videos are sent unchanged, and may reveal where they were taken.</p>
-      )}
+      {list.length > FILES_MAX && <p class="warning">{t("files-too-many", { max: FILES_MAX })}</p>}
+      {items.some((item) => item.isPhoto) && <p>{t("files-photo-privacy")}</p>}
+      {shown.some(({ type }) => type.startsWith("video/")) && <p>{t("files-video-privacy")}</p>}
       <MessageField
         handle={field}
         id="caption"
         session={session}
-        label="Caption"
-        placeholder="Add a caption"
-        submitLabel={isSending ? "Sending…" : "Send"}
+        label={t("files-caption")}
+        placeholder={t("files-add-caption")}
+        submitLabel={isSending ? t("files-sending") : t("composer-send")}
         hasCommands={false}
         onInput={checkCaption}
         onSubmit={() => setConfirmed({ list, originals })}
@@ -145,18 +145,18 @@ function Row({ file, item, remove, setOriginal }: RowProps) {
       <div>
         <FileName name={prepared?.file.name ?? file.name} />
         {error === undefined ? (
-          <small>{prepared ? formatSize(prepared.file.size) : "Preparing…"}</small>
+          <small>{prepared ? formatSize(prepared.file.size) : t("files-preparing")}</small>
         ) : (
           <small class="warning">{asSentence(error)}</small>
         )}
         {item?.isPhoto && (
           <label class="check">
             <input type="checkbox" checked={item.isOriginal} onChange={() => setOriginal(!item.isOriginal)} />
-            Send the original
+            {t("files-original")}
           </label>
         )}
       </div>
-      <IconButton icon="close" label={`Remove ${file.name}`} onClick={remove} />
+      <IconButton icon="close" label={t("files-remove", { name: file.name })} onClick={remove} />
     </li>
   );
 }
@@ -181,10 +181,12 @@ function usePreparation(session: ChatSession, list: File[], originals: File[]): 
     items.set(file, item);
     queue.current = queue.current.then(async () => {
       try {
-        item.isPhoto = await isPhoto(file);
+        item.isPhoto ??= await isPhoto(file);
         redraw({});
         item.prepared = await prepare(session, file, isOriginal, item.stop.signal);
       } catch (error) {
+        // That offers to send the original.
+        if (error instanceof UnreadableImage) item.isPhoto = true;
         item.error = reasonOf(error);
       }
       redraw({});

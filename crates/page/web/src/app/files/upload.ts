@@ -1,5 +1,6 @@
 // Uploads a file's parts over HTTP, until the file is replicated.
 
+import { t } from "../../i18n";
 import { STALL_MS, ServerError, type Transfer, onAnyServer, pause, refusalOf } from "./failover";
 
 /** `PIECE_BYTES` in `crates/core/src/types/file.rs`. */
@@ -79,7 +80,7 @@ export async function read(blob: Blob): Promise<Uint8Array<ArrayBuffer>> {
   try {
     return new Uint8Array(await blob.arrayBuffer());
   } catch {
-    throw new Error("the file can't be read; it may be a folder, or have been changed or moved");
+    throw new Error(t("files-unreadable"));
   }
 }
 

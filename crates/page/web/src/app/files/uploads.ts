@@ -1,5 +1,6 @@
 // Runs the uploads that the session lists, and holds their files until they are replicated.
 
+import { t } from "../../i18n";
 import { acquire_lock } from "../../session/locks";
 import type { FileMessage, Upload, UploadReport } from "../../types";
 import type { ChatSession } from "../chat-session";
@@ -110,7 +111,7 @@ export class Uploads {
     try {
       await this.#resumed;
       const source = this.#held.get(hash)?.source;
-      if (!source) throw new Error("this browser no longer has the file; attach it again to continue");
+      if (!source) throw new Error(t("files-lost"));
       await upload(source, {
         origins: () => this.#session.origins(),
         ticket: () => this.#listed.find((upload) => upload.link === link)?.ticket ?? "",

@@ -1,6 +1,7 @@
 // The full-size viewer for photos and videos. The arrow keys, its buttons and swipes lead to the neighbouring ones.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { formatSize, t } from "../../i18n";
 import type { EntryId, FileSummary, TimelineEntry } from "../../types";
 import { Dialog } from "../components/dialog";
 import { isViewable } from "./attachment";
@@ -53,13 +54,13 @@ export function Viewer({ files, entry, all, show }: Props) {
       <header class="file-row">
         <div>
           <FileName name={file.name} />
-          <StatusText status={status ?? { text: file.size_text }} />
+          <StatusText status={status ?? { text: formatSize(file.size) }} />
         </div>
         {status?.cancel ? <StatusButtons status={status} /> : <DownloadButton files={files} file={file} />}
       </header>
       <Stage key={id} files={files} file={file} step={step} close={() => show(null)} />
-      {neighbour("previous", "Previous", -1)}
-      {neighbour("next", "Next", 1)}
+      {neighbour("previous", t("files-previous"), -1)}
+      {neighbour("next", t("files-next"), 1)}
     </Dialog>
   );
 }
@@ -111,7 +112,7 @@ function Stage({ files: { session }, file, step, close }: StageProps) {
         <Player {...source} kind="video" name={file.name} />
       ) : (
         <FileImage {...source} alt={file.name}>
-          <p class="unplayable">This image can't be shown right now. You can try to download it.</p>
+          <p class="unplayable">{t("files-image-failed")}</p>
         </FileImage>
       )}
     </div>

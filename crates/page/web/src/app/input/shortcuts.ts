@@ -66,6 +66,9 @@ export const SHORTCUTS: [string, string][] = [
   ["Esc", "shortcuts-escape"],
   ["Enter", "shortcuts-send-the-message"],
   ["Shift Enter", "shortcuts-start-a-new-line"],
+  ["Ctrl B", "format-bold"],
+  ["Ctrl I", "format-italic"],
+  ["Ctrl E", "format-code"],
   ["↑", "shortcuts-edit-last-message"],
   ["Ctrl ↑ ↓", "shortcuts-recall"],
   ["Tab", "shortcuts-complete"],
@@ -75,7 +78,7 @@ export const SHORTCUTS: [string, string][] = [
 export const SHORTCUTS_COMMANDS = ["/help keys", "/keys"];
 
 /** A key's letter or digit. Falls back to the physical key on non-Latin layouts and where Alt types a symbol. */
-function letterOf({ key, code }: KeyboardEvent): string {
+export function letterOf({ key, code }: KeyboardEvent): string {
   return /^[a-z0-9]$/i.test(key) ? key.toLowerCase() : code.replace(/^(Key|Digit)/, "").toLowerCase();
 }
 

@@ -1,5 +1,6 @@
 // The buttons that appear on the message that has the pointer or the keyboard focus.
 
+import { t } from "../../i18n";
 import type { TimelineEntry } from "../../types";
 import { IconButton } from "../components/icon";
 import { QUICK_REACTIONS } from "../emoji/emoji";
@@ -8,15 +9,17 @@ import type { MessageActions, MessageDialog } from "./message-actions";
 interface Props {
   entry: TimelineEntry;
   actions: MessageActions;
+  /** Whether it must fit on a photo in an album. */
+  isCompact: boolean;
   open: (kind: MessageDialog["kind"], beside: Element) => void;
 }
 
-export function ActionBar({ entry, actions, open }: Props) {
+export function ActionBar({ entry, actions, isCompact, open }: Props) {
   return (
     <div
       class="actions"
       role="group"
-      aria-label="Message actions"
+      aria-label={t("message-actions")}
       aria-live="off"
       // A click leaves the focus in the composer.
       onMouseDown={(event) => event.preventDefault()}
@@ -25,22 +28,26 @@ export function ActionBar({ entry, actions, open }: Props) {
         <>
           <QuickReactions
             entry={entry}
-            count={2}
+            count={isCompact ? 0 : 2}
             react={(emoji) => actions.act({ toggle_reaction: [entry.id, emoji] })}
           />
           <IconButton
             icon="emoji"
-            label="Add reaction"
+            label={t("message-add-reaction")}
             opensDialog
             onClick={(button) => open("add_reaction", button)}
           />
         </>
       )}
-      {entry.can_reply && <IconButton icon="reply" label="Reply" onClick={() => actions.reply(entry)} />}
-      {entry.can_edit && <IconButton icon="edit" label="Edit" onClick={() => actions.edit(entry)} />}
+      {entry.can_reply && !isCompact && (
+        <IconButton icon="reply" label={t("message-reply")} onClick={() => actions.reply(entry)} />
+      )}
+      {entry.can_edit && !isCompact && (
+        <IconButton icon="edit" label={t("message-edit")} onClick={() => actions.edit(entry)} />
+      )}
       <IconButton
         icon="more"
-        label="More actions"
+        label={t("message-more")}
         opensDialog
         onClick={(button) => open("message_menu", button)}
       />
@@ -63,7 +70,7 @@ export function QuickReactions({
         <button
           key={emoji}
           class="quick-reaction"
-          aria-label={`React with ${emoji}`}
+          aria-label={t("message-react-with", { emoji })}
           aria-pressed={entry.reactions.some((reaction) => reaction.emoji === emoji && reaction.is_mine)}
           onClick={() => react(emoji)}
         >

@@ -1,6 +1,7 @@
 // The dialogs about one message: its menu, the emoji picker, who reacted, and the question before deleting it.
 
 import { useEffect } from "preact/hooks";
+import { t } from "../../i18n";
 import type { ActiveConversation, TimelineEntry } from "../../types";
 import { AuthorName } from "../components/author-name";
 import type { ChatSession } from "../chat-session";
@@ -8,10 +9,13 @@ import { Confirm } from "../components/confirm";
 import { Dialog } from "../components/dialog";
 import { Icon, IconButton, type IconName } from "../components/icon";
 import { QUICK_REACTIONS } from "../emoji/emoji";
+import { EmojiGlyph } from "../emoji/emoji-glyph";
 import { EmojiPicker } from "../emoji/emoji-picker";
+import { usePeople } from "../people/use-people";
 import { summaryOf } from "../timeline/message-text";
 import { QuickReactions } from "./action-bar";
 import { type MessageActions, type MessageDialog, isInThread, threadEntries } from "./message-actions";
+import { moveButtonFocus } from "./message-focus";
 import { reactorsOf } from "./reactions";
 
 interface Props {
@@ -26,6 +30,7 @@ interface Props {
 
 export function MessageDialogs(props: Props) {
   const { open, conversation, session, actions, onClose } = props;
+  const people = usePeople();
   const entry = [...conversation.entries, ...threadEntries(conversation)].find(({ id }) => id === open.entry);
   // The message may be deleted while its dialog is open.
   useEffect(() => {
@@ -44,12 +49,15 @@ export function MessageDialogs(props: Props) {
     }
     case "reactions":
       return (
-        <Dialog name="Reactions" variant="card" beside={open.beside} onClose={onClose}>
-          <h2>Reactions</h2>
+        <Dialog name={t("message-reactions")} variant="card" beside={open.beside} onClose={onClose}>
+          <h2>{t("message-reactions")}</h2>
           <ul class="reactors">
             {entry.reactions.map((reaction) => (
               <li key={reaction.emoji}>
-                <span>{reaction.emoji}</span> <bdi>{reactorsOf(reaction)}</bdi>
+                <span>
+                  <EmojiGlyph emoji={reaction.emoji} />
+                </span>{" "}
+                <bdi>{reactorsOf(reaction, people)}</bdi>
               </li>
             ))}
           </ul>
@@ -58,15 +66,15 @@ export function MessageDialogs(props: Props) {
     case "delete_message":
       return (
         <Confirm
-          title="Delete this message?"
-          action="Delete"
+          title={t("message-delete-title")}
+          action={t("message-delete")}
           onConfirm={() => actions.act({ delete_message: entry.id })}
           onClose={onClose}
         >
           <span class="quote">
             <b>{entry.author && <AuthorName author={entry.author} />}</b> <bdi>{summaryOf(entry)}</bdi>
           </span>
-          It is removed for everyone. You can't undo this.
+          {t("message-delete-effect")}
         </Confirm>
       );
   }
@@ -101,50 +109,49 @@ function MessageMenu({
     actions.act({ toggle_reaction: [entry.id, emoji] });
   };
   const isStored = entry.link !== null;
-  const canPin = isStored && "room" in conversation.id && conversation.role !== "member";
+  const { link } = entry;
   return (
-    <Dialog name="Message actions" variant="card message-menu" beside={open.beside} onClose={onClose}>
-      <div class="message-menu-items" onKeyDown={moveFocus}>
+    <Dialog name={t("message-actions")} variant="card message-menu" beside={open.beside} onClose={onClose}>
+      <div class="message-menu-items" onKeyDown={moveButtonFocus}>
         {entry.can_react && (
           <div class="quick-reactions">
             <QuickReactions entry={entry} count={QUICK_REACTIONS.length} react={react} />
-            <IconButton icon="emoji" label="Add reaction" opensDialog onClick={next("add_reaction")} />
+            <IconButton
+              icon="emoji"
+              label={t("message-add-reaction")}
+              opensDialog
+              onClick={next("add_reaction")}
+            />
           </div>
         )}
         <div class="menu">
-          {entry.can_reply && item("reply", "Reply", actions.reply)}
+          {entry.can_reply && item("reply", t("message-reply"), actions.reply)}
           {isStored &&
             !isInThread(conversation, entry.id) &&
-            item("thread", "Open thread", actions.openThread)}
-          {entry.can_edit && item("edit", "Edit", actions.edit)}
+            item("thread", t("thread-open"), actions.openThread)}
+          {entry.can_edit && item("edit", t("message-edit"), actions.edit)}
           {hasActivity &&
             isStored &&
             item(
               "bookmark",
-              entry.is_saved ? "Remove from saved" : "Save for later",
+              entry.is_saved ? t("message-unsave") : t("message-save"),
               ({ id, is_saved: isSaved }) => actions.act({ attention: { set_saved: [id, !isSaved] } }),
             )}
           {hasActivity &&
             isStored &&
             conversation.entries.includes(entry) &&
-            item("unread", "Mark as unread", actions.markUnread)}
-          {entry.reactions.length > 0 && item("people", "View reactions", next("reactions"))}
-          {entry.text.length > 0 && item("copy", "Copy text", actions.copyText)}
-          {isStored && item("link", "Copy link", actions.copyLink)}
-          {canPin && item("pin", "Pin", ({ id }) => actions.act({ pin: id }))}
-          {entry.can_delete && item("trash", "Delete…", next("delete_message"))}
+            item("unread", t("message-mark-unread"), actions.markUnread)}
+          {entry.reactions.length > 0 && item("people", t("message-view-reactions"), next("reactions"))}
+          {entry.text.length > 0 && item("copy", t("message-copy-text"), actions.copyText)}
+          {isStored && item("link", t("message-copy-link"), actions.copyLink)}
+          {link !== null &&
+            conversation.can_pin &&
+            (entry.is_pinned
+              ? item("pin", t("message-unpin"), () => actions.act({ rooms: { unpin: link } }))
+              : item("pin", t("message-pin"), ({ id }) => actions.act({ pin: id })))}
+          {entry.can_delete && item("trash", t("message-delete-item"), next("delete_message"))}
         </div>
       </div>
     </Dialog>
   );
-}
-
-/** The arrow keys move through the menu's buttons. */
-function moveFocus(event: KeyboardEvent): void {
-  const steps: Record<string, number> = { ArrowUp: -1, ArrowLeft: -1, ArrowDown: 1, ArrowRight: 1 };
-  const step = steps[event.key];
-  if (step === undefined || !(event.currentTarget instanceof Element)) return;
-  event.preventDefault();
-  const buttons = [...event.currentTarget.querySelectorAll("button")];
-  buttons.at((buttons.findIndex((button) => button === event.target) + step) % buttons.length)?.focus();
 }

@@ -29,3 +29,13 @@ export function moveMessageFocus(event: KeyboardEvent): void {
   next?.focus({ preventScroll: true });
   next?.scrollIntoView({ block: "nearest" });
 }
+
+/** The arrow keys move through the buttons of a menu or a toolbar. */
+export function moveButtonFocus(event: KeyboardEvent): void {
+  const steps: Record<string, number> = { ArrowUp: -1, ArrowLeft: -1, ArrowDown: 1, ArrowRight: 1 };
+  const step = steps[event.key];
+  if (step === undefined || !(event.currentTarget instanceof Element)) return;
+  event.preventDefault();
+  const buttons = [...event.currentTarget.querySelectorAll("button")];
+  buttons.at((buttons.findIndex((button) => button === event.target) + step) % buttons.length)?.focus();
+}

@@ -1,19 +1,22 @@
 // The row below a message with its reactions.
 
+import { formatList, t } from "../../i18n";
 import type { ReactionSummary, TimelineEntry } from "../../types";
+import { EmojiGlyph } from "../emoji/emoji-glyph";
+import { type PeopleReader, usePeople } from "../people/use-people";
 import type { MessageActions } from "./message-actions";
 
 /** The reaction that acknowledges an urgent message. */
 const ACKNOWLEDGEMENT = "✅";
 
-const list = new Intl.ListFormat("en-GB");
-
 /** Who reacted: "ann, bob and 3 others". */
-export function reactorsOf({ names, count }: ReactionSummary): string {
-  const others = count - names.length;
-  return list.format(
-    others > 0 ? [...names, `${String(others)} ${others === 1 ? "other" : "others"}`] : names,
-  );
+export function reactorsOf({ names, count }: ReactionSummary, people: PeopleReader): string {
+  const shown = names.map((label) => {
+    const [nick = "", tag] = label.split(" ");
+    return people.name({ nick, tag: tag?.slice(1, -1) });
+  });
+  if (count > names.length) shown.push(t("message-other-reactors", { count: count - names.length }));
+  return formatList(shown);
 }
 
 interface Props {
@@ -24,6 +27,7 @@ interface Props {
 }
 
 export function Reactions({ entry, actions, tabIndex }: Props) {
+  const people = usePeople();
   // An urgent message already lists its acknowledgements.
   const listed = entry.urgency?.acknowledged.length ?? 0;
   const reactions = entry.reactions.filter(({ emoji, count }) => emoji !== ACKNOWLEDGEMENT || count > listed);
@@ -37,11 +41,15 @@ export function Reactions({ entry, actions, tabIndex }: Props) {
           tabIndex={tabIndex}
           aria-pressed={reaction.is_mine}
           aria-disabled={!entry.can_react}
-          aria-label={`${reaction.emoji} ${String(reaction.count)}: ${reactorsOf(reaction)}`}
-          data-tooltip={`${reactorsOf(reaction)} reacted with ${reaction.emoji}`}
+          aria-label={`${reaction.emoji} ${String(reaction.count)}: ${reactorsOf(reaction, people)}`}
+          data-tooltip={t("message-reacted", {
+            names: reactorsOf(reaction, people),
+            emoji: reaction.emoji,
+            count: reaction.count,
+          })}
           onClick={() => entry.can_react && actions.act({ toggle_reaction: [entry.id, reaction.emoji] })}
         >
-          {reaction.emoji} {reaction.count}
+          <EmojiGlyph emoji={reaction.emoji} /> {reaction.count}
         </button>
       ))}
     </div>

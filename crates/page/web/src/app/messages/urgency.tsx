@@ -1,22 +1,28 @@
 // The state of an urgent message, and the banner that announces one.
 
+import { formatList, t, tx } from "../../i18n";
 import type { Author, ChatNotification, Urgency } from "../../types";
 import { IconButton } from "../components/icon";
+import { usePeople } from "../people/use-people";
 
-const list = new Intl.ListFormat("en-GB");
-
-/** "you, ann and bob". */
-const namesOf = (people: Author[]) =>
-  list.format([
-    ...people.filter((one) => one.is_me).map(() => "you"),
-    ...people.filter((one) => !one.is_me).map((one) => one.nick),
-  ]);
-
-export const UrgentTag = () => <small class="tag urgent">Urgent</small>;
+export const UrgentTag = () => <small class="tag urgent">{t("urgent-tag")}</small>;
 
 /** Who has acknowledged an urgent message and who hasn't, and the button that does it. */
 export function Acknowledgements({ urgency, acknowledge }: { urgency: Urgency; acknowledge: () => void }) {
   const { acknowledged, waiting, missing_sites: sites } = urgency;
+  const people = usePeople();
+  const namesOf = (all: Author[], you: string) => (
+    <bdi>
+      {formatList([
+        ...all.filter((one) => one.is_me).map(() => you),
+        ...all.filter((one) => !one.is_me).map((one) => people.name(one)),
+      ])}
+    </bdi>
+  );
+  const names = {
+    done: namesOf(acknowledged, t("urgent-by-you")),
+    waiting: namesOf(waiting, t("urgent-for-you")),
+  };
   return (
     <div class="acknowledgements" aria-live="off">
       {urgency.needs_my_acknowledgement && (
@@ -29,25 +35,16 @@ export function Acknowledgements({ urgency, acknowledge }: { urgency: Urgency; a
             acknowledge();
           }}
         >
-          Acknowledge
+          {t("urgent-acknowledge")}
         </button>
       )}
       <small>
-        {acknowledged.length > 0 && (
-          <>
-            Acknowledged by <bdi>{namesOf(acknowledged)}</bdi>
-          </>
-        )}
-        {waiting.length > 0 && (
-          <>
-            {acknowledged.length > 0 ? " · waiting" : "Waiting"} for <bdi>{namesOf(waiting)}</bdi>
-          </>
-        )}
+        {acknowledged.length > 0
+          ? tx(waiting.length > 0 ? "urgent-partly-acknowledged" : "urgent-acknowledged", names)
+          : waiting.length > 0 && tx("urgent-waiting", names)}
       </small>
       {sites.length > 0 && (
-        <small class="warning">
-          Not yet delivered to <bdi>{list.format(sites)}</bdi>
-        </small>
+        <small class="warning">{tx("urgent-undelivered", { sites: <bdi>{formatList(sites)}</bdi> })}</small>
       )}
     </div>
   );
@@ -71,9 +68,9 @@ export function UrgentBanner({ message, open, dismiss }: BannerProps) {
         <bdi>{message.text}</bdi>
       </p>
       <button class="secondary" onClick={open}>
-        Show
+        {t("urgent-show")}
       </button>
-      <IconButton icon="close" label="Hide until the next reminder" onClick={dismiss} />
+      <IconButton icon="close" label={t("urgent-hide")} onClick={dismiss} />
     </div>
   );
 }

@@ -1,13 +1,14 @@
 // Runs message actions, and holds the state that they need outside the session.
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { t } from "../../i18n";
 import type { ActiveConversation, EntryId } from "../../types";
 import { plainText } from "../timeline/message-text";
 import { useAfterRender } from "../util/hooks";
 import { linkToMessage } from "../util/links";
 import { type MessageActions, isInThread } from "./message-actions";
 
-/** How long a confirmation such as "Link copied" is shown. */
+/** How long a confirmation is shown. */
 const TOAST_MS = 2500;
 
 interface Options extends Pick<MessageActions, "act" | "openUserCard" | "openDialog"> {
@@ -62,15 +63,18 @@ export function useMessageActions(options: Options) {
       },
       markUnread({ id }) {
         act({ attention: { mark_unread: id } });
-        setToast({ text: "Marked as unread" });
+        setToast({ text: t("message-marked-unread") });
       },
       copyText({ text }) {
-        void copy(plainText(text), "Text copied", () =>
-          setToast({ text: "Your browser doesn't allow this page to copy text." }),
+        void copy(plainText(text), t("message-text-copied"), () =>
+          setToast({ text: t("message-cannot-copy") }),
         );
       },
-      copyLink({ id, link }) {
-        if (link !== null) void copy(linkToMessage(link), "Link copied", () => act({ show_link: id }));
+      copyLink({ link }) {
+        if (link !== null)
+          void copy(linkToMessage(link), t("message-link-copied"), () =>
+            prompt(t("message-copy-link"), linkToMessage(link)),
+          );
       },
     };
   }, [options.act]);

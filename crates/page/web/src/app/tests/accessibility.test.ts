@@ -172,7 +172,11 @@ test.each([
   ["the emoji picker", "/?scene=discussion", "Insert emoji > Flags"],
   ["an edit", "/?scene=discussion", "Anchor is out > Edit"],
   ["a thread", "/?scene=discussion", "2 replies > Sixty metres > Reply"],
-  ["Activity, a thread summary and an urgent message", "/?scene=activity", "Mark as urgent > Alt+i"],
+  [
+    "Activity, a thread summary and an urgent message",
+    "/?scene=activity",
+    "Attach or format > Mark as urgent > Alt+i",
+  ],
   ["a thread with new replies", "/?scene=activity", "40 replies"],
   ["the notification settings", "/", "bosun profile and settings > Do not disturb > Quiet hours > 1 hour"],
   ["search results", "/?scene=discussion", "Control+f > Key+w > Key+Enter > Filters > still slips"],

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { MINUTE, NOW } from "../../dev/conversation-fixtures";
-import { PHONE, button, composer, focused, message, sentActions, site } from "./helpers";
+import { PHONE, button, clickInPlusMenu, composer, focused, message, sentActions, site } from "./helpers";
 
 const chatty = await site();
 const SCENE = "/?scene=activity";
@@ -32,12 +32,12 @@ test("a thread whose first message is gone opens from a placeholder", async () =
 
 test("an urgent message shows who it waits for, and where it hasn't arrived", async () => {
   const page = await chatty.open();
-  await button(page, "Mark as urgent").click();
+  await clickInPlusMenu(page, "Mark as urgent");
   await page.getByText("who must acknowledge it").waitFor();
   await focused(composer(page));
   await page.keyboard.type("@cook fire");
   await page.keyboard.press("Enter");
-  await page.getByRole("button", { name: "Mark as urgent", pressed: false }).waitFor();
+  await button(page, "Cancel urgent").waitFor({ state: "detached" });
   expect(await message(page, "fire").textContent()).toMatch(
     /Urgent.*Waiting for cook.*Not yet delivered to ship/,
   );

@@ -139,7 +139,7 @@ test("Tab completes a name, suggestions can be selected, and otherwise Tab moves
   await page.keyboard.press("Tab");
   expect(
     await page
-      .getByRole("button", { name: "Mark as urgent" })
+      .getByRole("button", { name: "Formatting" })
       .evaluate((next) => next === document.activeElement),
   ).toBe(true);
 });

@@ -3,25 +3,26 @@
 import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
-import axe from "axe-core";
 import type { Page } from "playwright-core";
 import { afterAll, beforeEach, expect, test } from "vitest";
 import { FakeFileServers } from "../../dev/fake-file-servers";
 import { fileSummary } from "../../dev/fake-files";
 import type { FileSummary } from "../../types";
-import { formatSize } from "../files/file-parts";
+import { formatSize } from "../../i18n";
 import { isPlainImage } from "../files/metadata";
 import { PIECE_BYTES } from "../files/upload";
 import {
   PHONE,
   button,
   clickAction,
+  clickInPlusMenu,
   composer,
   message,
   sentActions,
   site,
   timeline,
   suspendLongTimers,
+  violations,
 } from "./helpers";
 
 const chatty = await site();
@@ -36,6 +37,7 @@ afterAll(() => {
 
 /** The place that `jpeg` puts in a photo's metadata. */
 const LOCATION = "54.3233N 10.1228E";
+const GIF = Buffer.from("R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7", "base64");
 
 /** Each page gets its own storage, so that no test resumes another's upload. */
 async function open(options = {}, scene = ""): Promise<Page> {
@@ -119,7 +121,7 @@ test("several files are sent in order, and the draft becomes the first one's cap
   const page = await open();
   await composer(page).fill("the log");
   const choosing = page.waitForEvent("filechooser");
-  await button(page, "Attach a file").click();
+  await clickInPlusMenu(page, "Attach a file");
   const bytes = randomBytes(PIECE_BYTES + 5);
   await (
     await choosing
@@ -156,15 +158,14 @@ test("a photo is sent upright and without its location, unless the user chooses 
 test("a photo that can't be stripped is sent only as the original, and a GIF stays as it is", async () => {
   const page = await open();
   const heic = Buffer.from(`\0\0\0\x18ftypheic${LOCATION}`);
-  const gif = Buffer.from("R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7", "base64");
-  await send(page, file("dot.gif", gif));
+  await send(page, file("dot.gif", GIF));
   await send(page, file("deck.heic", heic));
   await dialog(page).getByText("This browser can't remove the photo's location").waitFor();
   expect((await sentFiles(page)).map(({ file }) => file.name)).toEqual(["dot.gif"]);
   await dialog(page).getByLabel("Send the original").check();
   await button(dialog(page), "Send").click();
   await expect.poll(() => servers.content("deck.heic")).toEqual(heic);
-  await expect.poll(() => servers.content("dot.gif")).toEqual(gif);
+  await expect.poll(() => servers.content("dot.gif")).toEqual(GIF);
 });
 
 test("a file over the limit is refused before anything is sent", async () => {
@@ -242,7 +243,7 @@ test("a refused upload says why and can be retried, and cancelling removes the m
   const page = await open();
   servers.fault = () => ({ code: "no_space", reason: "the disk is nearly full" });
   await send(page, file("log.pdf", Buffer.of(1)));
-  await page.getByText("Upload failed: the disk is nearly full").waitFor();
+  await page.getByText("Upload failed: this chat is out of storage space").waitFor();
   servers.fault = ({ server }) => server === 0 && { code: "no_space", reason: "" };
   await button(page, "Retry").click();
   await button(page, "Download log.pdf").waitFor();
@@ -346,7 +347,7 @@ test("the viewer's route waits for the file's ticket", async () => {
 test("a phone offers the camera, and swipes through the viewer", async () => {
   const page = await open(PHONE);
   const choosing = page.waitForEvent("filechooser");
-  await button(page, "Take a photo").tap();
+  await clickInPlusMenu(page, "Take a photo");
   expect(await (await choosing).element().getAttribute("capture")).toBe("environment");
   await receivePhotos(page, "one.jpg", "two.jpg");
   await button(page, "View two.jpg").tap();
@@ -427,27 +428,21 @@ test.each(["light", "dark"])(
   "files, their dialog and the viewer pass axe in the %s theme",
   async (colorScheme) => {
     const page = await open({ colorScheme });
-    await page.evaluate(axe.source);
-    const violations = () =>
-      page.evaluate(async () => {
-        const { violations } = await (window as unknown as { axe: typeof axe }).axe.run(document, {
-          resultTypes: ["violations"],
-        });
-        return violations.map(({ id, nodes }) => [id, ...nodes.map(({ html }) => html.slice(0, 120))]);
-      });
     await receivePhotos(page, "one.jpg", "two.jpg");
     await receiveFile(page, fileSummary({ name: "log.pdf", size: 9 }));
+    await receiveFile(page, fileSummary({ name: "voice-message-7s.webm", size: 9 }));
+    await receiveFile(page, fileSummary({ name: "dot.gif", size: 9, dimensions: [1, 1] }));
     servers.fault = ({ method }) => method === "PUT" && "hang";
     await send(page, file("deck.jpg", await jpeg(page)));
     await button(page, "Cancel upload").waitFor();
-    expect(await violations()).toEqual([]);
+    expect(await violations(page)).toEqual([]);
     await picker(page).setInputFiles(file("deck.jpg", await jpeg(page)));
     await dialog(page).locator("img").waitFor();
-    expect(await violations()).toEqual([]);
+    expect(await violations(page)).toEqual([]);
     await page.keyboard.press("Escape");
     await button(page, "View two.jpg").click();
     await loaded(page, ".viewer img");
-    expect(await violations()).toEqual([]);
+    expect(await violations(page)).toEqual([]);
   },
 );
 
@@ -458,7 +453,7 @@ test("a command is not sent as a caption", async () => {
   await dialog(page).getByText("Preparing…").waitFor({ state: "hidden" });
   await caption.fill("/msg cook private");
   await caption.press("Enter");
-  await dialog(page).getByText("A caption can't be a command").waitFor();
+  await dialog(page).getByText("A caption can't start with a single slash").waitFor();
   await caption.fill("/var/log is full");
   await caption.press("Enter");
   await button(page, "Download a.txt").waitFor();
@@ -500,4 +495,146 @@ test("a photo is not redrawn on a canvas that returns a pattern", async () => {
   await send(page, file("deck.jpg", photo));
   await dialog(page).getByText("This browser can't remove the photo's location").waitFor();
   expect(await sentFiles(page)).toEqual([]);
+});
+
+test("photos that are sent together form an album, in which each is still a message", async () => {
+  const page = await open();
+  const photo = await jpeg(page);
+  await composer(page).fill("The pier");
+  await send(page, ...["a.jpg", "b.jpg", "c.jpg"].map((name) => file(name, photo)));
+  await page.getByRole("group", { name: "Album of 3 photos" }).waitFor();
+  await message(page, "The pier").waitFor();
+  const tile = (name: string) => page.locator(".tile", { has: button(page, `View ${name}`) });
+  await clickAction(tile("b.jpg"), "More actions");
+  await button(page, "React with 👍").click();
+  await clickAction(tile("a.jpg"), "More actions");
+  for (const label of ["Delete…", "Delete"]) await button(page, label).click();
+  await page.getByRole("group", { name: "Album of 2 photos" }).waitFor();
+  await button(tile("b.jpg"), "👍 1: bosun").waitFor();
+  await receivePhotos(page, "other.jpg");
+  await button(page, "View other.jpg").waitFor();
+  expect(await page.locator(".tile").count()).toBe(2);
+});
+
+test("a GIF plays by itself unless it is large or motion is reduced, and can be paused", async () => {
+  const page = await open({ reducedMotion: "no-preference" });
+  for (const [name, size] of Object.entries({ "large.gif": 9_000_000, "small.gif": 99 })) {
+    servers.store(name, GIF);
+    await receiveFile(page, fileSummary({ name, size, dimensions: [1, 1], thumbnail: [1, ""] }));
+  }
+  await loaded(page, "img[src$='small.gif']");
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  await page.locator("img[src$='.gif']").waitFor({ state: "detached" });
+  expect(servers.served.filter(({ part }) => !part).map(({ name }) => name)).toEqual(["small.gif"]);
+  await page.getByText("GIF, 9 MB").click();
+  await loaded(page, "img[src$='large.gif']");
+  await button(page, "Pause GIF").click();
+  await page.locator("img[src$='.gif']").waitFor({ state: "detached" });
+});
+
+test.each([
+  ["black", 255],
+  ["white", 34],
+])("a transparent image in %s gets a contrasting background", async (ink, grey) => {
+  const page = await open();
+  const url = await page.evaluate((fillStyle) => {
+    const canvas = document.createElement("canvas");
+    Object.assign(canvas.getContext("2d") ?? {}, { fillStyle });
+    canvas.getContext("2d")?.fillText("Deck plan", 50, 50);
+    return canvas.toDataURL();
+  }, ink);
+  await send(page, file("plan.png", Buffer.from(url.split(",")[1] ?? "", "base64")));
+  await button(page, "View plan.png").click();
+  const background = () => page.locator(".viewer img").evaluate((it) => getComputedStyle(it).backgroundColor);
+  await expect.poll(background).toBe(`rgb(${[grey, grey, grey].join(", ")})`);
+  const corner = await page.locator(".preview img").evaluate((image: HTMLImageElement) => {
+    const context = document.createElement("canvas").getContext("2d");
+    context?.drawImage(image, 0, 0);
+    return context?.getImageData(0, 0, 1, 1).data[0];
+  });
+  expect(corner).toBeCloseTo(grey, -1);
+});
+
+test("a damaged or huge image is refused with the reason, unless it is sent as the original", async () => {
+  const page = await open();
+  const huge = Buffer.from(GIF);
+  for (const at of [6, 8]) huge.writeUInt16LE(16_000, at);
+  await send(page, file("cut.gif", GIF.subarray(0, 8)), file("huge.gif", huge));
+  for (const hasText of ["This image is damaged", "more than 210 megapixels"])
+    await dialog(page).locator("li", { hasText }).getByLabel("Send the original").click();
+  expect(await sentFiles(page)).toEqual([]);
+  await button(dialog(page), "Send").click();
+  await button(page, "Download huge.gif").waitFor();
+});
+
+/** Starts to record a tone. */
+async function startRecording(page: Page, type = "audio/webm"): Promise<void> {
+  await page.evaluate((type) => {
+    MediaRecorder.isTypeSupported = (asked) => asked.startsWith(type);
+    navigator.mediaDevices.getUserMedia = () => {
+      const context = new AudioContext();
+      const [tone, microphone] = [context.createOscillator(), context.createMediaStreamDestination()];
+      tone.connect(microphone);
+      tone.start();
+      Object.assign(window, { microphone: microphone.stream });
+      return Promise.resolve(microphone.stream);
+    };
+  }, type);
+  await clickInPlusMenu(page, "Record a voice message");
+  await page.getByText(/0:(?!00).. \/ 5:00/).waitFor();
+}
+
+const microphoneReleased = (page: Page) =>
+  page.waitForFunction(() => !(window as unknown as { microphone: MediaStream }).microphone.active);
+
+test.each(["audio/webm", "audio/mp4"])(
+  "a voice message is recorded as %s, heard, sent and played",
+  async (type) => {
+    const page = await open();
+    const play = async () => {
+      await button(page, "Play voice message").click();
+      await page.waitForFunction(() => document.querySelector("audio")?.currentTime);
+    };
+    await composer(page).fill("a draft");
+    await startRecording(page, type);
+    await button(page, "Stop").click();
+    await microphoneReleased(page);
+    await play();
+    await button(page, "Send").click();
+    await page
+      .locator(".voice-message")
+      .getByText(/^0:(?!00)/)
+      .waitFor();
+    await play();
+    expect(await composer(page).inputValue()).toBe("a draft");
+  },
+);
+
+test("a recording stops at the limit or in another conversation, and waits in its own", async () => {
+  const page = await open();
+  await startRecording(page);
+  await page.keyboard.press("Alt+2");
+  await microphoneReleased(page);
+  await startRecording(page);
+  await page.evaluate(() => void (performance.now = () => 1e6));
+  await page.getByText("The recording stopped at the time limit.").waitFor();
+  await button(page, "Discard recording").click();
+  await page.keyboard.press("Alt+1");
+  await button(page, "Play voice message").waitFor();
+  expect(await violations(page)).toEqual([]);
+  expect(await sentFiles(page)).toEqual([]);
+});
+
+test("recording says what is missing", async () => {
+  const page = await open();
+  const errors = { NotAllowedError: "is blocked", NotFoundError: "No microphone", insecure: "(https)" };
+  for (const [name, text] of Object.entries(errors)) {
+    await page.evaluate((name) => {
+      navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException("", name));
+      if (name === "insecure") Object.defineProperty(window, "isSecureContext", { value: false });
+    }, name);
+    await clickInPlusMenu(page, "Record a voice message");
+    await page.getByRole("alert").getByText(text).waitFor();
+    await button(page, "Dismiss").click();
+  }
 });

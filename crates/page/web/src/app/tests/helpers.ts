@@ -1,5 +1,6 @@
 // Shared helpers for the UI tests: a site per test file, and common locators.
 
+import axe from "axe-core";
 import type { Locator, Page } from "playwright-core";
 import { afterAll, afterEach, expect } from "vitest";
 import type { ConversationId } from "../../types";
@@ -39,6 +40,21 @@ export const button = (within: Page | Locator, name: string | RegExp) =>
 export async function clickAction(row: Locator, name: string): Promise<void> {
   await row.hover();
   await button(row, name).click();
+}
+/** Clicks an item in the composer's plus menu. */
+export async function clickInPlusMenu(page: Page, name: string): Promise<void> {
+  await button(page, "Attach or format").click();
+  await button(page, name).click();
+}
+/** What axe-core finds wrong with the page. */
+export async function violations(page: Page): Promise<string[][]> {
+  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
+  return page.evaluate(async () => {
+    const { violations } = await (window as unknown as { axe: typeof axe }).axe.run(document, {
+      resultTypes: ["violations"],
+    });
+    return violations.map(({ id, nodes }) => [id, ...nodes.map(({ html }) => html.slice(0, 120))]);
+  });
 }
 /** Waits until an element has the focus. */
 export const focused = (element: Locator) => element.and(element.page().locator(":focus")).waitFor();

@@ -44,7 +44,7 @@ test("one author's messages are grouped until a new day, a pause or the unread m
   const sent = (minutesAgo: number) => entry("message", "cook", "soup", minutesAgo);
   const entries = [sent(2000), sent(20), sent(18), sent(9), { ...sent(8), is_first_unread: true }, sent(7)];
   const rows = groupMessages(entries, NOW).map((row) =>
-    "day" in row ? row.day : "isNew" in row ? "new" : row.isContinuation,
+    "day" in row ? row.day : "isNew" in row ? "new" : "entries" in row && row.isContinuation,
   );
   const days = ["Thursday, 17 December", "Friday, 18 December"];
   expect(rows).toEqual([days[0], false, days[1], false, true, false, "new", false, true]);

@@ -1,14 +1,14 @@
 // A thread: its first message, the replies, and a composer of its own.
 
-import { type ComponentChildren, Fragment } from "preact";
+import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { t } from "../../i18n";
 import type { ActiveConversation, EntryId, MessageStatus, Thread, TimelineEntry } from "../../types";
 import { TypingIndicator } from "../composer/composer-bars";
 import { SidePanel } from "../components/side-panel";
-import { type MessageActions, highlightOf } from "../messages/message-actions";
+import type { MessageActions } from "../messages/message-actions";
 import { moveMessageFocus } from "../messages/message-focus";
-import { isContinuationOf } from "../timeline/message-grouping";
-import { MessageRow } from "../timeline/message-row";
+import { Rows } from "../timeline/rows";
 import type { ShownEntries } from "../timeline/shown-entries";
 import { formatReplyCount } from "./thread-summary";
 
@@ -18,10 +18,10 @@ const AT_END_PX = 8;
 const CONTEXT_PX = 70;
 
 const MISSING_ROOT: Record<MessageStatus, string> = {
-  loading: "Loading…",
-  loaded: "",
-  deleted: "The first message was deleted.",
-  unavailable: "The first message isn't available.",
+  loading: "thread-loading",
+  loaded: "thread-loading",
+  deleted: "thread-root-deleted",
+  unavailable: "thread-root-unavailable",
 };
 
 interface Props {
@@ -93,32 +93,30 @@ export function ThreadPanel({
   useLayoutEffect(() => () => shown.report("thread", null), [shown]);
   const follow = hasActivity && (
     <button class="link" onClick={() => actions.act({ attention: { set_following: !thread.is_following } })}>
-      {thread.is_following ? "Unfollow" : "Follow"}
+      {thread.is_following ? t("thread-unfollow") : t("thread-follow")}
     </button>
   );
   const toNewest = () => {
     isAtEnd.current = true;
     actions.act({ attention: "jump_to_latest_reply" });
   };
-  const row = (entry: TimelineEntry, before?: TimelineEntry) => (
-    <MessageRow
-      key={entry.id}
-      entry={entry}
-      isContinuation={before !== undefined && isContinuationOf(before, entry)}
-      isInThread
-      now={now}
-      highlight={highlightOf(conversation, entry.id, selected)}
-      actions={actions}
-    />
+  const rows = (entries: TimelineEntry[]) => (
+    <Rows isInThread {...{ entries, conversation, selected, now, actions }} />
   );
   const count = Math.max(root?.reply_count ?? 0, replies.length);
   return (
-    <SidePanel name="Thread" title="Thread" action={follow} isCovering={isCovering} onClose={onClose}>
+    <SidePanel
+      name={t("thread-title")}
+      title={t("thread-title")}
+      action={follow}
+      isCovering={isCovering}
+      onClose={onClose}
+    >
       <div
         ref={scroller}
         class="panel-body thread"
         role="log"
-        aria-label="Thread"
+        aria-label={t("thread-title")}
         // Without Activity, the conversation next to the thread shows and announces every reply.
         aria-live={(isCovering || hasActivity) && history !== "loading" ? "polite" : "off"}
         tabIndex={0}
@@ -128,31 +126,30 @@ export function ThreadPanel({
           report();
         }}
       >
-        {root ? row(root) : <p class="panel-note">{MISSING_ROOT[thread.root_status]}</p>}
+        {root ? (
+          rows([{ ...root, is_first_unread: false }])
+        ) : (
+          <p class="panel-note">{t(MISSING_ROOT[thread.root_status])}</p>
+        )}
         <p class="reply-count">
           {history === "loading"
-            ? "Loading replies…"
+            ? t("thread-loading-replies")
             : count > 0
               ? formatReplyCount(count)
-              : "No replies yet"}
+              : t("thread-empty")}
         </p>
         {history === "unloaded" && (
           <button class="secondary" onClick={() => actions.act("load_older_replies")}>
-            Show older replies
+            {t("thread-older")}
           </button>
         )}
-        {replies.map((entry, at) => (
-          <Fragment key={entry.id}>
-            {entry.is_first_unread && <p class="unread-marker">new</p>}
-            {row(entry, entry.is_first_unread ? undefined : replies[at - 1])}
-          </Fragment>
-        ))}
+        {rows(replies)}
         {thread.has_unloaded_newer && (
           <button class="secondary" onClick={toNewest}>
-            Jump to newest reply
+            {t("thread-newest")}
           </button>
         )}
-        {isCovering && thread.notes.map((entry) => row(entry))}
+        {isCovering && rows(thread.notes)}
       </div>
       {hasActivity && (
         <label class="also-send">
@@ -163,7 +160,7 @@ export function ThreadPanel({
               actions.act({ attention: { set_also_send_to_room: currentTarget.checked } })
             }
           />
-          Also send to the {"room" in conversation.id ? "room" : "conversation"}
+          {"room" in conversation.id ? t("thread-also-room") : t("thread-also-conversation")}
         </label>
       )}
       {children}

@@ -1,45 +1,69 @@
-// Groups consecutive messages by author, and inserts day dividers and the unread marker.
+// Groups consecutive messages by author, collects albums and joins, and inserts day dividers and the unread marker.
 
 import type { TimelineEntry } from "../../types";
+import { isGif, previewStyle } from "../files/preview-size";
 import { dayNumber, formatDay } from "../util/time-format";
 
 /** One author's messages are grouped if they are less than this far apart. */
 const GROUP_MS = 5 * 60_000;
+/** Photos count as sent together if they are less than this far apart. */
+const ALBUM_MS = 10_000;
 
 export type Row =
   | { day: string }
   | { isNew: true }
-  /** `isContinuation` means that the entry is grouped with the previous one. */
-  | { entry: TimelineEntry; isContinuation: boolean };
+  /** Consecutive events in which people joined, or in which they left. */
+  | { membership: Entries }
+  /** One entry, or the photos of an album. `isContinuation` means that it is grouped with the previous one. */
+  | { entries: Entries; isContinuation: boolean };
 
-/** Turns entries into rows, starting with a day divider. `now` is the servers' time. */
-export function groupMessages(entries: TimelineEntry[], now: number): Row[] {
+export type Entries = [TimelineEntry, ...TimelineEntry[]];
+
+/** Turns entries into rows. Given the servers' time, it adds a divider before each day. */
+export function groupMessages(entries: TimelineEntry[], now?: number): Row[] {
   const rows: Row[] = [];
   let day = 0;
-  let before: TimelineEntry | null = null;
   for (const entry of entries) {
     const time = entry.time_ms || now;
-    const today = time ? dayNumber(time) : day;
-    if (today !== day) {
+    if (now !== undefined && time && dayNumber(time) !== day) {
       rows.push({ day: formatDay(time, now) });
-      day = today;
-      before = null;
+      day = dayNumber(time);
     }
-    if (entry.is_first_unread) {
-      rows.push({ isNew: true });
-      before = null;
-    }
-    rows.push({ entry, isContinuation: before !== null && isContinuationOf(before, entry) });
-    before = entry;
+    if (entry.is_first_unread) rows.push({ isNew: true });
+    const row = rows.at(-1);
+    const group: TimelineEntry[] =
+      row && "entries" in row ? row.entries : row && "membership" in row ? row.membership : [];
+    const before = group.at(-1);
+    if (before && sharesRow(before, entry)) group.push(entry);
+    else if (entry.membership) rows.push({ membership: [entry] });
+    else
+      rows.push({
+        entries: [entry],
+        isContinuation: before !== undefined && isContinuationOf(before, entry),
+      });
   }
   return rows;
 }
 
+/** Files that are sent together become one message each, and only the first has a caption. */
+function sharesRow(before: TimelineEntry, entry: TimelineEntry): boolean {
+  if (entry.membership) return entry.membership === before.membership;
+  return (
+    fitsAlbum(before) &&
+    fitsAlbum(entry) &&
+    entry.text.length === 0 &&
+    isContinuationOf(before, entry, ALBUM_MS)
+  );
+}
+
+const fitsAlbum = ({ file, delivery }: TimelineEntry): boolean =>
+  file !== null && previewStyle(file) !== null && !isGif(file) && typeof delivery === "string";
+
 /** Whether an entry is shown under the heading of the one before it. */
-export function isContinuationOf(before: TimelineEntry, entry: TimelineEntry): boolean {
+function isContinuationOf(before: TimelineEntry, entry: TimelineEntry, withinMs = GROUP_MS): boolean {
   const isOneSpeaker =
     before.kind === "message" && entry.kind === "message" && before.author?.account === entry.author?.account;
-  const isSoon = !entry.time_ms || !before.time_ms || entry.time_ms - before.time_ms < GROUP_MS;
+  const isSoon = !entry.time_ms || !before.time_ms || entry.time_ms - before.time_ms < withinMs;
   // Each alert gets a heading of its own, which shows where it starts.
   if (entry.author?.tag === "bot") return false;
   // One imported bot can post under several names.

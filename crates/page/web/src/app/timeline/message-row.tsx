@@ -1,8 +1,9 @@
 // One entry of the timeline. A message shows its delivery state until it is replicated.
 
 import { Component, createRef } from "preact";
+import { t, tx } from "../../i18n";
 import type { TimelineEntry, Author, Quote } from "../../types";
-import { AuthorName, labelOf, nickOf } from "../components/author-name";
+import { AuthorName } from "../components/author-name";
 import { Avatar } from "../components/avatar";
 import { ConfirmButton } from "../components/confirm";
 import { Icon } from "../components/icon";
@@ -18,15 +19,21 @@ import {
 import { Reactions } from "../messages/reactions";
 import { Acknowledgements, UrgentTag } from "../messages/urgency";
 import { ThreadSummary } from "../thread/thread-summary";
+import { usePeople } from "../people/use-people";
+import { ReferenceTabIndex } from "./references";
 import { nickColorClass } from "../util/nick-color";
 import { deepEqual } from "../util/deep-equal";
 import { MessageText, directionOf } from "./message-text";
 import { dayNumber, formatIso, formatTime, formatDateTime } from "../util/time-format";
 
+/** An album shows its first message twice: as the heading with the author and caption, and as a tile with the photo. */
+export type AlbumPart = "heading" | "tile";
+
 interface Props {
   entry: TimelineEntry;
   isContinuation: boolean;
-  isInThread?: boolean;
+  part: AlbumPart | undefined;
+  isInThread: boolean;
   /** The servers' time. */
   now: number;
   highlight: RowHighlight | null;
@@ -80,7 +87,7 @@ export class MessageRow extends Component<Props, State> {
   };
 
   override render(
-    { entry, isContinuation, isInThread, now, highlight, actions }: Props,
+    { entry, part, isContinuation, isInThread, now, highlight, actions }: Props,
     { hasPointer, hasKeyboardFocus }: State,
   ) {
     const summary = (tabIndex: number) =>
@@ -98,13 +105,16 @@ export class MessageRow extends Component<Props, State> {
     const { kind, author, quote, file, urgency } = entry;
     const name = author && <Name who={author} actions={actions} />;
     const isInline = kind !== "message";
-    const layout = isInline
-      ? kind === "emote"
-        ? "inline"
-        : "inline notice"
-      : isContinuation
-        ? "continuation"
-        : "with-author";
+    const isTile = part === "tile";
+    const layout = isTile
+      ? "tile"
+      : isInline
+        ? kind === "emote"
+          ? "inline"
+          : "inline notice"
+        : isContinuation
+          ? "continuation"
+          : "with-author";
     const hasText =
       !file || entry.text.length > 0 || entry.pending !== null || typeof entry.delivery === "object";
     const isActive = hasPointer || hasKeyboardFocus;
@@ -113,14 +123,14 @@ export class MessageRow extends Component<Props, State> {
       <div
         ref={this.#row}
         class={["entry message", layout, highlight, isActive && "active"].filter(Boolean).join(" ")}
-        data-entry={entry.id}
+        data-entry={part === "heading" ? undefined : entry.id}
         role="article"
         tabIndex={-1}
         {...this.#handlers}
       >
         {layout === "with-author" ? (
           <>
-            <Avatar nick={author ? nickOf(author) : "?"} />
+            <Avatar {...(author ?? { nick: "?" })} />
             <div class="message-header">
               {name}
               <Time ms={entry.time_ms} />
@@ -128,11 +138,13 @@ export class MessageRow extends Component<Props, State> {
             </div>
           </>
         ) : (
-          <Time ms={entry.time_ms} />
+          !isTile && <Time ms={entry.time_ms} />
         )}
-        {layout === "continuation" && <span class="visually-hidden">{author && labelOf(author)}: </span>}
-        {quote && <QuotedMessage quote={quote} tabIndex={tabIndex} />}
-        {hasText && (
+        {layout === "continuation" && (
+          <span class="visually-hidden">{author && <AuthorName author={author} />}: </span>
+        )}
+        {quote && !isTile && <QuotedMessage quote={quote} tabIndex={tabIndex} />}
+        {hasText && !isTile && (
           <div class="text" dir={directionOf(entry.text)}>
             {isInline && urgency && (
               <>
@@ -141,26 +153,38 @@ export class MessageRow extends Component<Props, State> {
             )}
             {isInline && name}
             {isInline && (kind === "emote" ? " " : ": ")}
-            <MessageText text={entry.text} />
-            {entry.is_edited && <span class="edited"> (edited)</span>}
-            <DeliveryStatus entry={entry} actions={actions} />
+            <ReferenceTabIndex.Provider value={tabIndex}>
+              <MessageText text={entry.rich_text ?? entry.text} />
+            </ReferenceTabIndex.Provider>
+            {entry.is_edited && <span class="edited"> {t("timeline-edited")}</span>}
+            {!part && <DeliveryStatus entry={entry} actions={actions} />}
           </div>
         )}
-        {file && <Attachment entry={entry} file={file} tabIndex={tabIndex} />}
-        {urgency && (
+        {file && part !== "heading" && <Attachment entry={entry} file={file} tabIndex={tabIndex} />}
+        {isTile && <DeliveryStatus entry={entry} actions={actions} />}
+        {urgency && !isTile && (
           <Acknowledgements
             urgency={urgency}
             acknowledge={() => actions.act({ attention: { acknowledge: entry.id } })}
           />
         )}
-        <Reactions entry={entry} actions={actions} tabIndex={tabIndex} />
-        {summary(tabIndex)}
-        {entry.is_saved && (
-          <small class="saved-note">
-            <Icon name="bookmark" /> Saved for later
-          </small>
+        {part !== "heading" && (
+          <>
+            <Reactions entry={entry} actions={actions} tabIndex={tabIndex} />
+            {summary(tabIndex)}
+            {entry.is_pinned && (
+              <small class="pinned-note">
+                <Icon name="pin" /> {t("timeline-pinned")}
+              </small>
+            )}
+            {entry.is_saved && (
+              <small class="saved-note">
+                <Icon name="bookmark" /> {t("timeline-saved")}
+              </small>
+            )}
+          </>
         )}
-        {isActive && <ActionBar entry={entry} actions={actions} open={this.#open} />}
+        {isActive && <ActionBar entry={entry} actions={actions} isCompact={isTile} open={this.#open} />}
       </div>
     );
   }
@@ -175,15 +199,15 @@ function Note({ entry, actions }: { entry: TimelineEntry; actions: MessageAction
       data-entry={id}
     >
       <div class="text" dir={directionOf(text)}>
-        <MessageText text={text} />
+        {kind === "event" ? <EventText {...entry} /> : <MessageText text={text} />}
         <DeliveryStatus entry={entry} actions={actions} />
       </div>
       {kind !== "event" && (
         <button
           class="subtle"
           onClick={() => actions.act({ dismiss: id })}
-          aria-label="Dismiss"
-          title="Only visible to you. Dismiss"
+          aria-label={t("timeline-dismiss")}
+          title={t("timeline-dismiss-hint")}
         >
           ×
         </button>
@@ -192,15 +216,31 @@ function Note({ entry, actions }: { entry: TimelineEntry; actions: MessageAction
   );
 }
 
+/** Shows the full name in place of the nickname that an event starts with. */
+function EventText({ author, text }: TimelineEntry) {
+  const [first, ...rest] = text;
+  const start = first && "text" in first ? first.text : "";
+  const after = start.slice(author?.nick.length);
+  if (!author || author.tag || !start.startsWith(author.nick) || /^\w/.test(after))
+    return <MessageText text={text} />;
+  return (
+    <>
+      <AuthorName author={author} />
+      <MessageText text={[{ text: after }, ...rest]} />
+    </>
+  );
+}
+
 /** The message that a reply answers, as a link to it. */
 function QuotedMessage({ quote: { author, text, link }, tabIndex }: { quote: Quote; tabIndex: number }) {
+  const people = usePeople();
   if (!author) return <p class="quote missing">{text}</p>;
   return (
     <a
       class={`quote ${nickColorClass(author.nick)}`}
       href={`#${link}`}
       tabIndex={tabIndex}
-      aria-label={`In reply to ${author.nick}${author.tag ? ` ${author.tag}` : ""}: ${text}`}
+      aria-label={t("timeline-in-reply-to", { name: people.name(author), text })}
     >
       <b>
         <AuthorName author={author} />
@@ -211,13 +251,16 @@ function QuotedMessage({ quote: { author, text, link }, tabIndex }: { quote: Quo
 }
 
 function Name({ who, actions }: { who: Author; actions: MessageActions }) {
-  const style = `nickname ${nickColorClass(nickOf(who))}`;
   const name = <AuthorName author={who} />;
-  // A webhook or an imported user has no card: they can't be messaged or moderated.
-  if (who.tag) return <span class={style}>{name}</span>;
-  // Not a Tab stop, or every message would add one. Keyboard users open user cards from the member list.
+  // A webhook or an imported user has no profile: they can't be messaged or moderated.
+  if (who.tag) return <span class="nickname">{name}</span>;
+  // Not a Tab stop, or every message would add one. Keyboard users open profiles from the member list.
   return (
-    <button class={style} tabIndex={-1} onClick={(event) => actions.openUserCard(who, event.currentTarget)}>
+    <button
+      class="nickname"
+      tabIndex={-1}
+      onClick={(event) => actions.openUserCard(who, event.currentTarget)}
+    >
       {name}
     </button>
   );
@@ -232,7 +275,11 @@ function Time({ ms }: { ms: number }) {
   );
 }
 
-const PENDING_LABELS = { edit: "edit pending", deletion: "deletion pending", reaction: "reaction pending" };
+const PENDING_LABELS = {
+  edit: "timeline-edit-pending",
+  deletion: "timeline-deletion-pending",
+  reaction: "timeline-reaction-pending",
+};
 
 /** The state of a message that isn't replicated yet. CSS delays the states that are usually brief. */
 function DeliveryStatus({
@@ -242,35 +289,31 @@ function DeliveryStatus({
   entry: TimelineEntry;
   actions: MessageActions;
 }) {
-  if (pending) return <span class={`state pending-${pending}`}>{PENDING_LABELS[pending]}</span>;
+  if (pending) return <span class={`state pending-${pending}`}>{t(PENDING_LABELS[pending])}</span>;
   if (state === "replicated") return null;
   if (state === "sending" || state === "stored") {
     // The file shows its own progress.
     if (file) return null;
     return (
       <span key={state} class={`state ${state}`}>
-        {state === "sending" ? "sending" : "on one server only"}
+        {state === "sending" ? t("timeline-sending") : t("timeline-stored")}
       </span>
     );
   }
   const [label, reason] =
-    "rejected" in state ? ["not sent", state.rejected] : ["possibly not sent", state.unconfirmed];
+    "rejected" in state ? ["timeline-rejected", state.rejected] : ["timeline-unconfirmed", state.unconfirmed];
   return (
     <span class="state unsent">
-      <span>
-        {label}
-        {reason && ": "}
-        <bdi>{reason}</bdi>
-      </span>
-      <button onClick={() => actions.act({ retry: id })}>retry</button>
+      <span>{tx(label, { reason: <bdi>{reason}</bdi> })}</span>
+      <button onClick={() => actions.act({ retry: id })}>{t("timeline-retry")}</button>
       <ConfirmButton
-        title="Discard this message?"
-        action="Discard"
-        label="discard…"
+        title={t("timeline-discard-title")}
+        action={t("timeline-discard")}
+        label={t("timeline-discard-link")}
         variant=""
         onConfirm={() => actions.act({ dismiss: id })}
       >
-        Its text is removed from this device, so you can't send it again.
+        {t("timeline-discard-effect")}
       </ConfirmButton>
     </span>
   );

@@ -2,8 +2,9 @@
 // the direction of the surrounding text.
 
 import type { ComponentChildren } from "preact";
-import type { TextSpan, TimelineEntry } from "../../types";
-import { nickColorClass } from "../util/nick-color";
+import type { Alignment, TextSpan, TimelineEntry } from "../../types";
+import { ReferenceTabIndex, type Word, Words } from "./references";
+import { SourceCode } from "./source-code";
 
 /** Matches if the first letter belongs to a right-to-left script. */
 const RTL_START = /^\P{L}*[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
@@ -19,15 +20,19 @@ function destinationOf(link: string): string | null {
   }
 }
 
-const isBlock = (span: TextSpan) => "code_block" in span || "block_quote" in span || "list" in span;
+const BLOCKS = ["code_block", "source_code", "block_quote", "list", "table"];
 
-const spans = (all: TextSpan[]) => all.map((span, n) => <Span key={n} span={span} />);
+const isInline = (span: TextSpan): span is TextSpan => !BLOCKS.some((kind) => kind in span);
+const isWord = (span: TextSpan): span is Word => "text" in span || "mention" in span || "highlight" in span;
+
+const spans = (all: TextSpan[]) =>
+  runsOf(all, isWord).map((part, n) =>
+    Array.isArray(part) ? <Words key={n} words={part} /> : <Span key={n} span={part} />,
+  );
 
 function Span({ span }: { span: TextSpan }) {
-  if ("text" in span) return <>{span.text}</>;
+  if (isWord(span)) return <Words words={[span]} />;
   if ("code" in span) return <code>{span.code}</code>;
-  if ("highlight" in span) return <mark>{span.highlight}</mark>;
-  if ("mention" in span) return <b class={nickColorClass(span.mention.replace(/^@/, ""))}>{span.mention}</b>;
   if ("bold" in span) return <strong>{spans(span.bold)}</strong>;
   if ("italic" in span) return <em>{spans(span.italic)}</em>;
   if ("strikethrough" in span) return <s>{spans(span.strikethrough)}</s>;
@@ -40,10 +45,17 @@ function Span({ span }: { span: TextSpan }) {
     );
   }
   if ("labelled_link" in span) return <LabelledLink {...span.labelled_link} />;
-  if ("code_block" in span)
+  if ("table" in span) return <Table {...span.table} />;
+  if ("code_block" in span || "source_code" in span)
     return (
       <pre tabIndex={0}>
-        <bdi>{span.code_block}</bdi>
+        <bdi>
+          {"code_block" in span ? (
+            span.code_block
+          ) : (
+            <SourceCode key={span.source_code.code} {...span.source_code} />
+          )}
+        </bdi>
       </pre>
     );
   if ("block_quote" in span)
@@ -59,6 +71,32 @@ function Span({ span }: { span: TextSpan }) {
     </li>
   ));
   return start === null ? <ul>{rows}</ul> : <ol start={start}>{rows}</ol>;
+}
+
+function Table({ columns, rows: [header = [], ...rows] }: { columns: Alignment[]; rows: TextSpan[][][] }) {
+  const cells = (row: TextSpan[][]) =>
+    row.map((text, n) => {
+      const Cell = row === header && text.length > 0 ? "th" : "td";
+      return (
+        <Cell key={n} style={{ textAlign: columns[n] }}>
+          <MessageText text={text} />
+        </Cell>
+      );
+    });
+  return (
+    <div class="table-scroller" tabIndex={0}>
+      <table>
+        <thead>
+          <tr>{cells(header)}</tr>
+        </thead>
+        <tbody>
+          {rows.map((row, n) => (
+            <tr key={n}>{cells(row)}</tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
 }
 
 function ExternalLink({
@@ -84,7 +122,9 @@ function LabelledLink({ label, url }: { label: TextSpan[]; url: string }) {
   return (
     <>
       <ExternalLink url={url} title={url}>
-        <bdi>{spans(label)}</bdi>
+        <ReferenceTabIndex.Provider value={null}>
+          <bdi>{spans(label)}</bdi>
+        </ReferenceTabIndex.Provider>
       </ExternalLink>{" "}
       <small>
         <bdi dir="ltr">({destination})</bdi>
@@ -93,12 +133,15 @@ function LabelledLink({ label, url }: { label: TextSpan[]; url: string }) {
   );
 }
 
-/** Splits a text into blocks and the runs of inline spans between them. */
-function partsOf(text: TextSpan[]): (TextSpan | TextSpan[])[] {
-  const parts: (TextSpan | TextSpan[])[] = [];
+/** Collects consecutive spans of one sort into arrays. */
+function runsOf<T extends TextSpan>(
+  text: TextSpan[],
+  isOfSort: (span: TextSpan) => span is T,
+): (TextSpan | T[])[] {
+  const parts: (TextSpan | T[])[] = [];
   for (const span of text) {
     const last = parts.at(-1);
-    if (isBlock(span)) parts.push(span);
+    if (!isOfSort(span)) parts.push(span);
     else if (Array.isArray(last)) last.push(span);
     else parts.push([span]);
   }
@@ -108,7 +151,7 @@ function partsOf(text: TextSpan[]): (TextSpan | TextSpan[])[] {
 export function MessageText({ text }: { text: TextSpan[] }) {
   return (
     <>
-      {partsOf(text).map((part, n) =>
+      {runsOf(text, isInline).map((part, n) =>
         Array.isArray(part) ? <bdi key={n}>{spans(part)}</bdi> : <Span key={n} span={part} />,
       )}
     </>
@@ -117,7 +160,7 @@ export function MessageText({ text }: { text: TextSpan[] }) {
 
 /** The text without styles. Quotes and lists keep their marks, and a link's target follows its label. */
 export function plainText(text: TextSpan[]): string {
-  return partsOf(text)
+  return runsOf(text, isInline)
     .map((part) => [part].flat().map(plainSpan).join(""))
     .join("\n");
 }
@@ -128,6 +171,8 @@ export const summaryOf = ({ text, file }: TimelineEntry) => plainText(text) || (
 function plainSpan(span: TextSpan): string {
   if ("labelled_link" in span) return `${plainText(span.labelled_link.label)} (${span.labelled_link.url})`;
   if ("block_quote" in span) return plainText(span.block_quote).replace(/^/gm, "> ");
+  if ("source_code" in span) return span.source_code.code;
+  if ("table" in span) return span.table.rows.map((row) => row.map(plainText).join(" | ")).join("\n");
   if ("list" in span) {
     const { start, items } = span.list;
     const marker = (n: number) => (start === null ? "-" : `${String(start + n)}.`);

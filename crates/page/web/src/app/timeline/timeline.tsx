@@ -1,14 +1,14 @@
 // The scrolling list of messages. It holds the scroll position when messages are added above or below, and follows new
 // messages while the user is at the bottom.
 
-import { Component, createRef } from "preact";
+import { Component, type ComponentChildren, createRef } from "preact";
+import { t } from "../../i18n";
 import type { ActiveConversation, EntryId, TimelineEntry } from "../../types";
-import { type MessageActions, highlightOf } from "../messages/message-actions";
+import type { MessageActions } from "../messages/message-actions";
 import { moveMessageFocus } from "../messages/message-focus";
-import { MessageRow } from "./message-row";
-import type { ScrollAnchor, MessageWindow } from "./message-window";
+import { Rows } from "./rows";
+import { ENTRIES_MAX, type MessageWindow, STEP, type ScrollAnchor } from "./message-window";
 import type { ShownEntries } from "./shown-entries";
-import { groupMessages } from "./message-grouping";
 import { deepEqual } from "../util/deep-equal";
 import { type ChatSession, conversationKey } from "../chat-session";
 
@@ -34,6 +34,8 @@ interface Props {
   selected: EntryId | null;
   /** Whether a panel or a drawer hides the timeline, so that nothing in it is read. */
   isCovered: boolean;
+  /** What to show at the start of the history. */
+  intro?: ComponentChildren;
   redraw: () => void;
 }
 
@@ -43,10 +45,13 @@ interface State {
   /** Whether the first unread entry is above the viewport and hasn't been seen. */
   isNewAbove: boolean;
   isLive: boolean;
+  /** Whether the message window only moves up, or down, on request. */
+  isHeldAbove: boolean;
+  isHeldBelow: boolean;
 }
 
 export class Timeline extends Component<Props, State> {
-  override state = { below: 0, isNewAbove: false, isLive: true };
+  override state = { below: 0, isNewAbove: false, isLive: true, isHeldAbove: false, isHeldBelow: false };
   #scroller = createRef<HTMLDivElement>();
   #sizes: ResizeObserver | null = null;
   /** Whether to follow new messages. */
@@ -213,13 +218,37 @@ export class Timeline extends Component<Props, State> {
     }
     const isFar = this.#distanceToEnd(scroller) > SHOW_COUNT_PX || conversation.newer > 0;
     const below = isFar ? entries.length - seen + conversation.newer : 0;
-    const state = { below, isNewAbove: this.#isNewAbove(scroller), isLive: this.#isAtEnd };
-    if (!deepEqual(state, this.state)) this.setState(state);
 
     const isShort = scroller.scrollHeight <= scroller.clientHeight;
     const goesUp = isShort || (!this.#isAtEnd && way !== "down" && scroller.scrollTop < PRELOAD_PX);
     const goesDown = way !== "up" && this.#distanceToEnd(scroller) < PRELOAD_PX;
-    if ((goesUp && messageWindow.up()) || (goesDown && messageWindow.down())) redraw();
+    // Collapsed joins can make a full window so short that moving it would drop what the user is reading.
+    const dropped = entries.length + STEP - ENTRIES_MAX;
+    const isNear = (entry: Element | undefined) =>
+      dropped > 0 &&
+      entry !== undefined &&
+      this.#topOf(entry) > -PRELOAD_PX &&
+      this.#topOf(entry) < scroller.clientHeight + PRELOAD_PX;
+    const isHeldAbove =
+      conversation.history === "loaded" && scroller.scrollTop < PRELOAD_PX && isNear(entries.at(-dropped));
+    const isHeldBelow =
+      conversation.newer > 0 && this.#distanceToEnd(scroller) < PRELOAD_PX && isNear(entries[dropped]);
+    const state = {
+      below,
+      isNewAbove: this.#isNewAbove(scroller),
+      isLive: this.#isAtEnd,
+      isHeldAbove,
+      isHeldBelow,
+    };
+    if (!deepEqual(state, this.state)) this.setState(state);
+    if ((goesUp && !isHeldAbove && messageWindow.up()) || (goesDown && !isHeldBelow && messageWindow.down()))
+      redraw();
+  }
+
+  #move(way: "up" | "down") {
+    this.#isAtEnd = false;
+    this.props.messageWindow[way]();
+    this.props.redraw();
   }
 
   /** Whether the first unread entry is above the viewport and hasn't been seen. */
@@ -264,8 +293,8 @@ export class Timeline extends Component<Props, State> {
     return first ? { ...first, ...(next && { next }) } : null;
   }
 
-  override render({ conversation, now, actions, selected }: Props) {
-    const { below, isNewAbove, isLive } = this.state;
+  override render({ conversation, now, actions, selected, intro }: Props) {
+    const { below, isNewAbove, isLive, isHeldAbove, isHeldBelow } = this.state;
     const hasMoreBelow = below > 0 || conversation.has_unloaded_newer;
     // After a jump, the messages above it stay unread.
     const canMarkAsRead =
@@ -283,79 +312,44 @@ export class Timeline extends Component<Props, State> {
           onScroll={this.#onScroll}
           onKeyDown={moveMessageFocus}
         >
-          <HistoryStart
-            older={conversation.history}
-            isEmpty={!conversation.entries.length}
-            name={conversation.name}
+          {conversation.history === "loading" && <p class="history-start">{t("timeline-loading")}</p>}
+          {conversation.history === "complete" && intro}
+          {isHeldAbove && (
+            <button class="history-start link" onClick={() => this.#move("up")}>
+              {t("timeline-older")}
+            </button>
+          )}
+          <Rows
+            entries={conversation.entries}
+            isInThread={false}
+            {...{ conversation, selected, now, actions }}
           />
-          {groupMessages(conversation.entries, now).map((row) => {
-            if ("day" in row)
-              return (
-                <p key={row.day} class="day">
-                  <span>{row.day}</span>
-                </p>
-              );
-            if ("isNew" in row)
-              return (
-                <p key="new" class="unread-marker">
-                  new
-                </p>
-              );
-            return (
-              <MessageRow
-                key={row.entry.id}
-                entry={row.entry}
-                isContinuation={row.isContinuation}
-                now={now}
-                highlight={highlightOf(conversation, row.entry.id, selected)}
-                actions={actions}
-              />
-            );
-          })}
+          {isHeldBelow && (
+            <button class="history-start link" onClick={() => this.#move("down")}>
+              {t("timeline-newer")}
+            </button>
+          )}
         </div>
         {isNewAbove && (
           <button class="jump-to-unread" onClick={this.toFirstUnread}>
-            Jump to first unread
+            {t("timeline-first-unread")}
           </button>
         )}
         {(hasMoreBelow || canMarkAsRead) && (
           <div class="below-buttons">
             {hasMoreBelow && (
               <button class="jump-to-newest" onClick={this.toNewest}>
-                {conversation.has_unloaded_newer ? "Jump to newest" : `${String(below)} more below`}
+                {conversation.has_unloaded_newer
+                  ? t("timeline-newest")
+                  : t("timeline-below", { count: below })}
               </button>
             )}
-            {canMarkAsRead && <button onClick={this.#markAsRead}>Mark as read</button>}
+            {canMarkAsRead && <button onClick={this.#markAsRead}>{t("timeline-mark-read")}</button>}
           </div>
         )}
       </div>
     );
   }
-}
-
-/** The note above the first entry: a loading indicator, or the start of the conversation. */
-function HistoryStart({
-  older,
-  isEmpty,
-  name,
-}: {
-  older: ActiveConversation["history"];
-  isEmpty: boolean;
-  name: string;
-}) {
-  if (older === "loading") return <p class="history-start">Loading older messages…</p>;
-  if (older !== "complete") return null;
-  return (
-    <p class="history-start">
-      {isEmpty ? (
-        "No messages yet."
-      ) : (
-        <>
-          This is the beginning of <bdi>{name}</bdi>.
-        </>
-      )}
-    </p>
-  );
 }
 
 /** Binary search for the first item that satisfies a monotonic predicate. Returns the length if none does. */
