@@ -76,3 +76,123 @@ shell-notify-enable = Enable notifications
 shell-notify-home-screen = To get notifications, add chatty to your Home Screen.
 shell-notify-how = Show me how
 shell-no-thanks = No thanks
+
+## Browsing and creating rooms
+
+shell-active-rooms = Active
+shell-archived-rooms = Archived
+shell-start-group = Or start a private group…
+shell-open = Open
+shell-open-room = Open { $name }
+shell-join = Join
+shell-join-room = Join { $name }
+shell-create-heading = Create a room
+shell-create-room = Create room
+shell-room-name = Room name
+shell-visibility = Visibility
+shell-visibility-private = Private
+shell-visibility-public = Public
+shell-private-effect = Only people you invite can find and read it.
+shell-public-effect = Anyone in this chat can join it.
+shell-search-rooms = Search rooms
+shell-more-rooms = Search to see { $count } more.
+shell-rooms-failed = The rooms couldn't be loaded: { $reason }
+shell-no-rooms = No rooms found.
+shell-loading-rooms = Loading rooms…
+shell-member-count =
+    { $count ->
+        [one] { $count } member
+       *[other] { $count } members
+    }
+
+## A conversation's menu and a room's settings
+
+shell-room-is-private = This room is private. Only its members can read it.
+shell-added-by = { $name } added you.
+shell-topic = Topic
+shell-save-topic = Save topic
+shell-view-profile = View profile
+shell-add-people = Add people
+shell-invite-to-room = Invite to this room
+shell-add-favourite = Add to favourites
+shell-remove-favourite = Remove from favourites
+shell-mark-read = Mark as read
+shell-restrictions = Key, limit and bans
+shell-defaults = Rooms for newcomers
+shell-copy-link = Copy link to this room
+shell-link-copied = Link copied
+shell-notify-all = Notify me of all messages
+shell-mute = Mute
+shell-unmute = Unmute
+shell-close-conversation = Close conversation
+shell-leave = Leave room
+shell-leave-question = Leave { $name }?
+shell-leave-last = You are its last member. If you leave, nobody can read it or add you again.
+shell-leave-private = This room is private. You need a new invitation to rejoin it or read its messages.
+shell-room-settings = Room settings
+shell-private-room = Private room
+shell-make-public = Make public
+shell-make-public-question = Make { $name } public?
+shell-make-public-effect = Everyone in this chat will be able to read it, including all earlier messages.
+shell-hide-room = Hide from the room directory
+shell-moderated = Only moderators can post
+shell-restrict-mentions = Only moderators can use @channel and @here
+shell-webhooks = Webhooks
+shell-rename-room = Rename room
+shell-archive = Archive room
+shell-archive-question = Archive { $name }?
+shell-archive-effect = It leaves everyone's sidebar, and nobody can post in it. Its messages stay, and you can unarchive it later.
+shell-delete = Delete room
+shell-delete-question = Delete { $name }?
+shell-delete-effect = The room and all its messages are deleted for everyone. This can't be undone.
+shell-archived-notice = This room is archived. You can read it, but nobody can post.
+shell-unarchive = Unarchive
+# The name of the star button, which is on or off.
+shell-favourite = Favourite
+shell-defaults-effect = People who are new to the chat join these rooms automatically. Only public rooms can be chosen.
+shell-defaults-first = Newcomers start in { $room }.
+
+## Adding people to a room
+
+shell-add-people-to = Add people to { $room }
+shell-add-to-room = Add { $name } to a room
+shell-add-who = People to add
+shell-add-room = Room
+shell-add-choose-room = Choose a room
+shell-add-public = Anyone you add finds the room in their sidebar.
+shell-add-private = This room is private. Anyone you add can read its earlier messages.
+shell-add-no-rooms = You aren't in any room that you can add people to.
+shell-add = Add
+shell-adding = Adding…
+# Shown after the user has mentioned these people.
+shell-offer =
+    { $count ->
+        [one] { $names } isn't in this room.
+       *[other] { $names } aren't in this room.
+    }
+shell-offer-accept = Add to this room
+shell-offer-dismiss = Don't add
+
+## The start of a conversation
+
+shell-intro-direct = This is the beginning of your conversation with { $name }.
+shell-intro-start = This is the beginning of { $name }.
+shell-intro-welcome = Welcome to { $name }
+shell-intro-empty = No messages yet. Say hello, or start with one of these.
+shell-intro-name = Give the chat a name
+shell-intro-invite = Invite your team
+shell-intro-add = Add people to this room
+shell-intro-defaults = Choose rooms for newcomers
+shell-intro-browse = Find more rooms
+shell-intro-profile = Complete your profile
+
+## Pinned messages and files
+
+shell-pins = Pins
+shell-files = Files
+shell-no-pins = Nothing is pinned yet. Pinned messages stay here, where everyone in the room can find them.
+shell-no-files = No files have been shared here yet.
+shell-older-files = Show older files
+shell-show-message = Show in conversation
+shell-unpin = Unpin
+shell-retry = Try again

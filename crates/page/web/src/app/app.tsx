@@ -6,7 +6,7 @@ import type { Action, ActiveConversation } from "../types";
 import { t } from "../i18n";
 import { NavigationContext } from "./navigation";
 import { openProfile } from "./people/store";
-import { usePeopleSession } from "./people/use-people";
+import { usePeople, usePeopleSession } from "./people/use-people";
 import { useLayout } from "./routing/use-layout";
 import { Composer, withThreadDraft } from "./composer/composer";
 import { showMentionCount } from "./notifications";
@@ -35,6 +35,9 @@ import { TypingIndicator } from "./composer/composer-bars";
 import { editedEntry, isInThread } from "./messages/message-actions";
 import { focusLastVisible } from "./messages/message-focus";
 import { useMessageActions } from "./messages/use-message-actions";
+import { AddOffer, AddPeopleButton } from "./rooms/add-people";
+import { ArchivedNotice } from "./rooms/archived-notice";
+import { RoomIntro } from "./rooms/room-intro";
 import { ShownEntries } from "./timeline/shown-entries";
 import { ThreadPanel } from "./thread/thread-panel";
 import { clickedMessage } from "./util/links";
@@ -128,11 +131,10 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   // Subscribe before the first paint, so that no change is missed.
   useLayoutEffect(() => session.onChange(draw), [session]);
   useEffect(focusComposer, [hasKeys]);
+  const people = usePeople();
+  const title = conversation ? people.conversationName(conversation) : "";
   const { name: chatName, is_owner: isOwner } = snapshot.chat;
-  useEffect(
-    () => showMentionCount(mentions, conversation?.name ?? "", chatName),
-    [mentions, conversation?.name, chatName],
-  );
+  useEffect(() => showMentionCount(mentions, title, chatName), [mentions, title, chatName]);
   useEffect(() => {
     if (isNewOwner && isOwner && chatName === null) setOpen({ kind: "chat_name" });
   }, [isNewOwner, isOwner]);
@@ -204,7 +206,10 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   );
   const banners = <Banners {...{ session, snapshot, notifications, outageMs }} redraw={draw} />;
   const memberList = conversation !== null && "room" in conversation.id && (
-    <MemberPanel memberList={conversation.members} me={me} now={snapshot.clock_ms} />
+    <>
+      <MemberPanel memberList={conversation.members} me={me} now={snapshot.clock_ms} />
+      {conversation.can_add_people && <AddPeopleButton />}
+    </>
   );
 
   const app = (
@@ -227,6 +232,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         {conversation && (
           <Timeline
             handle={timeline}
+            intro={<RoomIntro conversation={conversation} chat={snapshot.chat} />}
             conversation={conversation}
             now={snapshot.clock_ms}
             messageWindow={messageWindow}
@@ -240,14 +246,24 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         )}
         {conversation && (
           <div class="composer-slot" inert={isEditingInThread}>
-            {composerOf(conversation, "composer", composer, focusComposer)}
+            <AddOffer
+              absent={conversation.add_offer}
+              isPrivate={conversation.is_private}
+              onAnswered={focusComposer}
+            />
+            {conversation.is_archived && (
+              <ArchivedNotice canUnarchive={conversation.can_archive} status={snapshot.rooms.status} />
+            )}
+            <div hidden={conversation.is_archived}>
+              {composerOf(conversation, "composer", composer, focusComposer)}
+            </div>
             <TypingIndicator names={conversation.typing} />
           </div>
         )}
         {!conversation && <p class="waiting">{t("shell-loading")}</p>}
       </main>
       {hasMemberPanel && memberList && (
-        <aside aria-label={t("shell-members-of", { name: conversation.name })}>{memberList}</aside>
+        <aside aria-label={t("shell-members-of", { name: title })}>{memberList}</aside>
       )}
       {panel && <ActivePanel {...{ panel, session, snapshot }} isCovering={isCovered} />}
       {conversation && thread && (
@@ -255,13 +271,19 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           {...{ conversation, thread, selected, actions, shown }}
           now={snapshot.clock_ms}
           hasActivity={activity !== null}
-          isCovered={false}
           isCovering={isCovered}
           onClose={closePanel}
         >
           {isEditingInThread &&
             composerOf(conversation, "thread-editor", threadEditor, () => threadEditor.current?.focus())}
-          <div hidden={isEditingInThread}>
+          {isCovered && (
+            <AddOffer
+              absent={conversation.add_offer}
+              isPrivate={conversation.is_private}
+              onAnswered={() => undefined}
+            />
+          )}
+          <div hidden={isEditingInThread || conversation.is_archived}>
             {composerOf(withThreadDraft(conversation), "thread", threadComposer, () => undefined)}
           </div>
         </ThreadPanel>
@@ -278,7 +300,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       <p class="toast" role="status">
         {toast}
       </p>
-      {open && <ActiveDialog {...{ open, snapshot, session, leave, memberList }} messageActions={actions} />}
+      {open && (
+        <ActiveDialog {...{ open, snapshot, session, leave, title, memberList }} messageActions={actions} />
+      )}
     </div>
   );
   return (

@@ -54,7 +54,15 @@ export const directory = (): DirectoryRoom[] =>
       ["galley", "", 5],
       ["tea-time", "Biscuits at four", 1],
     ] as const
-  ).map(([name, topic, members]) => ({ id: `room-${name}`, name, topic, members }));
+  ).map(([name, topic, members]) => ({
+    id: `room-${name}`,
+    name,
+    topic,
+    members,
+    is_archived: false,
+    is_default: false,
+    can_be_default: true,
+  }));
 
 export const restrictions = (room: string): RoomRestrictions => ({
   room,

@@ -98,6 +98,8 @@ export function entry(
     is_placeholder: false,
     urgency: null,
     is_saved: false,
+    is_pinned: false,
+    membership: null,
   };
 }
 

@@ -39,6 +39,7 @@ import { FakeCredentials } from "./fake-credentials";
 import { FakeFiles, checksum } from "./fake-files";
 import { FakeMessages, THREAD_IDS, rootOf, threadOf } from "./fake-messages";
 import { FakePeople } from "./fake-people";
+import { FakeRooms, PLAIN_ROOM } from "./fake-rooms";
 import { type ChatSession, conversationKey } from "../app/chat-session";
 
 /** How many older entries are loaded at a time. */
@@ -98,6 +99,7 @@ export class FakeSession implements ChatSession {
     openMessage: (link) => this.messages.act({ open_message: link }),
   });
   readonly profiles: FakePeople = new FakePeople(this);
+  readonly rooms = new FakeRooms();
   readonly files = new FakeFiles({ put: (entry) => this.put(entry), remove: (id) => this.#take(id) });
   /** The addresses of the servers for files. */
   fileOrigins: string[] = [];
@@ -162,6 +164,7 @@ export class FakeSession implements ChatSession {
     } else if ("attention" in act) {
       if (!this.activity.act(act.attention)) return;
     } else if ("request" in act) this.#handleRequest(act.request);
+    else if ("rooms" in act) this.rooms.act(act.rooms, conversation?.conversationId);
     else if ("account" in act) this.#handleAccountAction(act.account);
     else if ("open" in act) {
       // A direct conversation can be opened before it has any messages.
@@ -189,7 +192,7 @@ export class FakeSession implements ChatSession {
   }
 
   show(viewport: Viewport): Snapshot {
-    return structuredClone({
+    const snapshot = structuredClone({
       me: this.me,
       chat: this.chat,
       offers_password: false,
@@ -205,7 +208,9 @@ export class FakeSession implements ChatSession {
       upload_checks: this.files.checks,
       push: this.push,
       activity: this.activity.state(),
+      rooms: this.rooms.state(),
     });
+    return this.rooms.addTo(snapshot);
   }
 
   accountState(): AccountState {
@@ -337,6 +342,7 @@ export class FakeSession implements ChatSession {
     const isSeen = target === this.#active;
     const isStill = target.isMuted && "person" in target.conversationId;
     return {
+      ...PLAIN_ROOM,
       id: target.conversationId,
       name: target.name,
       unread: isSeen || target.isMuted ? 0 : Math.min(target.unread, 100),
@@ -430,7 +436,8 @@ export class FakeSession implements ChatSession {
 
   #handleAccountAction(request: AccountAction): void {
     const accountState = this.#accountState;
-    if (request === "load_directory") accountState.directory = { rooms: directory(), status: "done" };
+    if (request === "load_directory")
+      accountState.directory = { rooms: this.rooms.listed(directory()), status: "done" };
     if (typeof request === "string") return;
     if ("load_read_only" in request) {
       const { room, account } = request.load_read_only;
@@ -546,6 +553,12 @@ function activeConversationOf(target: FakeConversation, viewport: Viewport, role
   const here = people.filter((one) => one.presence === "online").length;
   const firstUnread = entries.findIndex((entry) => entry.is_first_unread);
   return {
+    ...PLAIN_ROOM,
+    can_archive: false,
+    can_pin: "room" in conversationId && role !== "member",
+    add_offer: [],
+    added_by: null,
+    panel: null,
     id: conversationId,
     name,
     topic,

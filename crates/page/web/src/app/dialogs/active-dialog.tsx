@@ -5,10 +5,12 @@ import type { EntryId, Snapshot } from "../../types";
 import { t } from "../../i18n";
 import { useNavigation } from "../navigation";
 import { AccountDialog, type PasswordIntent } from "./account";
-import { RoomCard } from "./room-card";
+import { RoomCard } from "../rooms/room-card";
+import { AddPeopleDialog, AddToRoomDialog } from "../rooms/add-people";
+import { DefaultRoomsDialog } from "../rooms/default-rooms";
 import { QuickSwitcher } from "./quick-switcher";
 import { ProfileMenu } from "./profile-menu";
-import { BrowseRoomsDialog } from "./browse-rooms";
+import { BrowseRoomsDialog } from "../rooms/browse-rooms";
 import { ChatNameDialog } from "./chat-name";
 import { ConnectionDialog } from "./connection";
 import { HomeScreenDialog } from "./home-screen";
@@ -53,6 +55,8 @@ interface Props {
   session: ChatSession;
   /** Logs out and deletes the account's data from this browser. */
   leave: () => void;
+  /** The conversation's name as it is shown. */
+  title: string;
   memberList: ComponentChildren;
   messageActions: MessageActions;
 }
@@ -69,13 +73,7 @@ export function ActiveDialog(props: Props) {
     return <QuickSwitcher {...{ session, create, onClose }} list={joined} act={go} />;
   }
   if (open.kind === "browse")
-    return (
-      <BrowseRoomsDialog
-        {...{ session, joined, go, onClose }}
-        name={open.name ?? ""}
-        startGroup={() => setOpen({ kind: "group" })}
-      />
-    );
+    return <BrowseRoomsDialog {...{ session, snapshot, onClose }} name={open.name ?? ""} />;
   if (open.kind === "shortcuts") return <ShortcutsDialog onClose={onClose} />;
   if (open.kind === "notifications")
     return (
@@ -101,22 +99,22 @@ export function ActiveDialog(props: Props) {
   if (open.kind === "chat_name")
     return <ChatNameDialog {...{ session, onClose }} name={snapshot.chat.name} />;
   if (open.kind === "connection") return <ConnectionDialog {...{ snapshot, onClose }} />;
-  if (open.kind === "add_to_room") return null;
+  if (open.kind === "add_to_room") return <AddToRoomDialog {...{ snapshot, onClose }} person={open} />;
+  if (open.kind === "default_rooms")
+    return <DefaultRoomsDialog {...{ session, onClose }} state={snapshot.rooms} />;
   if (!conversation || open.kind === "viewer") return null;
   if (open.kind === "members") {
     return (
-      <Dialog
-        name={t("shell-members-of", { name: conversation.name })}
-        variant="drawer right"
-        onClose={onClose}
-      >
+      <Dialog name={t("shell-members-of", { name: props.title })} variant="drawer right" onClose={onClose}>
         {memberList}
       </Dialog>
     );
   }
-  if (open.kind === "restrictions" || open.kind === "webhooks") {
+  if (open.kind === "restrictions" || open.kind === "webhooks" || open.kind === "add_people") {
     const { id, name, role } = conversation;
     if (!("room" in id)) return null;
+    if (open.kind === "add_people")
+      return <AddPeopleDialog {...{ conversation, onClose }} room={id.room} status={snapshot.rooms.status} />;
     if (open.kind === "webhooks")
       return <WebhooksDialog {...{ session, now, name, onClose }} room={id.room} />;
     return (
@@ -154,23 +152,5 @@ export function ActiveDialog(props: Props) {
       />
     );
   }
-  const isMuted = snapshot.conversations.some((entry) => entry.is_active && entry.is_muted);
-  const mute = () => {
-    onClose();
-    act(isMuted ? { unmute: conversation.id } : { mute: conversation.id });
-  };
-  return (
-    <RoomCard
-      {...card}
-      conversation={conversation}
-      rules={conversation.rules}
-      attend={hasActivity ? (attention) => act({ attention }) : null}
-      isMuted={isMuted}
-      mute={mute}
-      leave={() => go({ leave: conversation.id })}
-      invite={() => setOpen({ kind: "invite_to_room" })}
-      openRestrictions={() => setOpen({ kind: "restrictions" })}
-      openWebhooks={() => setOpen({ kind: "webhooks" })}
-    />
-  );
+  return <RoomCard {...{ conversation, snapshot, onClose }} beside={open.beside} />;
 }

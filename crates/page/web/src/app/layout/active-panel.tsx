@@ -7,6 +7,7 @@ import type { ChatSession } from "../chat-session";
 import { useNavigation } from "../navigation";
 import { PeoplePanel } from "../people/people-panel";
 import { ProfilePanel } from "../people/profile-panel";
+import { PinsPanel } from "../rooms/pins-panel";
 import type { Panel } from "../routing/route";
 import { SearchPanel } from "../search/search-panel";
 
@@ -27,6 +28,12 @@ export function ActivePanel({ panel, session, snapshot, isCovering }: Props) {
       return <PeoplePanel {...frame} />;
     case "profile":
       return <ProfilePanel {...frame} {...{ session, snapshot }} who={panel.value} />;
+    case "pins":
+      return (
+        snapshot.active && (
+          <PinsPanel {...frame} conversation={snapshot.active} wanted={panel.value} now={now} />
+        )
+      );
     case "search":
       return <SearchPanel {...frame} field={searchField} snapshot={snapshot} act={act} />;
     case "activity":
@@ -46,7 +53,7 @@ export function ActivePanel({ panel, session, snapshot, isCovering }: Props) {
           />
         )
       );
-    default:
+    case "thread":
       return null;
   }
 }

@@ -5,6 +5,8 @@ import type { ActiveConversation, Snapshot } from "../../types";
 import { Icon, IconButton } from "../components/icon";
 import { describePause } from "../dialogs/notifications";
 import { useNavigation } from "../navigation";
+import { ConversationName } from "../people/conversation-name";
+import { usePeople } from "../people/use-people";
 import { formatCount, totalMentions } from "../util/unread-counts";
 import { PrivateIcon } from "./conversation-row";
 
@@ -16,19 +18,30 @@ interface Props {
 }
 
 export function ConversationHeader({ conversation, snapshot, hasMemberPanel }: Props) {
-  const { openDialog, openPanel } = useNavigation();
-  const { name, topic, members } = conversation;
+  const { act, openDialog, openPanel } = useNavigation();
+  const { id, topic, members, is_favourite: isFavourite } = conversation;
+  const name = usePeople().conversationName(conversation);
   const { activity, conversations } = snapshot;
   const pause = activity && describePause(activity.notifications, snapshot.clock_ms);
   return (
     <header class="conversation-header">
       <HomeButton snapshot={snapshot} />
-      <h1>
-        <bdi>{name}</bdi>
+      <h1 class={"person" in id ? "person-line" : undefined}>
+        <ConversationName conversation={conversation} />
       </h1>
       {conversation.is_private && <PrivateIcon />}
+      {!conversation.is_archived && (
+        <span class="favourite">
+          <IconButton
+            icon="star"
+            label={t("shell-favourite")}
+            isPressed={isFavourite}
+            onClick={() => act({ rooms: { set_favourite: [id, !isFavourite] } })}
+          />
+        </span>
+      )}
       {conversations.some((entry) => entry.is_active && entry.is_muted) && <small>{t("shell-muted")}</small>}
-      <p title={topic} translate={false}>
+      <p title={topic}>
         <bdi>{topic}</bdi>
       </p>
       {pause && (
@@ -49,8 +62,12 @@ export function ConversationHeader({ conversation, snapshot, hasMemberPanel }: P
         <Icon name="search" />
         <span>{t("shell-search")}</span>
       </button>
-      <IconButton icon="pin" label={t("shell-pins-and-files")} onClick={() => openPanel({ kind: "pins" })} />
-      {"room" in conversation.id && !hasMemberPanel && (
+      <IconButton
+        icon={"room" in id ? "pin" : "file"}
+        label={"room" in id ? t("shell-pins-and-files") : t("shell-files")}
+        onClick={() => openPanel({ kind: "pins" })}
+      />
+      {"room" in id && !hasMemberPanel && (
         <IconButton
           icon="people"
           label={t("shell-members-online", { count: members.online })}

@@ -2,9 +2,9 @@
 
 import { t } from "../../i18n";
 import type { ConversationSummary } from "../../types";
-import { Avatar } from "../components/avatar";
 import { Icon } from "../components/icon";
 import { useNavigation } from "../navigation";
+import { ConversationAvatar, ConversationName } from "../people/conversation-name";
 import { formatCount } from "../util/unread-counts";
 
 interface Props {
@@ -31,11 +31,12 @@ export function ConversationRow({ entry, nth, row }: Props) {
           {nth}
         </kbd>
       )}
-      {"person" in id ? <Avatar nick={entry.name} /> : !entry.is_private && <Icon name="hash" />}
-      <span class="label">
-        <bdi>{entry.name}</bdi>
+      <span class={"person" in id ? "label person-line" : "label"}>
+        <ConversationName conversation={entry} />
       </span>
-      {entry.is_private && <PrivateIcon />}
+      <span class="row-icon">
+        <RowIcon entry={entry} />
+      </span>
       {entry.has_draft && !entry.is_active && (
         <span class="draft" role="img" aria-label={t("shell-draft")} title={t("shell-draft")}>
           <Icon name="edit" />
@@ -50,6 +51,12 @@ export function ConversationRow({ entry, nth, row }: Props) {
       )}
     </button>
   );
+}
+
+function RowIcon({ entry }: Pick<Props, "entry">) {
+  if (entry.is_archived) return <Icon name="archive" />;
+  if ("person" in entry.id || entry.group?.length) return <ConversationAvatar conversation={entry} />;
+  return entry.is_private ? <PrivateIcon /> : <Icon name="hash" />;
 }
 
 export function Count({ count, of, kind }: { count: number; of: "mentions" | "unread"; kind: string }) {

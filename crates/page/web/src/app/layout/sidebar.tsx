@@ -13,18 +13,24 @@ import { describePause } from "../dialogs/notifications";
 import { useRovingFocus } from "../input/roving-focus";
 import { labelOf } from "../input/shortcuts";
 import { useNavigation } from "../navigation";
+import { bareName } from "../people/names";
+import { Status } from "../people/status";
+import { usePeople } from "../people/use-people";
 import { ConversationRow } from "./conversation-row";
 
 const SECTIONS = ["favourites", "rooms", "direct"] as const;
 type Section = (typeof SECTIONS)[number];
 
 function sectionOf(entry: ConversationSummary): Section {
-  return "person" in entry.id ? "direct" : "rooms";
+  if (entry.is_favourite) return "favourites";
+  return "person" in entry.id || entry.group ? "direct" : "rooms";
 }
 
 /** The conversations from top to bottom, which is also the order of their keyboard shortcuts. */
 export const inSidebarOrder = (list: ConversationSummary[]): ConversationSummary[] =>
-  SECTIONS.flatMap((section) => list.filter((entry) => sectionOf(entry) === section));
+  SECTIONS.flatMap((section) =>
+    list.filter((entry) => sectionOf(entry) === section && (entry.is_active || !entry.is_archived)),
+  );
 
 /** `children` go above the conversations. */
 export function Sidebar({ snapshot, children }: { snapshot: Snapshot; children?: ComponentChildren }) {
@@ -150,6 +156,8 @@ function MarkAllRead() {
 }
 
 function OwnProfile({ nick }: { nick: string }) {
+  const profile = usePeople().me();
+  const name = bareName({ nick }, profile);
   const { openDialog } = useNavigation();
   return (
     <button
@@ -159,8 +167,15 @@ function OwnProfile({ nick }: { nick: string }) {
         openDialog({ kind: "profile", beside: event.currentTarget.getBoundingClientRect() })
       }
     >
-      <Avatar nick={nick} />
-      <bdi>{nick}</bdi>
+      <Avatar {...(profile ?? { nick })} hasPresence />
+      <span class="person-text">
+        <bdi>{name}</bdi>
+        {profile?.status && (
+          <small>
+            <Status status={profile.status} />
+          </small>
+        )}
+      </span>
       <span class="visually-hidden"> {t("shell-own-profile")}</span>
     </button>
   );

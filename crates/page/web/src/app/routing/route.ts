@@ -6,9 +6,11 @@ import type { ConversationId } from "../../types";
 /** The dialogs that have an address. To add one, name it here and render it in `ActiveDialog`. */
 export const DIALOGS = [
   "account",
+  "add_people",
   "admin",
   "browse",
   "connection",
+  "default_rooms",
   "edit_profile",
   "group",
   "home_screen",

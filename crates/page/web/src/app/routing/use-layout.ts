@@ -125,7 +125,7 @@ function focusPanel(needsQuery: boolean): void {
   if (field && (matchMedia("(hover: hover)").matches || (needsQuery && !field.value))) {
     field.focus();
     field.select();
-  } else if (body) {
+  } else if (body && !body.contains(document.activeElement)) {
     if (!body.hasAttribute("tabindex")) body.tabIndex = -1;
     body.focus();
   }

@@ -78,7 +78,7 @@ test("the conversation list is one Tab stop, and the arrow keys move within it",
   await receive(page, "soup!");
   await rendered(page);
   expect(await focused()).toContain("watch-plan");
-  for (const next of ["New message", "Invite people", "bbosun profile and settings"]) {
+  for (const next of ["New message", "Invite people", "bosun profile and settings"]) {
     await page.keyboard.press("Tab");
     expect(await focused()).toBe(next);
   }
@@ -157,6 +157,7 @@ test.each([
   ["the login screen of a logged-out device", "/?scene=locked", ""],
   ["the quick switcher", "/", "Control+k"],
   ["the room directory", "/", "Browse or create"],
+  ["the connection details", "/", "Connection details"],
   ["a confirmation", "/?scene=owner", "About deck > Room settings > Delete room"],
   ["a new message", "/?scene=people", "New message > Harbour pilot"],
   ["the directory", "/?scene=people#/room/room-deck?people=", ""],

@@ -3,6 +3,7 @@
 import { expect, test, vi } from "vitest";
 import type { ConversationSummary } from "../../types";
 import { commonPrefix, applyCompletion } from "../composer/completion";
+import { PLAIN_ROOM } from "../../dev/fake-rooms";
 import { FakeSession } from "../../dev/fake-session";
 import { search } from "../dialogs/quick-switcher-search";
 import { linkOf } from "../util/links";
@@ -60,6 +61,7 @@ test("the quick switcher ranks matches like the terminal client", () => {
       is_muted: false,
       is_active: false,
       has_draft: false,
+      ...PLAIN_ROOM,
       is_new: false,
       is_private: false,
     },
@@ -71,7 +73,15 @@ test("the quick switcher ranks matches like the terminal client", () => {
     summary("mess-deck"),
     summary("Radek", 0, 0, "person"),
   ];
-  const directory = ["deck", "depot"].map((name) => ({ id: name, name, topic: "", members: 1 }));
+  const directory = ["deck", "depot"].map((name) => ({
+    id: name,
+    name,
+    topic: "",
+    members: 1,
+    is_archived: false,
+    is_default: false,
+    can_be_default: true,
+  }));
   const found = (typed: string) =>
     search(typed, list, directory).map((one) => {
       if ("entry" in one) return one.entry.name;

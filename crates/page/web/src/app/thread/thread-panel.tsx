@@ -34,8 +34,6 @@ interface Props {
   now: number;
   /** Whether the server supports following, and replies that stay out of the room. */
   hasActivity: boolean;
-  /** Whether a drawer hides the panel, so that nothing in it is read. */
-  isCovered: boolean;
   isCovering: boolean;
   onClose: () => void;
   /** The composer. */
@@ -50,7 +48,6 @@ export function ThreadPanel({
   shown,
   now,
   hasActivity,
-  isCovered,
   isCovering,
   onClose,
   children,
@@ -68,7 +65,7 @@ export function ThreadPanel({
   }, [newest?.id]);
   /** The serial number of the latest jump that was made. */
   const jumped = useRef<number | null>(null);
-  const report = () => shown.report("thread", isCovered ? null : scroller.current);
+  const report = () => shown.report("thread", scroller.current);
   const trackEnd = ({ scrollHeight, scrollTop, clientHeight }: Element) =>
     // Following the end of an old part of the thread would load page after page.
     (isAtEnd.current = !thread.has_unloaded_newer && scrollHeight - scrollTop - clientHeight < AT_END_PX);

@@ -1,0 +1,123 @@
+// "Browse or create": the directory of rooms, and a form for a new one.
+
+import { useEffect, useState } from "preact/hooks";
+import { t } from "../../i18n";
+import type { DirectoryRoom, Snapshot } from "../../types";
+import { Field, RequestForm } from "../components/request-form";
+import { Dialog } from "../components/dialog";
+import { type ChatSession, conversationKey } from "../chat-session";
+import { useNavigation } from "../navigation";
+import { RoomList, RoomSearch } from "./room-list";
+
+interface Props {
+  session: ChatSession;
+  snapshot: Snapshot;
+  /** The name to propose for a new room. */
+  name: string;
+  onClose: () => void;
+}
+
+export function BrowseRoomsDialog({ session, snapshot, name, onClose }: Props) {
+  const { openDialog } = useNavigation();
+  const [query, setQuery] = useState("");
+  const [showsArchived, setShowsArchived] = useState(false);
+  useEffect(() => session.act({ account: "load_directory" }), [session]);
+  const { rooms, status } = session.accountState().directory;
+  const mine = new Map(snapshot.conversations.map((entry) => [conversationKey(entry.id), entry]));
+  const joined = ({ id }: DirectoryRoom) => mine.get(conversationKey({ room: id }));
+  // Groups are direct messages, but an archived one can only be found here.
+  const listed = rooms.filter((room) =>
+    showsArchived ? room.is_archived : !room.is_archived && !joined(room)?.group,
+  );
+  return (
+    <Dialog name={t("shell-browse")} variant="centered browse" onClose={onClose}>
+      <h2>{t("shell-browse")}</h2>
+      <RoomSearch query={query} setQuery={setQuery} />
+      <div class="filters">
+        {[false, true].map((option) => (
+          <button
+            key={String(option)}
+            aria-pressed={option === showsArchived}
+            onClick={() => setShowsArchived(option)}
+          >
+            {option ? t("shell-archived-rooms") : t("shell-active-rooms")}
+          </button>
+        ))}
+      </div>
+      <RoomList rooms={listed} status={status} query={query}>
+        {(room) => <Room room={room} isJoined={joined(room) !== undefined} />}
+      </RoomList>
+      <CreateRoom session={session} proposed={name} onDone={onClose} />
+      <button class="link" onClick={() => openDialog({ kind: "group" })}>
+        {t("shell-start-group")}
+      </button>
+    </Dialog>
+  );
+}
+
+function Room({ room, isJoined }: { room: DirectoryRoom; isJoined: boolean }) {
+  const { go } = useNavigation();
+  const { id, name, members, topic } = room;
+  const open = () => go(isJoined ? { open: { room: id } } : { rooms: { preview: [id, name] } });
+  return (
+    <>
+      <div>
+        <bdi class="name">{name}</bdi>
+        {/* Outsiders aren't told the size of a private room. */}
+        {members > 0 && <small>{t("shell-member-count", { count: members })}</small>}
+        {topic && <p dir="auto">{topic}</p>}
+      </div>
+      {isJoined || room.is_archived ? (
+        <button class="secondary subtle" aria-label={t("shell-open-room", { name })} onClick={open}>
+          {t("shell-open")}
+        </button>
+      ) : (
+        <button
+          class="secondary"
+          aria-label={t("shell-join-room", { name })}
+          onClick={() => go({ open_by_name: name })}
+        >
+          {t("shell-join")}
+        </button>
+      )}
+    </>
+  );
+}
+
+function CreateRoom({
+  session,
+  proposed,
+  onDone,
+}: {
+  session: ChatSession;
+  proposed: string;
+  onDone: () => void;
+}) {
+  const [name, setName] = useState(proposed);
+  const [isPrivate, setPrivate] = useState(false);
+  return (
+    <RequestForm
+      session={session}
+      submitLabel={t("shell-create-room")}
+      request={() => ({ create_room: { name, is_private: isPrivate } })}
+      onDone={onDone}
+    >
+      <h3>{t("shell-create-heading")}</h3>
+      <Field name={t("shell-room-name")} value={name} set={setName} isFirst={proposed !== ""} />
+      <fieldset aria-label={t("shell-visibility")}>
+        {[false, true].map((option) => (
+          <label key={String(option)}>
+            <input
+              type="radio"
+              name="visibility"
+              checked={isPrivate === option}
+              onChange={() => setPrivate(option)}
+            />
+            <span>{option ? t("shell-visibility-private") : t("shell-visibility-public")}</span>
+          </label>
+        ))}
+      </fieldset>
+      <small>{isPrivate ? t("shell-private-effect") : t("shell-public-effect")}</small>
+    </RequestForm>
+  );
+}
