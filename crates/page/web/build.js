@@ -59,10 +59,10 @@ function build_machine() {
   rmSync(join(machine, "chatty_page_bg.wasm.d.ts"));
 }
 
-/** Adds a content hash to a file name, as in `app-1a2b3c4d.js`. */
-function hashed(name, contents) {
+/** Writes a file with a content hash in its name, as in `app-1a2b3c4d.js`. */
+function write_hashed(name, contents) {
   const hash = createHash("sha256").update(contents).digest("hex").slice(0, 8);
-  return name.replace(/(\.\w+)$/, `-${hash}$1`);
+  return write(name.replace(/(\.\w+)$/, `-${hash}$1`), contents);
 }
 
 function write(name, contents) {
@@ -197,12 +197,12 @@ const code = readFileSync(wasm);
 rmSync(to, { recursive: true, force: true });
 mkdirSync(to, { recursive: true });
 cpSync(join(here, "static"), to, { recursive: true });
-const name = write(hashed("machine.wasm", code), code);
-const emoji_json = emojiData();
-const emoji = write(hashed("emoji.json", emoji_json), emoji_json);
-const translations = {};
-for (const code of languages().filter((code) => code !== "en"))
-  translations[code] = write(hashed(`locale-${code}.txt`, messages(code)), messages(code));
+const name = write_hashed("machine.wasm", code);
+const [emoji, translations] = [{}, {}];
+for (const code of languages()) {
+  emoji[code] = write_hashed(`emoji-${code}.json`, emojiData(code));
+  if (code !== "en") translations[code] = write_hashed(`locale-${code}.txt`, messages(code));
+}
 const colouring = await build_page("index", {
   MACHINE: name,
   EMOJI: emoji,
@@ -210,5 +210,5 @@ const colouring = await build_page("index", {
   LANGUAGES: translations,
 });
 await build_page("live", { ENGLISH: english("time-") });
-await build_worker([emoji, ...Object.values(translations), ...colouring]);
+await build_worker([...Object.values(emoji), ...Object.values(translations), ...colouring]);
 compress();

@@ -13,7 +13,9 @@ export function shownTexts(isOnlyVisible = false) {
     "title",
   ];
   const texts = [document.title];
-  for (const element of document.body.querySelectorAll(":not(noscript, [lang])")) {
+  for (const element of document.body.querySelectorAll(
+    ":not(noscript, [lang], .emoji-picker [role=option])",
+  )) {
     if (isOnlyVisible && !element.checkVisibility()) continue;
     for (const node of element.childNodes) if (node.nodeType === node.TEXT_NODE) texts.push(node.data);
     for (const name of attributes) texts.push(element.getAttribute(name) ?? "");

@@ -66,7 +66,7 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
     jsx: "automatic",
     jsxImportSource: "preact",
     define: {
-      EMOJI: JSON.stringify(EMOJI),
+      EMOJI: JSON.stringify({ en: EMOJI }),
       LANGUAGES: JSON.stringify(Object.fromEntries(translated)),
       ENGLISH: JSON.stringify(messages("en")),
     },

@@ -1,11 +1,12 @@
 // The list of emoji, which is downloaded on first use: searching it, shortcodes such as `:tada:`, and recent emoji.
 
+import { locale } from "../../i18n";
 import type { CustomEmoji } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { localSettings } from "../local-settings";
 
-/** The path of the emoji data, defined by `build.js`. */
-declare const EMOJI: string;
+/** The path of the emoji data in each language, defined by `build.js`. */
+declare const EMOJI: Record<string, string> & { en: string };
 
 /** The format that `emoji-data.js` writes. */
 export interface EmojiFile {
@@ -124,7 +125,7 @@ export const loadedEmoji = () => loaded;
 
 /** Downloads the list once. After a failure, the next call tries again. */
 export function loadEmoji(session: ChatSession): Promise<EmojiList> {
-  loading ??= session.fetchJson(EMOJI).then(
+  loading ??= session.fetchJson(EMOJI[new Intl.Locale(locale()).language] ?? EMOJI.en).then(
     (file) => (loaded = new EmojiList(file as EmojiFile)),
     (error: unknown) => {
       loading = undefined;
