@@ -1,0 +1,17 @@
+image-too-large = das Bild ist größer als { $limit } KiB; verkleinere es zuerst
+image-wrong-format = verwende ein PNG-, JPEG-, GIF- oder WebP-Bild
+image-damaged = das Bild ist beschädigt oder unvollständig; speichere es erneut
+image-too-many-pixels = das Bild ist breiter oder höher als { $limit } Pixel; verkleinere es zuerst
+custom-emoji-unknown = kein Emoji heißt :{ $name }:
+custom-emoji-name-invalid = ein Emoji-Name besteht aus bis zu { $limit } Kleinbuchstaben, Ziffern, - und _ und enthält mindestens einen Buchstaben
+custom-emoji-name-taken = :{ $name }: gibt es schon; wähle einen anderen Namen
+custom-emoji-limit = das Limit von { $limit } eigenen Emojis ist erreicht; entferne zuerst einige
+custom-emoji-not-yours = nur der Inhaber und die Person, die ein Emoji hinzugefügt hat, können es entfernen
+profiles-too-many = frage höchstens { $limit } Profile auf einmal ab
+profile-name-too-long = ein Name darf höchstens { $limit } Zeichen haben
+profile-name-no-letter = ein Name braucht mindestens einen Buchstaben oder eine Ziffer
+profile-name-reserved = ein Name darf weder @ noch ~ noch einen Zusatz wie (bot) enthalten
+profile-title-too-long = die Position darf höchstens { $limit } Zeichen haben
+profile-time-zone-invalid = verwende eine Zeitzone wie Europe/Berlin
+profile-status-too-long = ein Status darf höchstens { $limit } Zeichen haben
+profile-status-emoji-invalid = ein Status kann ein Standard-Emoji haben, z. B. 🌴

@@ -1,0 +1,16 @@
+rooms-add-count = Wähle 1 bis { $max } Personen aus.
+rooms-add-full = Der Raum ist voll. Bitte einen Moderator, { $nick } hinzuzufügen.
+rooms-add-key = Der Raum hat einen Schlüssel. Bitte einen Moderator, { $nick } hinzuzufügen.
+rooms-add-must-join = { $nick } muss selbst beitreten. Sende stattdessen eine Einladung.
+rooms-add-refused = { $nick } kann nicht zu diesem Raum hinzugefügt werden.
+rooms-add-syncing = Die letzten Änderungen werden noch übertragen. Versuche es gleich noch einmal.
+rooms-added = { $nick } wurde zum Raum hinzugefügt.
+rooms-added-you = { $nick } hat dich zu { $room } hinzugefügt.
+rooms-archive-done = Der Raum ist archiviert. Er bleibt lesbar, aber niemand kann schreiben.
+rooms-unarchive-done = Der Raum ist nicht mehr archiviert.
+rooms-archived = Dieser Raum ist archiviert. Ein Moderator kann ihn reaktivieren.
+rooms-default-limit = Es sind höchstens { $max } Räume für Neue möglich. Entferne zuerst einen.
+rooms-default-not-public = Ein Raum für Neue muss öffentlich und gelistet sein, darf keinen Schlüssel haben und nicht archiviert sein.
+rooms-favourite-failed = Deine Favoriten konnten nicht geändert werden: { $failure }
+rooms-favourites-limit = Du kannst höchstens { $max } Favoriten haben. Entferne zuerst einen.
+rooms-panel-offline = Du bist offline. Diese Liste ist möglicherweise unvollständig.
