@@ -205,7 +205,7 @@ fn suspension_hides_a_user_and_ends_their_image_ticket() {
 fn photo_is_in_no_register_and_is_erased_when_replaced() {
     let (mut cluster, olga) = Cluster::new();
     let ticket = cluster.image_ticket(&olga);
-    let largest = format!("first-face{}", "x".repeat(16_271));
+    let largest = format!("first-face{}", "x".repeat(16_272));
     assert_eq!(photo(&largest).image.unwrap().len(), IMAGE_BYTES_MAX);
     assert!(cluster.submit(&olga, &photo(&format!("{largest}x"))).contains("larger than 16 KiB"));
     cluster.succeeds(&olga, &photo(&largest));
