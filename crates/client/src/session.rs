@@ -136,7 +136,8 @@ impl ViewSession {
         Self::start_with(cluster, options, |view| view).await
     }
 
-    /// Like [`Self::start`], for a front end that shows Activity and threads. See [`View::with_activity`].
+    /// Like [`Self::start`], for a front end that shows Activity, threads and profiles. See [`View::with_activity`]
+    /// and [`View::with_profiles`].
     ///
     /// # Errors
     /// As for [`Self::start`].
@@ -144,7 +145,7 @@ impl ViewSession {
         cluster: &Cluster,
         options: Options,
     ) -> Result<Self, ConnectError> {
-        Self::start_with(cluster, options, View::with_activity).await
+        Self::start_with(cluster, options, |view| view.with_activity().with_profiles()).await
     }
 
     async fn start_with(

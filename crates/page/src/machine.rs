@@ -135,6 +135,8 @@ pub struct Machine {
     /// would otherwise abandon one server after another over the same long message.
     uploading_until: Time,
     visibility: Visibility,
+    /// The version that [`Self::changed_people`] last returned.
+    people_version: Option<u64>,
     todo: VecDeque<HostCommand>,
 }
 
@@ -180,6 +182,7 @@ impl Machine {
             connected_at: Time::default(),
             uploading_until: Time::default(),
             visibility: Visibility::Visible,
+            people_version: None,
             todo: VecDeque::new(),
         };
         if left.is_some_and(|left| left.len() > 1) {
@@ -230,6 +233,15 @@ impl Machine {
     /// Serialization failed, which cannot happen for this data.
     pub fn account_state(&self) -> Result<String, String> {
         serde_json::to_string(self.view.account()).map_err(|error| error.to_string())
+    }
+
+    /// Returns the [`chatty_view::PeopleState`] as JSON, unless it is the same as at the last call.
+    pub fn changed_people(&mut self) -> Option<String> {
+        let version = self.view.people_version();
+        if self.people_version.replace(version) == Some(version) {
+            return None;
+        }
+        serde_json::to_string(&self.view.people()).ok()
     }
 
     /// The completions for the word before the cursor.

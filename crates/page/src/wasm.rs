@@ -128,6 +128,11 @@ impl Machine {
         self.0.account_state().map_err(|error| JsError::new(&error))
     }
 
+    /// Returns the `PeopleState` as JSON, unless it is the same as at the last call.
+    pub fn people(&mut self) -> Option<String> {
+        self.0.changed_people()
+    }
+
     /// The completions for the word before the cursor.
     pub fn complete(&self, before: &str) -> Vec<String> {
         self.0.complete(before)

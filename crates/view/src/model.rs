@@ -19,6 +19,7 @@ mod file;
 mod identity;
 mod invitation;
 mod message;
+mod people;
 mod push;
 mod request;
 mod restrictions;
@@ -52,6 +53,9 @@ pub use file::{
 pub use identity::IdentitySummary;
 pub use invitation::{ChatSummary, InvitationSummary};
 pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Thread};
+pub use people::{
+    CustomEmoji, PeopleAction, PeopleChange, PeopleSearch, PeopleState, Profile, ProfileStatus,
+};
 pub use push::PushState;
 pub use request::Request;
 pub use restrictions::{RestrictionKind, RoomRestrictions};

@@ -53,6 +53,14 @@ impl Preferences {
         true
     }
 
+    /// The accounts that the user has blocked.
+    pub(crate) fn ignored(&self) -> impl Iterator<Item = AccountId> {
+        self.settings.iter().filter_map(|setting| match setting {
+            Setting::Ignored(account) => Some(*account),
+            _ => None,
+        })
+    }
+
     pub(crate) fn is_muted(&self, conv: ConversationId, session: &Session) -> bool {
         let room = room_of(conv, session.me());
         self.settings.binary_search(&Setting::Muted(room)).is_ok()

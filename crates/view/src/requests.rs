@@ -8,6 +8,7 @@ use crate::account::directory::NewRoom;
 use crate::account::user_commands::AccountCommand;
 use crate::attention::AttentionRequest;
 use crate::messages::MessageRequest;
+use crate::people::PeopleRequest;
 use crate::preferences::commands::IgnoreListLookup;
 use crate::rooms::RoomRequest;
 
@@ -98,6 +99,8 @@ pub(crate) enum RequestPurpose {
     Messages(MessageRequest),
     /// For Activity, threads or urgent messages.
     Attention(AttentionRequest),
+    /// For profiles, the directory or custom emoji.
+    People(PeopleRequest),
     /// To organise rooms, or for the panel of pins and files.
     Organise(RoomRequest),
 }

@@ -10,6 +10,7 @@ mod client_events;
 mod responses;
 mod rooms;
 mod pages;
+mod people;
 mod offline;
 mod unsent;
 mod render;
@@ -34,10 +35,11 @@ use crate::follower::Follower;
 use crate::messages::{Messages, link};
 use crate::model::{
     AccountState, Action, AttentionAction, ConversationId, EntryId, EntryKind, Notification,
-    Upload, Visibility,
+    PeopleAction, Upload, Visibility,
 };
 use crate::navigation::Navigation;
 use crate::offline::cache::Cache;
+use crate::people::People;
 use crate::preferences::Preferences;
 use crate::push::Push;
 use crate::reading::Reading;
@@ -107,6 +109,7 @@ pub struct View {
     files: Files,
     attention: Attention,
     rooms: Rooms,
+    people: People,
     search: Searcher,
     typists: Typists,
     push: Push,
@@ -135,6 +138,7 @@ impl View {
             files: Files::default(),
             attention: Attention::default(),
             rooms: Rooms::default(),
+            people: People::default(),
             search: Searcher::default(),
             typists: Typists::default(),
             push: Push::default(),
@@ -216,6 +220,7 @@ impl View {
                         | Action::Typing
                         | Action::MarkRead(_)
                         | Action::LoadOlder
+                        | Action::People(PeopleAction::Show { .. } | PeopleAction::Search(_))
                         | Action::Attention(AttentionAction::Shown(_))
                 );
                 self.act(action);
@@ -257,6 +262,7 @@ impl View {
             self.messages.refresher.deadline(),
             self.typists.deadline(),
             self.attention.deadline(),
+            self.people.deadline(&self.session),
             self.preferences.notifications.deadline(),
         ];
         own.into_iter()
@@ -352,6 +358,7 @@ impl View {
         self.messages.refresh(&mut self.conversations, &mut self.session);
         self.files.advance_uploads(&self.messages, &mut self.conversations, &mut self.session);
         self.files.refresh_tickets(&self.conversations, &mut self.session);
+        self.changed |= self.people.advance(&self.conversations, &mut self.session);
         self.advance_offline();
         self.process_client_outputs();
         self.reading.refresh_read_position(

@@ -6,7 +6,8 @@ use std::path::Path;
 use chatty_core::id::RoomId;
 use chatty_core::types::secret::Secret;
 use chatty_view::{
-    AccountAction, AccountState, Action, ConversationId, EntryId, Notification, Snapshot, Viewport,
+    AccountAction, AccountState, Action, ConversationId, EntryId, Notification, PeopleState,
+    Snapshot, Viewport,
 };
 use ts_rs::{Config, TS, TypeVisitor};
 
@@ -33,6 +34,7 @@ fn types() -> String {
     all.visit::<Visitor>();
     all.visit::<Snapshot>();
     all.visit::<AccountState>();
+    all.visit::<PeopleState>();
     all.visit::<Notification>();
     let mut text =
         "// Generated from crates/view/src/model, which documents each type. To update:\n\

@@ -129,6 +129,7 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "request": Request }
   | { "in_thread": Action }
   | { "attention": AttentionAction }
+  | { "people": PeopleAction }
   | { "rooms": RoomAction };
 
 export type ActiveConversation = {
@@ -397,6 +398,15 @@ created_ms: number,
 is_paused: boolean,
 };
 
+export type CustomEmoji = {
+/** Its name, without colons. */
+name: string,
+/** The ID of its image. */
+image: string,
+/** Whether the user may remove it. */
+can_remove: boolean,
+};
+
 export type DeliveryState = "sending" | "stored" | "replicated"
   | { "rejected": string }
   | { "unconfirmed": string };
@@ -585,6 +595,59 @@ export type PanelTab = "pins" | "files";
 
 export type PendingChange = "reaction" | "edit" | "deletion";
 
+export type PeopleAction = { "show": {
+/** Their account IDs. Invalid ones are ignored. */
+accounts: Array<string>,
+/** The nicknames of those whose accounts are unknown. */
+nicks: Array<string>, } }
+  | { "search": Array<string> }
+  | { "search_more": string }
+  | { "change": PeopleChange };
+
+export type PeopleChange = { "update_profile": {
+/** The full name. */
+name: string | null,
+/** The title. */
+title: string | null,
+/** The IANA name of the time zone. */
+time_zone: string | null, } }
+  | { "set_nick": string }
+  | { "set_status": ProfileStatus | null }
+  | { "set_photo": Array<number> | null }
+  | { "set_blocked": [string, boolean] }
+  | { "add_emoji": [string, Array<number>] }
+  | { "remove_emoji": string };
+
+export type PeopleSearch = {
+/** What was typed. An empty query matches everyone. */
+query: string,
+/** The matches. Until a server has responded, they are those that this device knows. */
+people: Array<Profile>,
+/** Whether [`PeopleAction::SearchMore`] can fetch more. */
+has_more: boolean,
+/** The state of the latest page. */
+status: RequestStatus,
+};
+
+export type PeopleState = {
+/** False if the server is too old for profiles. */
+is_supported: boolean,
+/** The user's own profile, once it is loaded. */
+me: Profile | null,
+/** The loaded profiles of the latest [`PeopleAction::Show`]. */
+profiles: Array<Profile>,
+/** The searches of the latest [`PeopleAction::Search`]. */
+searches: Array<PeopleSearch>,
+/** The accounts that the user has blocked. */
+blocked: Array<string>,
+/** The chat's custom emoji. */
+emoji: Array<CustomEmoji>,
+/** Images are at `/images/TICKET/IMAGE` on every server. */
+image_ticket: string | null,
+/** The result of the latest [`PeopleChange`]. */
+change: RequestStatus,
+};
+
 export type PreparedFile = {
 /** Its name. Paths and unsafe characters are removed from it. */
 name: string,
@@ -609,6 +672,38 @@ reason: string, } }
   | { "offline": {
 /** Since when, in unix milliseconds; 0 if unknown. */
 since_ms: number, } };
+
+export type Profile = {
+/** Their account. */
+account: string,
+/** Their current nickname, which is unique. */
+nick: string,
+/** Their full name. */
+name: string,
+/** What they do. */
+title: string,
+/** The IANA name of their time zone. */
+time_zone: string,
+/** Their status, until it expires. */
+status: ProfileStatus | null,
+/** The ID of their photo. */
+photo: string | null,
+/** Whether the name could be taken for another user's. If so, show the nickname beside it. */
+is_name_ambiguous: boolean,
+/** Whether they are connected. */
+is_online: boolean,
+/** Whether the account was deleted. Nothing is left of its profile then. */
+is_deleted: boolean,
+};
+
+export type ProfileStatus = {
+/** One standard emoji, or nothing. */
+emoji: string,
+/** The text, which may be empty. */
+text: string,
+/** When it ends, in Unix milliseconds. */
+expires_ms: number | null,
+};
 
 export type PushState = {
 /** The cluster's VAPID public key in hexadecimal, once [`Action::LoadPushKey`](super::Action::LoadPushKey) has

@@ -7,7 +7,7 @@ use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMess
 use chatty_core::chat::features::timeline::pins::{Pin, Place};
 use chatty_core::event::{Identity, Rank, TEXT_BYTES_MAX};
 use chatty_core::id::Mid;
-use chatty_core::types::annotation::check_emoji;
+use chatty_core::types::annotation::check_reaction;
 use chatty_core::types::message::MessageRef;
 use serde::{Deserialize, Serialize};
 
@@ -166,7 +166,7 @@ pub(crate) fn react(
     // The message may have this emoji in a form that is not fully qualified.
     let is_shown = entry.reactions.iter().any(|reaction| reaction.emoji == typed);
     let emoji = emoji::lookup(typed).filter(|_| !is_shown).unwrap_or(typed).to_owned();
-    if check_emoji(&emoji).is_err() {
+    if check_reaction(&emoji).is_err() {
         let text = tr!(
             "view-reaction-invalid",
             "A reaction must be one emoji, such as 👍. Type : and a name to find one."

@@ -4,8 +4,8 @@ use chatty_core::types::secret::Secret;
 use serde::Deserialize;
 
 use super::{
-    AccountAction, AttentionAction, ConversationId, EntryId, FileMessage, PreparedFile, Request,
-    RoomAction, UploadId, UploadReport,
+    AccountAction, AttentionAction, ConversationId, EntryId, FileMessage, PeopleAction,
+    PreparedFile, Request, RoomAction, UploadId, UploadReport,
 };
 
 /// Something that the user does. An [`EntryId`] names an entry of the active conversation or of its open thread.
@@ -136,6 +136,8 @@ pub enum Action {
     InThread(Box<Action>),
     /// Concerns Activity, unread state, following, urgent messages or notifications.
     Attention(AttentionAction),
+    /// Concerns profiles, the directory or custom emoji.
+    People(PeopleAction),
     /// Organises rooms, or uses the panel of pins and files.
     Rooms(RoomAction),
 }

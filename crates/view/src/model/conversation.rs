@@ -5,7 +5,7 @@ use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId};
 use serde::{Deserialize, Serialize};
 
-use super::{Author, ComposerMode, EntryId, Focus, RoomPanel, Thread, TimelineEntry};
+use super::{Author, ComposerMode, EntryId, Focus, Profile, RoomPanel, Thread, TimelineEntry};
 
 /// Identifies a conversation. Unlike a name, it never changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -101,6 +101,9 @@ pub struct ActiveConversation {
     pub has_unread_above: bool,
     /// The room's members. Empty for direct messages.
     pub members: MemberList,
+    /// The other user of a direct conversation, if the view has [profiles](crate::View::with_profiles).
+    #[serde(skip)]
+    pub peer: Option<Profile>,
     /// The composer's text.
     pub draft: String,
     /// Whether the draft is an edit or a reply. Show it above the composer.

@@ -1,4 +1,4 @@
-//! Copies of the conversation list, the members and the latest messages, to show while there is no server.
+//! Copies of the conversation list, the members, full names and the latest messages, to show while there is no server.
 //!
 //! The cache is only for display. The client never sees it, so it moves no cursor, and its entries are never marked as
 //! read. Nothing is stored before a server has sent the conversation list and the cluster's policy.
@@ -14,6 +14,7 @@ use chatty_core::chat::features::admin::chat_name::ChatInfo;
 use chatty_core::chat::features::admin::identities::OwnIdentities;
 use chatty_core::chat::features::admin::offline::OfflinePolicy;
 use chatty_core::chat::features::members::member_list::MembersUpdate;
+use chatty_core::chat::features::profiles::ProfileList;
 use chatty_core::chat::features::timeline::activity::ActivityUpdate;
 use chatty_core::chat::features::timeline::annotations::MessagesStale;
 use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
@@ -31,8 +32,9 @@ use crate::model::ConversationId;
 use crate::offline::CacheWrite;
 use crate::offline::pages::{CachedPage, Pages};
 use crate::offline::records::{
-    LIST_KEY, List, Listing, Record, RoomDetails, details_key, page_key,
+    LIST_KEY, List, Listing, NAMES_KEY, Record, RoomDetails, details_key, page_key,
 };
+use crate::people::profiles::{Profiles, StoredName};
 use crate::rooms::described_by;
 use crate::session::Session;
 
@@ -57,6 +59,8 @@ pub(crate) struct Cache {
     room_updates: BTreeMap<(RoomId, u16), Fact>,
     /// The rooms whose members or topic have changed since they were stored.
     unsaved_rooms: BTreeSet<ConversationId>,
+    /// The full names that this run has stored.
+    names: Vec<StoredName>,
     /// See [`OfflinePolicy::days`].
     days: u32,
     save_at: Option<Time>,
@@ -70,6 +74,7 @@ impl Cache {
     /// Lists the stored conversations. Returns the cache and the stored updates.
     pub(crate) fn restore(
         stored: &[Vec<u8>],
+        profiles: &mut Profiles,
         conversations: &mut Conversations,
         session: &mut Session,
     ) -> (Self, Vec<Fact>) {
@@ -93,6 +98,7 @@ impl Cache {
                         details.restore(conversation);
                     }
                 }
+                Record::Names(names) => profiles.restore(names),
                 Record::List(_) => {}
             }
         }
@@ -114,7 +120,7 @@ impl Cache {
 
     /// Forgets everything, here and in storage.
     pub(crate) fn clear(&mut self) {
-        (self.pages, self.unsaved_rooms) = Default::default();
+        (self.pages, self.unsaved_rooms, self.names) = Default::default();
         self.writes = [CacheWrite::Retain(Vec::new())].into();
     }
 
@@ -191,6 +197,8 @@ impl Cache {
             !list.gone.is_empty()
         } else if update.number == ActivityUpdate::NUMBER {
             false
+        } else if let Some(list) = ProfileList::read(update) {
+            list.profiles.iter().any(|profile| profile.is_deleted)
         } else if let Some(members) = MembersUpdate::read(update) {
             self.unsaved_rooms.insert(ConversationId::Room(members.room));
             false
@@ -216,6 +224,7 @@ impl Cache {
     pub(crate) fn advance(
         &mut self,
         items: &Items,
+        profiles: &Profiles,
         follower: &Follower,
         conversations: &Conversations,
         session: &mut Session,
@@ -225,12 +234,18 @@ impl Cache {
             return self.pages.suspend();
         }
         if self.save_at.take_if(|at| *at <= session.now()).is_some() {
-            self.save(items, conversations, session);
+            self.save(items, profiles, conversations, session);
         }
         self.pages.fetch_next(conversations, session);
     }
 
-    fn save(&mut self, items: &Items, conversations: &Conversations, session: &Session) {
+    fn save(
+        &mut self,
+        items: &Items,
+        profiles: &Profiles,
+        conversations: &Conversations,
+        session: &Session,
+    ) {
         if self.days == 0 {
             return self.clear();
         }
@@ -246,6 +261,8 @@ impl Cache {
         self.pages.track(&cached, conversations);
 
         let keys = cached.iter().flat_map(|conv| [page_key(*conv), details_key(*conv)]);
+        let names = profiles.stored_names();
+        let keys = keys.chain(names.first().map(|_| NAMES_KEY.to_owned()));
         self.writes.push_back(CacheWrite::Retain(keys.chain([LIST_KEY.to_owned()]).collect()));
         let of_rooms = self.room_updates.iter().filter_map(|((room, _), update)| {
             conversations.get(&ConversationId::Room(*room)).is_some_and(is_member).then_some(update)
@@ -258,6 +275,10 @@ impl Cache {
                 .map(|(conv, it)| Listing::of(**conv, it, items, session))
                 .collect(),
         })];
+        if names != self.names && !names.is_empty() {
+            records.push(Record::Names(names.clone()));
+        }
+        self.names = names;
         for (conv, page) in &mut self.pages.all {
             if std::mem::take(&mut page.is_unsaved) {
                 records.push(Record::Page((*conv).into(), page.lines.clone(), page.has_older));

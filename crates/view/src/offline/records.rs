@@ -1,4 +1,4 @@
-//! The stored form of the cache: one record for the conversation list, and two for each conversation.
+//! The stored form of the cache: one record for the conversation list, one for full names, and two for each conversation.
 
 use chatty_core::chat::features::room::policy::Door;
 use chatty_core::event::Rank;
@@ -11,6 +11,7 @@ use crate::attention::items::Items;
 use crate::conversations::state::Conversation;
 use crate::conversations::topic::RoomTopic;
 use crate::model::{ConversationId, Member, MemberList, Presence};
+use crate::people::profiles::StoredName;
 use crate::saved_state::SavedConversationId;
 use crate::session::Session;
 
@@ -19,6 +20,8 @@ const VERSION: u8 = 1;
 
 /// The key of the [`List`].
 pub(super) const LIST_KEY: &str = "list";
+/// The key of the full names.
+pub(super) const NAMES_KEY: &str = "names";
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Record {
@@ -26,6 +29,7 @@ pub(super) enum Record {
     /// A conversation's latest messages, oldest first, and whether there are older ones.
     Page(SavedConversationId, Vec<Line>, bool),
     Room(SavedConversationId, RoomDetails),
+    Names(Vec<StoredName>),
 }
 
 /// The account and its conversations.
@@ -73,6 +77,7 @@ impl Record {
     pub(super) fn key(&self) -> String {
         match self {
             Self::List(_) => LIST_KEY.to_owned(),
+            Self::Names(_) => NAMES_KEY.to_owned(),
             Self::Page(conv, ..) => page_key(conv.clone().into()),
             Self::Room(conv, _) => details_key(conv.clone().into()),
         }

@@ -132,11 +132,7 @@ impl Preferences {
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
-        let ignored = self.settings.iter().filter_map(|setting| match setting {
-            Setting::Ignored(account) => Some(*account),
-            _ => None,
-        });
-        let mut left: Vec<AccountId> = ignored.collect();
+        let mut left: Vec<AccountId> = self.ignored().collect();
         let more = left.len().saturating_sub(NAMED_MAX);
         left.truncate(NAMED_MAX);
         resolve_next_ignored(

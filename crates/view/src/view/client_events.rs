@@ -90,6 +90,7 @@ impl View {
         self.composer.discard_ahead(&mut self.conversations, &self.session);
         self.account.reset();
         self.push.reset();
+        self.people.reset();
         self.messages.reset();
         self.navigation.reset();
         self.search.close();
@@ -100,6 +101,7 @@ impl View {
     }
 
     pub(super) fn on_update(&mut self, update: &Fact) {
+        self.people.on_update(update, &self.session);
         if self.session.has_activity() {
             self.observe_update(update);
         }

@@ -43,6 +43,7 @@ impl View {
         match action {
             Action::Attention(action) => self.act_on_attention(action),
             Action::Rooms(action) => self.act_on_rooms(action),
+            Action::People(action) => self.people.act(action, &mut self.session),
             Action::SetDraft(text) => {
                 self.typists.on_draft_typed(
                     &text,

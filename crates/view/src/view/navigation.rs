@@ -24,7 +24,10 @@ impl View {
             && account != self.session.me()
             && crate::author_tag(account).is_none()
             && !self.conversations.contains_key(&conv)
-            && let Some(nick) = self.conversations.nick_seen(account)
+            && let Some(nick) = self
+                .people
+                .nick_of(account, &self.conversations)
+                .or_else(|| self.conversations.nick_seen(account))
         {
             self.conversations.get_or_insert(conv, &nick);
         }

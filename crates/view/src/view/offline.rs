@@ -23,8 +23,12 @@ impl View {
     #[must_use]
     pub fn with_offline_data(mut self, data: &OfflineData) -> Self {
         self.session.changes = Some(ChangeQueue::restore(data.changes.as_deref()));
-        let (cache, updates) =
-            Cache::restore(&data.cache, &mut self.conversations, &mut self.session);
+        let (cache, updates) = Cache::restore(
+            &data.cache,
+            &mut self.people.profiles,
+            &mut self.conversations,
+            &mut self.session,
+        );
         updates.iter().for_each(|update| self.on_update(update));
         self.cache = Some(cache);
         self.advance_offline();
@@ -76,6 +80,7 @@ impl View {
         self.session.send_queued_changes();
         cache.advance(
             &self.attention.items,
+            &self.people.profiles,
             &self.follower,
             &self.conversations,
             &mut self.session,

@@ -150,6 +150,10 @@ impl View {
             first_unread: first_new,
             has_unread_above: has_new_above,
             members: c.members.clone(),
+            peer: match conv {
+                ConversationId::Person(account) => self.people.profile(account, &self.session),
+                ConversationId::Room(_) => None,
+            },
             draft: self.composer.draft(&self.conversations).to_owned(),
             draft_has_password: crate::commands::grammar::password_at(
                 self.composer.draft(&self.conversations),

@@ -9,6 +9,7 @@ use crate::account::Refresh;
 use crate::account::admin::suspend;
 use crate::account::cluster_rooms::ClusterRoomAction;
 use crate::account::directory::NewRoom;
+use crate::account::user_commands::AccountCommand;
 use crate::commands::rooms::unlisted;
 use crate::commands::{format, restrictions};
 use crate::composer::type_ahead::TypeAhead;
@@ -178,6 +179,7 @@ impl View {
             (RequestPurpose::Renewed(text), _) => {
                 self.account.on_renewed();
                 self.files.tickets.renew();
+                self.people.images.renew();
                 self.show_note(conv, EntryKind::Info, text);
             }
             (RequestPurpose::Follow, _) => self.on_followed(Following::Yes),
@@ -286,12 +288,27 @@ impl View {
                     suspend(conv, &person, reason, &mut self.session);
                 }
             }
-            (RequestPurpose::AccountLookup(command), answer) => self.account.on_lookup(
+            (RequestPurpose::AccountLookup(command), answer) => {
+                if let (AccountCommand::Whois(_), Answer::Who(found)) = (&command, &answer)
+                    && let Some(person) = found.people.first()
+                {
+                    self.people.whois(conv, person.account, &mut self.session);
+                }
+                self.account.on_lookup(
+                    conv,
+                    command,
+                    answer,
+                    &mut self.conversations,
+                    &mut self.session,
+                );
+            }
+            (RequestPurpose::People(purpose), answer) => self.people.on_response(
+                ticket,
                 conv,
-                command,
-                answer,
+                purpose,
+                Ok(&answer),
                 &mut self.conversations,
-                &mut self.session,
+                &self.session,
             ),
             (RequestPurpose::ClusterRooms { action, behind }, _) => self.account.on_cluster_rooms(
                 conv,
@@ -365,6 +382,7 @@ impl View {
             (RequestPurpose::AccountRequest(then), _) => {
                 // It may have set or changed the password.
                 self.files.tickets.renew();
+                self.people.images.renew();
                 self.account.on_done(then, &self.conversations, &mut self.session);
             }
             (RequestPurpose::Owner, _) => self.account.set_owner(true),
@@ -479,6 +497,16 @@ impl View {
             }
             RequestPurpose::Restrictions if is_too_old => return,
             RequestPurpose::Background => return,
+            RequestPurpose::People(purpose) => {
+                return self.people.on_response(
+                    ticket,
+                    conv,
+                    purpose,
+                    Err(failure),
+                    &mut self.conversations,
+                    &self.session,
+                );
+            }
             RequestPurpose::Push => return self.push.on_response(ticket, Some(failure)),
             RequestPurpose::Messages(purpose) => {
                 return self.on_message_response(ticket, conv, purpose, Err(failure));

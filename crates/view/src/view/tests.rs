@@ -12,6 +12,7 @@ mod irc_compat;
 mod invitations_and_chat_name;
 mod conversation_list;
 mod messages;
+mod people;
 mod push;
 mod reading;
 mod sending;
@@ -24,6 +25,7 @@ use std::sync::Arc;
 use chatty_core::chat::features::account::login::{LoggedIn, Login};
 use chatty_core::chat::features::account::settings::{Setting, Settings};
 use chatty_core::chat::features::admin::census::{CensusPage, GetCensus, Place};
+use chatty_core::chat::features::profiles::UserProfile;
 use chatty_core::chat::features::refusal_detail::RefusalDetail;
 use chatty_core::chat::features::room::group::CreateGroup;
 use chatty_core::chat::features::room::naming::DeleteRoom;
@@ -74,6 +76,7 @@ struct TestFrontEnd {
     account_list: ConversationsUpdate,
     /// The account for each nickname.
     names: Vec<(&'static str, AccountId)>,
+    profiles: Vec<UserProfile>,
     /// Delayed responses to user lookups and follow requests. `None` means that they arrive
     /// immediately.
     held: Option<Vec<Item>>,
@@ -159,6 +162,7 @@ impl TestFrontEnd {
                 ..ConversationsUpdate::default()
             },
             names: vec![("cook", COOK)],
+            profiles: vec![],
             held: None,
             renamed: None,
             outside: "",
@@ -329,8 +333,9 @@ impl TestFrontEnd {
                 }
             }
             Request::Feature(sent) => {
+                let update = self.people_update(sent.number, &sent.what);
                 self.requested.push((sent.number, sent.what));
-                done(sent.request)
+                update.into_iter().chain(done(sent.request)).collect()
             }
             Request::Open(open) => {
                 let open: Open = kit::read(&open);

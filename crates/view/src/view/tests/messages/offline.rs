@@ -16,6 +16,7 @@ use super::*;
 use crate::model::PendingChange;
 use crate::offline::changes::QUEUED_MAX;
 use crate::offline::{CacheWrite, OfflineData};
+use crate::view::tests::people::{profile, show};
 
 /// A front end that works offline, with its storage.
 struct Device {
@@ -422,4 +423,26 @@ fn sidebar_keeps_its_sections_offline_and_forgets_a_group_that_was_left() {
     let left = ConversationsUpdate { gone: vec![galley], ..ConversationsUpdate::default() };
     device.app.item(Item::Fact(left.to_fact()));
     assert!(!device.stores("first-mate"));
+}
+
+#[test]
+fn full_names_are_stored_until_their_accounts_are_deleted() {
+    let mut profiles =
+        vec![profile(COOK, "cook", "Cid Moreau"), profile(MATE, "mate", "Dana Weiß")];
+    let mut device = Device::filled(&[]);
+    device.app.profiles.clone_from(&profiles);
+    device.app.act(show(&[COOK, MATE], &[]));
+    device.app.stay_for(1200);
+
+    let mut device = device.restart();
+    device.act_offline(show(&[COOK], &[]));
+    assert_eq!(device.app.full_names(), ["Cid Moreau"]);
+    assert!(device.stores("Dana"));
+    // That account is deleted while this device is offline, and is never shown again.
+    profiles[1] = profile(MATE, "deleted", "");
+    profiles[1].is_deleted = true;
+    device.app.profiles = profiles;
+    device.connect(&[]);
+    device.app.stay_for(5200);
+    assert!(device.stores("Cid Moreau") && !device.stores("Dana"));
 }

@@ -120,6 +120,8 @@ pub fn draw_conversation(
         let close =
             StyledSpan::new(" ×", theme.dim).clickable(ClickTarget::Act(Action::CloseThread));
         canvas.put(x, row.y, room, &[StyledSpan::new("Thread", theme.unread), close]);
+    } else if let Some(peer) = &active.peer {
+        canvas.text(x, row.y, room, &peer.summary(), theme.dim);
     } else {
         canvas.text(x, row.y, room, &active.topic, theme.dim);
     }

@@ -1,0 +1,275 @@
+//! Profiles, the directory and custom emoji. Nothing is fetched unless the front end shows profiles.
+
+mod changes;
+mod directory;
+mod images;
+pub(crate) mod profiles;
+
+use std::time::Duration;
+
+use chatty_core::chat::features::account::settings::Settings;
+use chatty_core::chat::features::admin::chat_name::ChatInfo;
+use chatty_core::chat::features::profiles::{PeoplePage, ProfileList, UserProfile};
+use chatty_core::chat::features::{Feature, Tell};
+use chatty_core::client::{Answer, ClientEvent, Failure, Ticket};
+use chatty_core::id::AccountId;
+use chatty_core::session::{ACTIVITY_SINCE, Fact};
+use chatty_core::time::Time;
+
+use self::changes::LatestChange;
+use self::directory::{Searches, acquaintances};
+use self::images::Images;
+use self::profiles::Profiles;
+use crate::conversations::Conversations;
+use crate::messages::refresh::is_temporary;
+use crate::model::{ConversationId, EntryKind, PeopleAction, PeopleState, Profile, ProfileStatus};
+use crate::preferences::Preferences;
+use crate::requests::RequestPurpose;
+use crate::session::Session;
+
+/// The delay before a read that timed out is sent again.
+const RETRY_DELAY: Duration = Duration::from_secs(2);
+/// The longest timer, because a status can end at any time.
+const TIMER_MAX: Duration = Duration::from_secs(6 * 3600);
+
+/// Why a request about people was sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PeopleRequest {
+    /// To load a batch of profiles.
+    Profiles,
+    /// To show this user's profile in the timeline.
+    Whois(AccountId),
+    /// To load a page of the directory.
+    Search,
+    /// To load the custom emoji or the image ticket.
+    Images,
+    /// To make a change.
+    Change,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct People {
+    pub(crate) profiles: Profiles,
+    searches: Searches,
+    pub(crate) images: Images,
+    change: LatestChange,
+    is_enabled: bool,
+    /// Whether the current or last server has no profiles.
+    is_server_too_old: bool,
+    /// When the next status ends.
+    expiry: Option<Time>,
+    /// Grows whenever the rendered state may have changed.
+    version: u64,
+}
+
+fn send(purpose: PeopleRequest, request: &impl Feature, session: &mut Session) {
+    session.request_feature(ConversationId::default(), RequestPurpose::People(purpose), request);
+}
+
+impl People {
+    pub(crate) const fn enable(&mut self) {
+        self.is_enabled = true;
+    }
+
+    pub(crate) const fn version(&self) -> u64 {
+        self.version
+    }
+
+    /// Forgets what the previous account could see.
+    pub(crate) fn reset(&mut self) {
+        self.profiles.reset();
+        self.searches.reset();
+        self.images.reset();
+        self.change = LatestChange::default();
+    }
+
+    fn can_fetch(&self, session: &Session) -> bool {
+        self.is_enabled && !self.is_server_too_old && session.client().server().is_some()
+    }
+
+    pub(crate) fn act(&mut self, action: PeopleAction, session: &mut Session) {
+        self.enable();
+        self.version += 1;
+        match action {
+            PeopleAction::Show { accounts, nicks } => {
+                self.profiles.show(accounts.iter().filter_map(|it| it.parse().ok()), &nicks);
+                self.images.want();
+            }
+            PeopleAction::Search(queries) => self.searches.set_queries(queries),
+            PeopleAction::SearchMore(query) => self.searches.load_more(&query),
+            PeopleAction::Change(change) => self.change.start(change, session),
+        }
+    }
+
+    /// Adds a user's profile to the result of `/whois`.
+    pub(crate) fn whois(
+        &mut self,
+        conv: ConversationId,
+        account: AccountId,
+        session: &mut Session,
+    ) {
+        if self.can_fetch(session) {
+            let request = self.profiles.request(vec![account], Vec::new());
+            let purpose = RequestPurpose::People(PeopleRequest::Whois(account));
+            session.request_feature(conv, purpose, &request);
+        }
+    }
+
+    pub(crate) fn on_event(&mut self, event: &ClientEvent, session: &Session) {
+        match event {
+            ClientEvent::Attached(_) => {
+                self.is_server_too_old = session.server_minor() < Some(ACTIVITY_SINCE);
+                self.profiles.fetch_again(session.now());
+                self.searches.retry_failed();
+                self.images.fetch_again(session.now());
+            }
+            ClientEvent::Lost { .. } | ClientEvent::Ended(_) => {}
+            _ => return,
+        }
+        self.version += 1;
+    }
+
+    pub(crate) fn on_update(&mut self, update: &Fact, session: &Session) {
+        if let Some(list) = ProfileList::read(update) {
+            self.searches.on_profiles(&list.profiles);
+            self.profiles.on_profiles(list.profiles);
+        } else if let Some(page) = PeoplePage::read(update) {
+            self.searches.on_page(page);
+        } else if !self.images.on_update(update, session)
+            // These say who is blocked, and who can remove any emoji.
+            && ![Settings::NUMBER, ChatInfo::NUMBER].contains(&update.number)
+        {
+            return;
+        }
+        self.on_changed(session);
+    }
+
+    pub(crate) fn on_response(
+        &mut self,
+        ticket: Ticket,
+        conv: ConversationId,
+        purpose: PeopleRequest,
+        response: Result<&Answer, &Failure>,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let retry_at = response.is_err_and(is_temporary).then(|| session.now() + RETRY_DELAY);
+        match purpose {
+            PeopleRequest::Profiles => self.profiles.on_response(retry_at),
+            PeopleRequest::Images => {
+                retry_at.into_iter().for_each(|at| self.images.fetch_again(at))
+            }
+            PeopleRequest::Search => self.searches.on_response(),
+            PeopleRequest::Change => {
+                self.change.on_response(ticket, response, session);
+                // Servers announce it only a second later.
+                self.profiles.invalidate(session.me());
+            }
+            PeopleRequest::Whois(account) => {
+                let text = self.profile(account, session).map(|profile| profile.summary());
+                if let Some(text) = text.filter(|text| !text.is_empty()) {
+                    conversations.show_note(conv, EntryKind::Info, text, session);
+                }
+            }
+        }
+        self.version += 1;
+    }
+
+    /// Sends the requests that are due. Returns whether a status has ended.
+    pub(crate) fn advance(&mut self, conversations: &Conversations, session: &mut Session) -> bool {
+        if self.can_fetch(session) {
+            let peer = match conversations.active_id() {
+                Some(ConversationId::Person(account)) => account,
+                _ => session.me(),
+            };
+            self.profiles.advance([session.me(), peer], session);
+            self.searches.advance(session);
+            self.images.advance(session);
+        }
+        let has_expired = self.expiry.is_some_and(|at| at <= session.now());
+        if has_expired {
+            self.on_changed(session);
+        }
+        has_expired
+    }
+
+    pub(crate) fn deadline(&self, session: &Session) -> Option<Time> {
+        let reads = [self.profiles.deadline(), self.searches.deadline(), self.images.deadline()];
+        reads.into_iter().flatten().filter(|_| self.can_fetch(session)).chain(self.expiry).min()
+    }
+
+    fn on_changed(&mut self, session: &Session) {
+        self.version += 1;
+        let now_ms = session.clock_ms();
+        let ends = self.known().filter_map(|profile| profile.status.as_ref()?.expires_ms);
+        let next = ends.filter(|end| *end > now_ms).min();
+        self.expiry =
+            next.map(|end| session.now() + Duration::from_millis(end - now_ms).min(TIMER_MAX));
+    }
+
+    /// Every profile in memory. The current ones come first, and some may be repeated.
+    fn known(&self) -> impl Iterator<Item = &UserProfile> {
+        self.profiles.iter().chain(self.searches.found())
+    }
+
+    /// A user's profile, if it is loaded or a search has found it.
+    pub(crate) fn profile(&self, account: AccountId, session: &Session) -> Option<Profile> {
+        let found = || self.searches.found().find(|it| it.account == account);
+        self.profiles.get(account).or_else(found).map(|it| render_profile(it, session))
+    }
+
+    /// The nickname of anyone whom a search can have listed.
+    pub(crate) fn nick_of(
+        &self,
+        account: AccountId,
+        conversations: &Conversations,
+    ) -> Option<String> {
+        let mut all = self.known().cloned().chain(acquaintances(conversations));
+        all.find(|it| it.account == account).map(|it| it.nick)
+    }
+
+    pub(crate) fn render(
+        &self,
+        is_owner: bool,
+        preferences: &Preferences,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> PeopleState {
+        PeopleState {
+            is_supported: !self.is_server_too_old,
+            me: self.profile(session.me(), session),
+            profiles: self.profiles.shown().filter_map(|it| self.profile(it, session)).collect(),
+            searches: self.searches.render(
+                self.can_fetch(session),
+                &self.profiles,
+                conversations,
+                session,
+            ),
+            blocked: preferences.ignored().collect(),
+            emoji: self.images.render_emoji(is_owner, session),
+            image_ticket: self.images.ticket(),
+            change: self.change.status(),
+        }
+    }
+}
+
+fn render_profile(profile: &UserProfile, session: &Session) -> Profile {
+    let UserProfile { account, nick, name, title, time_zone, status, photo, .. } = profile.clone();
+    let status = status.filter(|status| status.is_shown(session.clock_ms()));
+    Profile {
+        account,
+        nick,
+        name,
+        title,
+        time_zone,
+        status: status.map(|it| ProfileStatus {
+            emoji: it.emoji,
+            text: it.text,
+            expires_ms: it.expires_ms,
+        }),
+        photo: photo.map(|image| image.to_string()),
+        is_name_ambiguous: profile.is_name_ambiguous,
+        is_deleted: profile.is_deleted,
+        is_online: profile.is_online && session.client().server().is_some(),
+    }
+}

@@ -1,0 +1,230 @@
+//! Searches of the directory. They run on the server, one page at a time, so queries that are typed meanwhile are skipped.
+
+use std::time::Duration;
+
+use chatty_core::chat::features::profiles::{
+    DirectoryPosition, PeoplePage, SearchPeople, UserProfile,
+};
+use chatty_core::time::Time;
+
+use super::profiles::Profiles;
+use super::{PeopleRequest, render_profile, send};
+use crate::conversations::Conversations;
+use crate::model::{ConversationId, PeopleSearch, RequestStatus, author_tag};
+use crate::session::Session;
+use crate::tr;
+use crate::view::PAGE;
+
+/// The most searches that are open at once, and the most results of each.
+const SEARCHES_MAX: usize = 4;
+const RESULTS_MAX: usize = 1000;
+/// The rest of a longer query is ignored.
+const QUERY_CHARS_MAX: usize = 64;
+/// The pause after a request.
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// The state of a search's latest page.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum PageState {
+    #[default]
+    Wanted,
+    Requested,
+    Loaded,
+    Failed,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Search {
+    query: String,
+    results: Vec<UserProfile>,
+    next: Option<DirectoryPosition>,
+    state: PageState,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Searches {
+    open: Vec<Search>,
+    /// The results of closed searches, newest first, up to [`RESULTS_MAX`]. The user may have chosen one of them.
+    earlier: Vec<UserProfile>,
+    paused_until: Time,
+    is_requesting: bool,
+}
+
+impl Searches {
+    /// Forgets everything but the queries.
+    pub(super) fn reset(&mut self) {
+        let queries = std::mem::take(self).open.into_iter().map(|search| search.query).collect();
+        self.set_queries(queries);
+    }
+
+    pub(super) fn set_queries(&mut self, mut queries: Vec<String>) {
+        queries.truncate(SEARCHES_MAX);
+        for mut closed in self.open.extract_if(.., |search| !queries.contains(&search.query)) {
+            self.earlier.retain(|it| !contains(&closed.results, it));
+            closed.results.append(&mut self.earlier);
+            self.earlier = closed.results;
+        }
+        self.earlier.truncate(RESULTS_MAX);
+        for query in queries {
+            if self.open.iter().all(|search| search.query != query) {
+                self.open.push(Search { query, ..Search::default() });
+            }
+        }
+    }
+
+    fn in_state(&mut self, state: PageState) -> impl Iterator<Item = &mut Search> {
+        self.open.iter_mut().filter(move |search| search.state == state)
+    }
+
+    pub(super) fn load_more(&mut self, query: &str) {
+        let search = self.open.iter_mut().find(|search| search.query == query);
+        if let Some(search) = search.filter(|it| it.has_more() && it.state != PageState::Requested)
+        {
+            search.state = PageState::Wanted;
+        }
+    }
+
+    pub(super) fn retry_failed(&mut self) {
+        self.in_state(PageState::Failed).for_each(|search| search.state = PageState::Wanted);
+    }
+
+    /// Everyone whom recent searches have found.
+    pub(super) fn found(&self) -> impl Iterator<Item = &UserProfile> {
+        self.open.iter().flat_map(|search| &search.results).chain(&self.earlier)
+    }
+
+    pub(super) fn deadline(&self) -> Option<Time> {
+        let is_wanted = self.open.iter().any(|search| search.state == PageState::Wanted);
+        (is_wanted && !self.is_requesting).then_some(self.paused_until)
+    }
+
+    pub(super) fn advance(&mut self, session: &mut Session) {
+        if self.deadline().is_none_or(|at| session.now() < at) {
+            return;
+        }
+        let Some(search) = self.in_state(PageState::Wanted).next() else { return };
+        search.state = PageState::Requested;
+        send(PeopleRequest::Search, &search.request(), session);
+        (self.is_requesting, self.paused_until) = (true, session.now() + PAUSE);
+    }
+
+    pub(super) fn on_page(&mut self, mut page: PeoplePage) {
+        if let Some(search) =
+            self.in_state(PageState::Requested).find(|it| it.request() == page.search)
+        {
+            // Someone who was renamed meanwhile can be on two pages.
+            search.results.retain(|it| !contains(&page.profiles, it));
+            search.results.append(&mut page.profiles);
+            (search.next, search.state) = (page.next, PageState::Loaded);
+        }
+    }
+
+    /// Handles the end of a request. If it has succeeded, its page came first.
+    pub(super) fn on_response(&mut self) {
+        self.is_requesting = false;
+        self.in_state(PageState::Requested).for_each(|search| search.state = PageState::Failed);
+    }
+
+    pub(super) fn on_profiles(&mut self, changed: &[UserProfile]) {
+        for results in self.open.iter_mut().map(|it| &mut it.results).chain([&mut self.earlier]) {
+            results.retain_mut(|result| {
+                if let Some(profile) = changed.iter().find(|it| it.account == result.account) {
+                    result.clone_from(profile);
+                }
+                !result.is_deleted
+            });
+        }
+    }
+
+    pub(super) fn render(
+        &self,
+        can_fetch: bool,
+        profiles: &Profiles,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> Vec<PeopleSearch> {
+        let render = |search: &Search| {
+            let local;
+            let results = if search.results.is_empty() && search.state != PageState::Loaded {
+                // Earlier results come first, so that rows keep their order while the user types.
+                let known = self.found().chain(profiles.iter()).cloned();
+                local = matches(&search.query, known.chain(acquaintances(conversations)));
+                &local
+            } else {
+                &search.results
+            };
+            PeopleSearch {
+                query: search.query.clone(),
+                people: results.iter().map(|it| render_profile(it, session)).collect(),
+                has_more: can_fetch && search.has_more(),
+                status: search.status(can_fetch),
+            }
+        };
+        self.open.iter().map(render).collect()
+    }
+}
+
+impl Search {
+    fn request(&self) -> SearchPeople {
+        let query = self.query.chars().take(QUERY_CHARS_MAX).collect();
+        SearchPeople::new(query, self.next.clone(), PAGE)
+    }
+
+    fn has_more(&self) -> bool {
+        self.state == PageState::Failed || (self.next.is_some() && self.results.len() < RESULTS_MAX)
+    }
+
+    fn status(&self, can_fetch: bool) -> RequestStatus {
+        match self.state {
+            PageState::Loaded if self.next.is_some() && !self.has_more() => {
+                RequestStatus::Failed(tr!(
+                    "people-search-too-many",
+                    "There are more people. Search by name to find them."
+                ))
+            }
+            PageState::Loaded => RequestStatus::Done,
+            PageState::Wanted | PageState::Requested if can_fetch => RequestStatus::Pending,
+            _ => RequestStatus::Failed(tr!(
+                "people-search-incomplete",
+                "The directory isn't available right now, so some people may be missing."
+            )),
+        }
+    }
+}
+
+fn contains(profiles: &[UserProfile], profile: &UserProfile) -> bool {
+    profiles.iter().any(|it| it.account == profile.account)
+}
+
+/// The users in direct conversations and loaded member lists, with only their nicknames.
+pub(super) fn acquaintances(conversations: &Conversations) -> impl Iterator<Item = UserProfile> {
+    let all = conversations.iter().flat_map(|(conv, conversation)| {
+        let peer = match conv {
+            ConversationId::Person(account) => Some((*account, &conversation.name)),
+            ConversationId::Room(_) => None,
+        };
+        conversation.members.people.iter().map(|it| (it.account, &it.nick)).chain(peer)
+    });
+    let users = all.filter(|(account, _)| author_tag(*account).is_none());
+    users.map(|(account, nick)| UserProfile::new(account, nick.clone()))
+}
+
+/// One page of the profiles in which each word of the query starts a word. As on a server, an exact nickname is first.
+fn matches(query: &str, profiles: impl Iterator<Item = UserProfile>) -> Vec<UserProfile> {
+    let query = query.to_lowercase();
+    let words = Vec::from_iter(query.split_whitespace().map(|word| format!(" {word}")));
+    let mut found = Vec::new();
+    for profile in profiles {
+        let text = format!(" {} {} {}", profile.name, profile.nick, profile.title).to_lowercase();
+        if words.iter().all(|word| text.contains(word)) && !contains(&found, &profile) {
+            found.insert(
+                if profile.nick.to_lowercase() == query { 0 } else { found.len() },
+                profile,
+            );
+        }
+        if found.len() == PAGE as usize {
+            break;
+        }
+    }
+    found
+}

@@ -1,0 +1,86 @@
+//! The custom emoji, and the ticket with which a front end loads them and profile photos.
+
+use std::time::Duration;
+
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::profiles::{
+    self, EmojiList, GetImageTicket, ImageTicket, WatchEmoji,
+};
+use chatty_core::session::Fact;
+use chatty_core::time::Time;
+
+use super::{PeopleRequest, RETRY_DELAY, TIMER_MAX, send};
+use crate::model::CustomEmoji;
+use crate::session::Session;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Images {
+    /// Whether the front end can show images.
+    is_wanted: bool,
+    emoji: Vec<profiles::CustomEmoji>,
+    /// Whether the current server was asked for the emoji.
+    is_watching: bool,
+    ticket: Option<String>,
+    renew_at: Time,
+}
+
+impl Images {
+    pub(super) const fn want(&mut self) {
+        self.is_wanted = true;
+    }
+
+    pub(super) fn reset(&mut self) {
+        *self = Self { is_wanted: self.is_wanted, ..Self::default() };
+    }
+
+    /// Fetches the ticket again, because it ends with the login that it was issued to.
+    pub(crate) fn renew(&mut self) {
+        self.renew_at = Time::default();
+    }
+
+    pub(super) const fn fetch_again(&mut self, at: Time) {
+        (self.is_watching, self.renew_at) = (false, at);
+    }
+
+    pub(super) fn deadline(&self) -> Option<Time> {
+        self.is_wanted.then_some(self.renew_at)
+    }
+
+    pub(super) fn advance(&mut self, session: &mut Session) {
+        if self.deadline().is_some_and(|at| at <= session.now()) {
+            self.renew_at = session.now() + TIMER_MAX;
+            send(PeopleRequest::Images, &GetImageTicket, session);
+            if !std::mem::replace(&mut self.is_watching, true) {
+                send(PeopleRequest::Images, &WatchEmoji, session);
+            }
+        }
+    }
+
+    /// Handles an update if it is about images, and returns whether it was.
+    pub(super) fn on_update(&mut self, update: &Fact, session: &Session) -> bool {
+        if let Some(list) = EmojiList::read(update) {
+            self.emoji = list.emoji;
+        } else if let Some(ImageTicket { ticket, expires_ms, .. }) = ImageTicket::read(update) {
+            let life = Duration::from_millis(expires_ms.saturating_sub(session.clock_ms()));
+            self.renew_at =
+                self.renew_at.min(session.now() + (life / 2).clamp(RETRY_DELAY, TIMER_MAX));
+            self.ticket = Some(ticket);
+        } else {
+            return false;
+        }
+        true
+    }
+
+    pub(super) fn ticket(&self) -> Option<String> {
+        self.ticket.clone()
+    }
+
+    pub(super) fn render_emoji(&self, is_owner: bool, session: &Session) -> Vec<CustomEmoji> {
+        let render = |emoji: &profiles::CustomEmoji| CustomEmoji {
+            name: emoji.name.clone(),
+            image: emoji.image.to_string(),
+            can_remove: is_owner || emoji.creator == session.me(),
+        };
+        self.emoji.iter().map(render).collect()
+    }
+}

@@ -1,0 +1,239 @@
+//! The profiles that are on screen, and some that were.
+//!
+//! A server sends changes to the last [`WATCHED_MAX`] profiles that a session has requested. Every profile here is kept
+//! among those, so that none stays outdated or outlives its account. One request is pending at a time.
+
+use std::time::Duration;
+
+use chatty_core::chat::features::profiles::{GetProfiles, PROFILES_MAX, UserProfile, WATCHED_MAX};
+use chatty_core::id::AccountId;
+use chatty_core::time::Time;
+use serde::{Deserialize, Serialize};
+
+use super::{PeopleRequest, send};
+use crate::model::author_tag;
+use crate::session::Session;
+
+/// The most accounts and nicknames that count as shown.
+const ACCOUNTS_MAX: usize = 550;
+const NICKS_MAX: usize = 150;
+/// How many profiles are retained besides those, so that switching conversations shows names at once.
+pub(crate) const SPARE_MAX: usize = 250;
+const _: () = assert!(ACCOUNTS_MAX + NICKS_MAX + SPARE_MAX + 2 < WATCHED_MAX);
+/// Longer texts are no nicknames, and a server would refuse their whole batch.
+const NICK_BYTES_MAX: usize = 128;
+/// The pause after a request, which leaves most of the rate limit to the user.
+const PAUSE: Duration = Duration::from_millis(200);
+/// How long the profiles that are not shown wait after connecting.
+const SPARE_DELAY: Duration = Duration::from_secs(5);
+
+/// What the offline cache holds of a profile.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct StoredName {
+    account: AccountId,
+    nick: String,
+    name: String,
+    is_ambiguous: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Entry {
+    account: AccountId,
+    /// `None` until it is loaded, and for an unknown account.
+    profile: Option<UserProfile>,
+    /// Its nickname in lower case.
+    nick: String,
+    /// The server sends its changes while [`Profiles::requested`] is below this.
+    watched_until: usize,
+    /// The last [`Profiles::round`] in which it was shown.
+    shown_in: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Profiles {
+    /// Sorted by account.
+    entries: Vec<Entry>,
+    /// Whom the front end shows. The nicknames are in lower case.
+    accounts: Vec<AccountId>,
+    nicks: Vec<String>,
+    /// The user, and the other side of the active conversation.
+    pinned: [AccountId; 2],
+    /// Those of the nicknames that the current server was asked for.
+    requested_nicks: Vec<String>,
+    /// How many profiles have been requested.
+    requested: usize,
+    /// How often the entries have been checked.
+    round: u64,
+    /// When to look for profiles to request.
+    check_at: Option<Time>,
+    paused_until: Time,
+    spare_at: Time,
+    is_requesting: bool,
+}
+
+impl Profiles {
+    /// Forgets everything but whom the front end shows.
+    pub(super) fn reset(&mut self) {
+        let Self { accounts, nicks, .. } = std::mem::take(self);
+        (self.accounts, self.nicks) = (accounts, nicks);
+    }
+
+    fn position(&self, account: AccountId) -> Result<usize, usize> {
+        self.entries.binary_search_by_key(&account, |entry| entry.account)
+    }
+
+    fn entry(&mut self, account: AccountId) -> &mut Entry {
+        let at = self.position(account).unwrap_or_else(|at| {
+            self.entries.insert(at, Entry { account, shown_in: self.round, ..Entry::default() });
+            at
+        });
+        &mut self.entries[at]
+    }
+
+    fn insert(&mut self, profile: UserProfile) {
+        let entry = self.entry(profile.account);
+        entry.nick = profile.nick.to_lowercase();
+        entry.profile = Some(profile);
+    }
+
+    pub(super) fn get(&self, account: AccountId) -> Option<&UserProfile> {
+        self.entries[self.position(account).ok()?].profile.as_ref()
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &UserProfile> {
+        self.entries.iter().filter_map(|entry| entry.profile.as_ref()).filter(|it| !it.is_deleted)
+    }
+
+    fn named(&self, nick: &str) -> Option<AccountId> {
+        self.entries.iter().find(|entry| entry.nick == nick).map(|entry| entry.account)
+    }
+
+    /// The accounts that the front end shows, as far as they are known.
+    pub(super) fn shown(&self) -> impl Iterator<Item = AccountId> {
+        let named = self.nicks.iter().filter_map(|nick| self.named(nick));
+        self.accounts.iter().copied().chain(named.filter(|it| !self.accounts.contains(it)))
+    }
+
+    pub(super) fn show(&mut self, accounts: impl Iterator<Item = AccountId>, nicks: &[String]) {
+        self.accounts =
+            accounts.filter(|it| author_tag(*it).is_none()).take(ACCOUNTS_MAX).collect();
+        let nicks = nicks.iter().map(|nick| nick.to_lowercase());
+        let nicks = nicks.filter(|nick| (1..=NICK_BYTES_MAX).contains(&nick.len()));
+        self.nicks = nicks.take(NICKS_MAX).collect();
+        self.requested_nicks.retain(|nick| self.nicks.contains(nick));
+        self.check_soon();
+    }
+
+    const fn check_soon(&mut self) {
+        self.check_at = Some(self.paused_until);
+    }
+
+    /// Fetches one profile again.
+    pub(super) fn invalidate(&mut self, account: AccountId) {
+        self.entry(account).watched_until = 0;
+        self.check_soon();
+    }
+
+    /// Fetches all profiles again, starting at this time.
+    pub(super) fn fetch_again(&mut self, at: Time) {
+        self.entries.iter_mut().for_each(|entry| entry.watched_until = 0);
+        self.requested_nicks.clear();
+        (self.paused_until, self.spare_at) = (at, at + SPARE_DELAY);
+        self.check_soon();
+    }
+
+    pub(super) fn on_profiles(&mut self, profiles: Vec<UserProfile>) {
+        for profile in profiles {
+            if self.position(profile.account).is_err() {
+                if !self.nicks.contains(&profile.nick.to_lowercase()) {
+                    continue;
+                }
+                self.entry(profile.account).watched_until =
+                    self.requested + WATCHED_MAX - PROFILES_MAX;
+            }
+            self.insert(profile);
+        }
+    }
+
+    pub(super) fn on_response(&mut self, retry_at: Option<Time>) {
+        self.is_requesting = false;
+        match retry_at {
+            Some(at) => self.fetch_again(at),
+            None => self.check_soon(),
+        }
+    }
+
+    pub(super) fn deadline(&self) -> Option<Time> {
+        self.check_at.filter(|_| !self.is_requesting)
+    }
+
+    /// Makes a request, which the caller must send.
+    pub(super) fn request(&mut self, accounts: Vec<AccountId>, nicks: Vec<String>) -> GetProfiles {
+        for account in &accounts {
+            self.requested += 1;
+            self.entry(*account).watched_until = self.requested + WATCHED_MAX;
+        }
+        self.requested += nicks.len();
+        self.requested_nicks.extend_from_slice(&nicks);
+        GetProfiles::new(accounts, nicks)
+    }
+
+    /// Sends the next batch, if one is due.
+    pub(super) fn advance(&mut self, pinned: [AccountId; 2], session: &mut Session) {
+        if std::mem::replace(&mut self.pinned, pinned) != pinned {
+            self.check_soon();
+        }
+        let now = session.now();
+        if self.deadline().is_none_or(|at| now < at) {
+            return;
+        }
+        self.start_round();
+        let is_new =
+            |nick: &&String| !self.requested_nicks.contains(nick) && self.named(nick).is_none();
+        let nicks = Vec::from_iter(self.nicks.iter().filter(is_new).take(PROFILES_MAX).cloned());
+        let outdated = self.entries.iter().filter(|entry| entry.watched_until <= self.requested);
+        let (shown, spare): (Vec<_>, Vec<_>) = outdated.partition(|it| it.shown_in == self.round);
+        self.check_at = spare.first().map(|_| self.spare_at);
+        let due = shown.iter().chain(spare.iter().filter(|_| self.spare_at <= now));
+        let accounts = Vec::from_iter(due.map(|it| it.account).take(PROFILES_MAX - nicks.len()));
+        if !(accounts.is_empty() && nicks.is_empty()) {
+            (self.is_requesting, self.paused_until) = (true, now + PAUSE);
+            send(PeopleRequest::Profiles, &self.request(accounts, nicks), session);
+        }
+    }
+
+    /// Makes entries for everyone who is shown, and drops those that were shown longest ago.
+    fn start_round(&mut self) {
+        self.round += 1;
+        for account in Vec::from_iter(self.shown().chain(self.pinned)) {
+            self.entry(account).shown_in = self.round;
+        }
+        let spare = self.entries.iter().filter(|entry| entry.shown_in < self.round).count();
+        for _ in SPARE_MAX..spare {
+            if let Some(oldest) =
+                (0..self.entries.len()).min_by_key(|at| self.entries[*at].shown_in)
+            {
+                self.entries.remove(oldest);
+            }
+        }
+    }
+
+    /// The full names, for the offline cache.
+    pub(crate) fn stored_names(&self) -> Vec<StoredName> {
+        let stored = |it: &UserProfile| StoredName {
+            account: it.account,
+            nick: it.nick.clone(),
+            name: it.name.clone(),
+            is_ambiguous: it.is_name_ambiguous,
+        };
+        self.iter().filter(|profile| !profile.name.is_empty()).map(stored).collect()
+    }
+
+    pub(crate) fn restore(&mut self, names: Vec<StoredName>) {
+        for StoredName { account, nick, name, is_ambiguous } in names {
+            let mut profile = UserProfile::new(account, nick);
+            (profile.name, profile.is_name_ambiguous) = (name, is_ambiguous);
+            self.insert(profile);
+        }
+    }
+}
