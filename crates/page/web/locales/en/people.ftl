@@ -3,6 +3,7 @@
 # Tags beside the name of an author who is not a user
 people-tag-bot = bot
 people-tag-imported = imported
+people-deleted-user = Deleted user
 
 ## The directory and the picker
 
@@ -34,6 +35,7 @@ people-member-moderator = moderator
 
 people-profile = Profile
 people-profile-unavailable = This profile isn't available.
+people-profile-deleted = This account was deleted.
 people-online = Online
 people-offline = Offline
 people-away = Away

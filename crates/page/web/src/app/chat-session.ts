@@ -5,14 +5,13 @@ import type {
   AccountState,
   ChatNotification,
   ConversationId,
-  PeopleAction,
   PeopleState,
   Viewport,
   Snapshot,
 } from "../types";
 
 export interface ChatSession {
-  act(act: Action | { people: PeopleAction }): void;
+  act(act: Action): void;
   show(viewport: Viewport): Snapshot;
   accountState(): AccountState;
   /** The same object for as long as nothing in it changes. */

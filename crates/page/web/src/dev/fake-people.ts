@@ -106,5 +106,12 @@ export class FakePeople {
 
 function blank(nick: string): Profile {
   const texts = { account: `account-${nick}`, nick, name: "", title: "", time_zone: "" };
-  return { ...texts, status: null, photo: null, is_name_ambiguous: false, is_online: true };
+  return {
+    ...texts,
+    status: null,
+    photo: null,
+    is_name_ambiguous: false,
+    is_online: true,
+    is_deleted: false,
+  };
 }

@@ -12,7 +12,6 @@ import type {
   ActiveConversation,
   TimelineEntry,
   Viewport,
-  PeopleAction,
   PeopleState,
   Quote,
   Request,
@@ -140,7 +139,7 @@ export class FakeSession implements ChatSession {
     if (deck && history) deck.unloaded = olderMessages(history);
   }
 
-  act(act: Action | { people: PeopleAction }): void {
+  act(act: Action): void {
     if (typeof act === "object" && "people" in act) {
       this.profiles.act(act.people);
       return;

@@ -32,7 +32,7 @@ export function search(
   const listed = new Set(people.map(({ account }) => conversationKey({ person: account })));
   const matches = [
     ...list
-      .filter((entry) => mark !== ("room" in entry.id ? "@" : "#"))
+      .filter((entry) => !entry.is_archived && mark !== ("room" in entry.id ? "@" : "#"))
       .map((entry) =>
         match(
           { entry },
@@ -43,7 +43,7 @@ export function search(
         ),
       ),
     ...directory
-      .filter((room) => mark !== "@" && !joined.has(conversationKey({ room: room.id })))
+      .filter((room) => !room.is_archived && mark !== "@" && !joined.has(conversationKey({ room: room.id })))
       .map((room) => match({ join: room }, room.name, 3)),
     ...people
       .filter(({ account }) => mark !== "#" && !joined.has(conversationKey({ person: account })))

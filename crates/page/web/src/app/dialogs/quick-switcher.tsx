@@ -116,7 +116,9 @@ function Row({ found }: { found: SearchResult }) {
     return (
       <>
         <Avatar {...found.profile} size="small" hasPresence />
-        <bdi>{found.profile.name || found.profile.nick}</bdi> <HandleAndTitle {...found.profile} />
+        <span>
+          <bdi>{found.profile.name || found.profile.nick}</bdi> <HandleAndTitle {...found.profile} />
+        </span>
       </>
     );
   const { entry } = found;

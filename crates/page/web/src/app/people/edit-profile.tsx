@@ -55,7 +55,7 @@ export function EditProfileDialog({ me, onClose }: { me: string; onClose: () => 
         )}
         <div>
           <Field name={t("people-handle")} value={nick ?? me} set={setNick} />
-          <small>{t("people-handle-hint")}</small>
+          <small class="field-hint">{t("people-handle-hint")}</small>
         </div>
         {profile && (
           <Field

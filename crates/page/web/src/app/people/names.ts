@@ -15,9 +15,11 @@ export interface ConversationRef {
 /** Unsent messages are restored after a reload, before any server has reported the user's nickname. */
 export const nickOf = (person: PersonRef): string => person.nick || localSettings.name;
 
-/** The full name, or else the nickname. */
-export const bareName = (person: PersonRef, profile: Profile | null): string =>
-  profile?.name ? profile.name : nickOf(person);
+/** The full name, or else the nickname. A deleted account's messages keep the nickname that they were sent under. */
+export function bareName(person: PersonRef, profile: Profile | null): string {
+  if (profile?.is_deleted && person.nick === profile.nick) return t("people-deleted-user");
+  return profile?.name ? profile.name : nickOf(person);
+}
 
 /** The handle to show beside the name, if that could be someone else's. */
 export const handleBeside = (profile: Profile | null): string | null =>

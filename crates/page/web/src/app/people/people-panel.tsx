@@ -14,7 +14,10 @@ export function PeoplePanel(props: { isCovering: boolean; onClose: () => void })
   const people = usePeople();
   const [typed, setTyped] = useState("");
   const search = usePeopleSearch(typed);
-  const blocked = people.blocked().flatMap((account) => people.profile({ account, nick: "" }) ?? []);
+  const blocked = people
+    .blocked()
+    .flatMap((account) => people.profile({ account, nick: "" }) ?? [])
+    .filter((one) => !one.is_deleted);
   return (
     <SidePanel name={t("people-title")} title={t("people-title")} {...props}>
       <div class="panel-body people-directory">

@@ -94,7 +94,9 @@ export function PeoplePicker({ label, chosen, onChange, exclude = [], max = Infi
             onClick={() => change(chosen.filter((other) => other !== person))}
           >
             <Avatar {...person} size="small" />
-            <AuthorName author={person} />
+            <span class="person-line">
+              <AuthorName author={person} />
+            </span>
             <Icon name="close" />
           </button>
         ))}

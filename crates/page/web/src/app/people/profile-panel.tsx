@@ -42,7 +42,7 @@ export function ProfilePanel(props: Props): JSX.Element {
   return (
     <SidePanel name={t("people-profile")} title={t("people-profile")} {...{ isCovering, onClose }}>
       <div class="panel-body profile">
-        {account && nick ? (
+        {account && nick && !profile?.is_deleted ? (
           <>
             <Avatar {...{ account, nick }} size="large" />
             <div>
@@ -59,7 +59,7 @@ export function ProfilePanel(props: Props): JSX.Element {
             )}
           </>
         ) : (
-          <p class="waiting">{t("people-profile-unavailable")}</p>
+          <p class="waiting">{profile ? t("people-profile-deleted") : t("people-profile-unavailable")}</p>
         )}
       </div>
     </SidePanel>

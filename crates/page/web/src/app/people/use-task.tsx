@@ -12,6 +12,11 @@ export interface Task {
   alert: JSX.Element | null;
 }
 
+/** A long form may be scrolled elsewhere. */
+function reveal(alert: Element | null): void {
+  alert?.scrollIntoView({ block: "nearest" });
+}
+
 export function useTask(): Task {
   const [isRunning, setRunning] = useState(false);
   const [error, setError] = useState("");
@@ -24,7 +29,7 @@ export function useTask(): Task {
       .finally(() => setRunning(false));
   };
   const alert = (
-    <p class="warning" role="alert">
+    <p class="warning" role="alert" ref={reveal}>
       {error}
     </p>
   );
