@@ -384,6 +384,7 @@ impl View {
                     let translated = translate_event(self.session.client(), &event);
                     self.on_event(translated.clone());
                     self.account.observe(&translated, &self.session);
+                    self.people.on_event(&event, &self.session);
                     if let Some(cache) = &mut self.cache {
                         cache.on_event(&event, &mut self.session);
                     }
