@@ -1,0 +1,17 @@
+image-too-large = la imagen supera los { $limit } KiB; redúcela primero
+image-wrong-format = usa una imagen PNG, JPEG, GIF o WebP
+image-damaged = la imagen está dañada o incompleta; vuelve a guardarla
+image-too-many-pixels = la imagen supera los { $limit } píxeles de ancho o de alto; redúcela primero
+custom-emoji-unknown = ningún emoji se llama :{ $name }:
+custom-emoji-name-invalid = el nombre de un emoji lleva hasta { $limit } letras minúsculas, dígitos, - y _, con al menos una letra
+custom-emoji-name-taken = :{ $name }: ya existe; elige otro nombre
+custom-emoji-limit = se alcanzó el límite de { $limit } emojis personalizados; quita alguno primero
+custom-emoji-not-yours = solo el propietario y quien añadió el emoji pueden quitarlo
+profiles-too-many = solicita como máximo { $limit } perfiles a la vez
+profile-name-too-long = el nombre puede tener hasta { $limit } caracteres
+profile-name-no-letter = el nombre necesita al menos una letra o un dígito
+profile-name-reserved = el nombre no puede contener @, ~ ni etiquetas como (bot)
+profile-title-too-long = el cargo puede tener hasta { $limit } caracteres
+profile-time-zone-invalid = usa una zona horaria como Europe/Madrid
+profile-status-too-long = el estado puede tener hasta { $limit } caracteres
+profile-status-emoji-invalid = el estado admite un solo emoji estándar, como 🌴

@@ -1,0 +1,17 @@
+image-too-large = 画像が{ $limit } KiBを超えています。先に縮小してください
+image-wrong-format = PNG、JPEG、GIF、WebPの画像を使ってください
+image-damaged = 画像が破損しているか不完全です。保存し直してください
+image-too-many-pixels = 画像の幅か高さが{ $limit }ピクセルを超えています。先に縮小してください
+custom-emoji-unknown = :{ $name }: という絵文字はありません
+custom-emoji-name-invalid = 絵文字の名前は英小文字、数字、-、_ で{ $limit }文字以内とし、英字を1文字以上含めてください
+custom-emoji-name-taken = :{ $name }: はすでにあります。別の名前を選んでください
+custom-emoji-limit = カスタム絵文字が上限の{ $limit }個に達しました。先に不要なものを削除してください
+custom-emoji-not-yours = 絵文字を削除できるのは、オーナーと追加した本人だけです
+profiles-too-many = 一度に取得できるプロフィールは{ $limit }件までです
+profile-name-too-long = 名前は{ $limit }文字以内にしてください
+profile-name-no-letter = 名前には文字か数字が1つ以上必要です
+profile-name-reserved = 名前に @、~、(bot) などのタグは使えません
+profile-title-too-long = 役職は{ $limit }文字以内にしてください
+profile-time-zone-invalid = タイムゾーンは Asia/Tokyo のように指定してください
+profile-status-too-long = ステータスは{ $limit }文字以内にしてください
+profile-status-emoji-invalid = ステータスには 🌴 などの標準の絵文字を1つ指定してください
