@@ -1,5 +1,6 @@
 people-tag-bot = bot
 people-tag-imported = importado
+people-deleted-user = Usuario eliminado
 
 people-title = Personas
 people-search = Buscar personas
@@ -23,6 +24,7 @@ people-member-moderator = moderador
 
 people-profile = Perfil
 people-profile-unavailable = Este perfil no está disponible.
+people-profile-deleted = Esta cuenta se eliminó.
 people-online = En línea
 people-offline = Sin conexión
 people-away = Ausente

@@ -1,5 +1,6 @@
 people-tag-bot = ボット
 people-tag-imported = インポート
+people-deleted-user = 削除されたユーザー
 
 people-title = ユーザー
 people-search = ユーザーを検索
@@ -23,6 +24,7 @@ people-member-moderator = モデレーター
 
 people-profile = プロフィール
 people-profile-unavailable = このプロフィールは表示できません。
+people-profile-deleted = このアカウントは削除されました。
 people-online = オンライン
 people-offline = オフライン
 people-away = 離席中
