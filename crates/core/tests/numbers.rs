@@ -291,6 +291,7 @@ const STORED: Numbers = &[
     ("ARCHIVED", 56),
     ("DEFAULT_ROOM", 57),
     ("FAVOURITE", 58),
+    ("GENERATED_NAME", 59),
 ];
 
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would

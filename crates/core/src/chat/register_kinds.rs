@@ -103,6 +103,7 @@ register_kinds! {
     ARCHIVED = 56 since 5 revokes Nothing,
     DEFAULT_ROOM = 57 since 5 revokes Nothing,
     FAVOURITE = 58 since 5 revokes Nothing,
+    GENERATED_NAME = 59 since 5 revokes Nothing,
 }
 
 // The store interprets these.

@@ -15,8 +15,6 @@ pub(crate) const LISTING: u128 = 2;
 pub(crate) const WRITERS: u128 = 3;
 /// The subkey of the user to whom the room was transferred: see `transfer.rs`.
 pub(crate) const FOUNDER: u128 = 6;
-/// The subkey of the name that was generated for a group that was created without one.
-pub(crate) const GENERATED_NAME: u128 = 7;
 
 /// The subkey of the deletion marker. Its value is the Unix millisecond up to which messages were
 /// deleted.

@@ -23,10 +23,11 @@ use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
     Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
-use crate::chat::rooms::rules::{GENERATED_NAME, read};
+use crate::chat::register_kinds::GENERATED_NAME;
+use crate::chat::rooms::rules::read;
 use crate::chat::rooms::{Naming, Rooms};
 use crate::text;
-use crate::types::event::Rank;
+use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
 use crate::wire::session::{ROOM_CHARS_MAX, Why};
@@ -202,7 +203,7 @@ impl GroupMembers {
 
 /// The first name of a group that was created without one.
 pub(crate) fn generated_name(rooms: &Rooms, room: RoomId) -> Option<String> {
-    read(rooms.feature(policy::FEATURE_ID, room, GENERATED_NAME)?.0)
+    read(rooms.feature(GENERATED_NAME, room, 0)?.0)
 }
 
 /// A name for the `nth` group of these users. A room name has one text direction, so nicknames in
@@ -242,7 +243,13 @@ fn create(
     context.create_room(room, name)?;
     // Its ID already makes it private, but older servers do not know that.
     policy::make_private(context, room)?;
-    policy::set(context, room, GENERATED_NAME, is_name_generated.then(|| name.to_owned()))?;
+    // Until every server is upgraded, it becomes an ordinary private room.
+    if is_name_generated
+        && generated_name(context.rooms(), room).is_none()
+        && context.node.check_feature(GENERATED_NAME).is_ok()
+    {
+        context.change(GENERATED_NAME, room, 0, Merge::First, &name)?;
+    }
     // The requester is first in the list and is added last. Writes replicate in order, so wherever
     // the requester is a member the group is complete.
     for account in users.iter().rev() {

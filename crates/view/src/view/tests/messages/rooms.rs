@@ -258,7 +258,8 @@ fn files_are_paged_and_follow_new_and_deleted_messages() {
     deleted.is_deleted = true;
     app.updates(&recent, deleted);
     assert_eq!(panel(&app), ["3", "1"]);
-    app.act(Action::OpenByName("galley".into()));
+    app.receive_listing(listed("galley", 0, 0));
+    app.act(Action::Open(room("galley")));
     assert!(panel(&app).is_empty());
     assert_eq!(app.requested().pop(), Some(ListFiles::new(RoomId::public("galley"), None)));
 }

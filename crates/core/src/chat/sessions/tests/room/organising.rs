@@ -1,5 +1,6 @@
 //! Adding people, archiving and group conversations, on one server.
 
+use super::webhooks::{secret, set_origins};
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::features::admin::owner::ClaimOwnership;
@@ -30,7 +31,6 @@ use crate::chat::sessions::tests::messaging::attention::{Team, User, plain, tea}
 use crate::chat::sessions::tests::world::*;
 use crate::types::file::{Attachment, PieceHashes};
 use crate::types::id::RequestId;
-use crate::types::secret::Secret;
 use crate::wire::session::{Attach, CLIENT_MINOR, Mode};
 
 const REFUSED: &str = "Forbidden: dan can't be added to this room";
@@ -208,8 +208,8 @@ fn archived_room_refuses_every_write_until_it_is_unarchived() {
     let (mut team, dan) = with_outsider();
     let Team { ann, bob, .. } = team;
     let message = team.send(ann, &plain("minutes"));
+    set_origins(&mut team.world, &[Some("https://chat.example")]);
     let hook: CreatedWebhook = query(&mut team, ann, &CreateWebhook::new(tea(), "alerts".into()));
-    let secret = Secret::new(hook.urls[0].reveal().rsplit('/').next().unwrap());
     assert!(response(&mut team, bob, &SetArchived::new(tea(), true)).contains("only moderators"));
     team.succeeds(bob, &FollowAccount {});
     for is_archived in [true, false] {
@@ -238,7 +238,7 @@ fn archived_room_refuses_every_write_until_it_is_unarchived() {
             ),
             response(&mut team, ann, &add(dan)),
             team.world.exchange(ann.session, topic).concat(),
-            submit(&mut team.world, sender, &PostWebhook::new(secret.clone(), "fire".into(), None)),
+            submit(&mut team.world, sender, &PostWebhook::new(secret(&hook), "fire".into(), None)),
         ];
         assert!(
             responses.iter().all(|it| it.contains("room is archived") == is_archived),

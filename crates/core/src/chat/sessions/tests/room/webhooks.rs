@@ -39,7 +39,7 @@ fn ops() -> RoomId {
     RoomId::public("ops")
 }
 
-fn set_origins(world: &mut World, origins: &[Option<&str>]) {
+pub(super) fn set_origins(world: &mut World, origins: &[Option<&str>]) {
     let server = |(n, origin): (usize, &Option<&str>)| {
         (Slot::new(format!("s{}", n + 1)).unwrap(), origin.map(str::to_owned))
     };
@@ -58,7 +58,7 @@ fn create(world: &mut World, id: SessionId, name: &str) -> CreatedWebhook {
     update_of(world, id, mid, &CreateWebhook::new(ops(), name.into()))
 }
 
-fn secret(created: &CreatedWebhook) -> Secret {
+pub(super) fn secret(created: &CreatedWebhook) -> Secret {
     Secret::new(created.urls[0].reveal().rsplit_once('/').unwrap().1)
 }
 
