@@ -12,8 +12,8 @@ use sources::sources;
 
 /// The files that contain only texts from Rust.
 const RUST_FILES: [&str; 2] = ["server.ftl", "view.ftl"];
-/// The IDs that are computed from tables.
-const COMPUTED: [&str; 4] = ["why-", "chat-setting-", "health-", "view-help-"];
+/// The IDs that are computed from tables, or sent as JSON.
+const COMPUTED: [&str; 5] = ["push-file", "why-", "chat-setting-", "health-", "view-help-"];
 
 /// A use of one of the macros.
 struct Call {

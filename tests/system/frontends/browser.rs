@@ -328,7 +328,7 @@ fn password_preserves_account_and_lost_browser_can_be_logged_out() {
     phone.click("ann profile and settings");
     phone.click("My account");
     phone.click("Log out");
-    lost.wait_for_text("this device was taken back (logged out); log in with the password");
+    lost.wait_for_text("this device was logged out; log in with the password");
 }
 
 #[test]

@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::types::event::{Identity, first_eight};
+use crate::types::file::Attachment;
 
 /// The maximum length of an endpoint in bytes.
 pub const ENDPOINT_BYTES_MAX: usize = 2048;
@@ -97,6 +98,8 @@ pub struct Push {
     pub author: String,
     /// The message's current text.
     pub text: String,
+    /// The message's file, whose label starts the text.
+    pub file: Option<Box<Attachment>>,
     /// When the message was sent, in Unix milliseconds.
     pub time_ms: u64,
     /// Whether it should wake the device.

@@ -38,6 +38,11 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
     }
     if !includes_text {
         payload["body_text"] = serde_json::json!({ "code": "push-hidden-text" });
+    } else if let Some(file) = push.file.as_ref().filter(|it| body.starts_with(&it.text_with(""))) {
+        let args = serde_json::json!({
+            "name": file.name, "size": { "bytes": file.size }, "caption": file.caption(&body),
+        });
+        payload["body_text"] = serde_json::json!({ "code": "push-file", "args": args });
     }
     if let Some(round) = push.urgent_round {
         payload["urgent"] = true.into();

@@ -63,6 +63,7 @@ fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push
         room: chat.rooms.name(event.room).map(str::to_owned),
         author,
         text,
+        file: event.details().file,
         time_ms: event.wall_ms,
         urgency: reason.urgency(),
         urgent_round,

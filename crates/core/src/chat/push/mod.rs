@@ -164,6 +164,7 @@ impl Pushes {
             room: None,
             author,
             text,
+            file: None,
             time_ms,
             urgency: Urgency::High,
             urgent_round: None,

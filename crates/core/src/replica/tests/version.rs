@@ -81,7 +81,9 @@ fn change_rejection_names_blocking_servers() {
 
 #[test]
 fn changes_wait_until_all_servers_support_them() {
-    let allowed = |minor| linked_with(&[(2, minor), (3, NEW)]).node.check_changes_supported();
+    let allowed = |minor| {
+        linked_with(&[(2, minor), (3, NEW)]).node.check_changes_supported().map_err(String::from)
+    };
     let reason = "s2 runs an older version of chatty-server; upgrade it";
     assert_eq!([OLD, NEW].map(allowed), [Err(reason.into()), Ok(())]);
 }

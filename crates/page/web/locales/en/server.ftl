@@ -71,6 +71,8 @@ time-zone-too-far = a time zone can be at most { $max } hours from UTC
 no-password-yet = you have no password yet; set one first
 limit-device-names = you have too many device names; use an earlier one
 limit-read-markers = you have read markers in too many conversations
+# The text of a notification. $caption may be empty.
+push-file = [file: { $name }, { $size }] { $caption }
 push-turned-off = push notifications are turned off in this chat
 push-service-refused = this chat does not allow your browser's push service; ask an administrator to allow it
 push-not-subscribed = this browser is not subscribed; turn notifications off and on

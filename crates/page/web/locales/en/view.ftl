@@ -453,6 +453,7 @@ view-help-free = release the name of a lost account
 view-help-win = go to conversation N, like Alt-N
 view-help-clear = clear the screen, keep history
 view-help-say = send TEXT exactly as typed
+view-help-shrug = append ¯\_(ツ)_/¯ to a message
 view-help-status = show server status; exit chatty
 view-help-help = list commands, or explain one
 view-help-help-messages = upload, edit, reply and search
