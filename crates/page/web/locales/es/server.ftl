@@ -61,6 +61,7 @@ time-zone-too-far = una zona horaria puede diferir de UTC { $max } horas como m�
 no-password-yet = aún no tienes contraseña; crea una primero
 limit-device-names = tienes demasiados nombres de dispositivo; usa uno anterior
 limit-read-markers = tienes marcas de lectura en demasiadas conversaciones
+push-file = [archivo: { $name }, { $size }] { $caption }
 push-turned-off = las notificaciones push están desactivadas en este chat
 push-service-refused = este chat no permite el servicio push de tu navegador; pide a un administrador que lo permita
 push-not-subscribed = este navegador no está suscrito; desactiva las notificaciones y vuelve a activarlas

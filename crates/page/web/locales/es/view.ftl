@@ -444,6 +444,7 @@ view-help-free = liberar el nombre de una cuenta perdida
 view-help-win = ir a la conversación N, como Alt-N
 view-help-clear = limpiar la pantalla, no el historial
 view-help-say = enviar TEXT tal cual
+view-help-shrug = añadir ¯\_(ツ)_/¯ a un mensaje
 view-help-status = ver estado de servidores; salir de chatty
 view-help-help = ver los comandos o explicar uno
 view-help-help-messages = subir, editar, responder y buscar

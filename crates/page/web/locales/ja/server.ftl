@@ -61,6 +61,7 @@ time-zone-too-far = タイムゾーンとUTCの差は{ $max }時間までです
 no-password-yet = パスワードが未設定です。先に設定してください
 limit-device-names = デバイス名が多すぎます。以前の名前を使ってください
 limit-read-markers = 既読位置を記録している会話が多すぎます
+push-file = [ファイル：{ $name }、{ $size }] { $caption }
 push-turned-off = このチャットではプッシュ通知がオフになっています
 push-service-refused = このブラウザのプッシュサービスは許可されていません。管理者に許可を依頼してください
 push-not-subscribed = このブラウザは通知先に登録されていません。通知をオフにしてからオンに戻してください

@@ -420,6 +420,7 @@ view-help-free = 失われたアカウントの名前を解放
 view-help-win = N 番目の会話へ移動（Alt-N と同じ）
 view-help-clear = 履歴を残して画面をクリア
 view-help-say = TEXT をそのまま送信
+view-help-shrug = メッセージの末尾に ¯\_(ツ)_/¯ を追加
 view-help-status = サーバーの状態を表示、chattyを終了
 view-help-help = コマンドの一覧・説明
 view-help-help-messages = アップロード、編集、返信、検索
