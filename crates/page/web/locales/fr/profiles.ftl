@@ -1,0 +1,17 @@
+image-too-large = l’image dépasse { $limit } Kio ; réduisez-la d’abord
+image-wrong-format = utilisez une image PNG, JPEG, GIF ou WebP
+image-damaged = l’image est endommagée ou incomplète ; enregistrez-la à nouveau
+image-too-many-pixels = l’image dépasse { $limit } pixels de large ou de haut ; réduisez-la d’abord
+custom-emoji-unknown = aucun émoji ne s’appelle :{ $name }:
+custom-emoji-name-invalid = un nom d’émoji comporte jusqu’à { $limit } lettres minuscules, chiffres, - et _, dont au moins une lettre
+custom-emoji-name-taken = :{ $name }: existe déjà ; choisissez un autre nom
+custom-emoji-limit = la limite de { $limit } émojis personnalisés est atteinte ; retirez-en d’abord
+custom-emoji-not-yours = seuls le propriétaire et la personne qui a ajouté un émoji peuvent le retirer
+profiles-too-many = demandez au plus { $limit } profils à la fois
+profile-name-too-long = le nom est limité à { $limit } caractères
+profile-name-no-letter = le nom doit contenir au moins une lettre ou un chiffre
+profile-name-reserved = le nom ne peut contenir ni @, ni ~, ni une étiquette comme (bot)
+profile-title-too-long = la fonction est limitée à { $limit } caractères
+profile-time-zone-invalid = utilisez un fuseau horaire comme Europe/Paris
+profile-status-too-long = le statut est limité à { $limit } caractères
+profile-status-emoji-invalid = le statut accepte un seul émoji standard, comme 🌴

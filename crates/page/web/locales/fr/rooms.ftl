@@ -1,0 +1,16 @@
+rooms-add-count = Choisissez entre 1 et { $max } personnes.
+rooms-add-full = Le salon est plein. Demandez à un modérateur d’ajouter { $nick }.
+rooms-add-key = Le salon a une clé. Demandez à un modérateur d’ajouter { $nick }.
+rooms-add-must-join = C’est à { $nick } de rejoindre le salon. Envoyez-lui plutôt une invitation.
+rooms-add-refused = Impossible d’ajouter { $nick } à ce salon.
+rooms-add-syncing = Les dernières modifications se synchronisent. Réessayez dans un instant.
+rooms-added = Vous avez ajouté { $nick } au salon.
+rooms-added-you = { $nick } vous a fait rejoindre { $room }.
+rooms-archive-done = Le salon est archivé. Il reste lisible, mais personne ne peut y écrire.
+rooms-unarchive-done = Le salon n’est plus archivé.
+rooms-archived = Ce salon est archivé. Un modérateur peut le désarchiver.
+rooms-default-limit = Vous pouvez avoir jusqu’à { $max } salons d’accueil. Retirez-en d’abord un.
+rooms-default-not-public = Un salon d’accueil doit être public, répertorié, sans clé et non archivé.
+rooms-favourite-failed = Impossible de modifier vos favoris : { $failure }
+rooms-favourites-limit = Vous pouvez avoir jusqu’à { $max } favoris. Retirez-en d’abord un.
+rooms-panel-offline = Vous êtes hors ligne. Cette liste est peut-être incomplète.
