@@ -1,5 +1,6 @@
 people-tag-bot = Bot
 people-tag-imported = importiert
+people-deleted-user = Gelöschtes Konto
 people-title = Personen
 people-search = Personen suchen
 people-search-placeholder = Name, Nickname oder Position
@@ -24,6 +25,7 @@ people-member-you = du
 people-member-moderator = Moderator
 people-profile = Profil
 people-profile-unavailable = Dieses Profil ist nicht verfügbar.
+people-profile-deleted = Dieses Konto wurde gelöscht.
 people-online = Online
 people-offline = Offline
 people-away = Abwesend

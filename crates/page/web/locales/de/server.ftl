@@ -60,6 +60,7 @@ time-zone-too-far = eine Zeitzone darf höchstens { $max } Stunden von UTC abwei
 no-password-yet = du hast noch kein Passwort; lege zuerst eines fest
 limit-device-names = du hast zu viele Gerätenamen; verwende einen früheren
 limit-read-markers = du hast Lesemarkierungen in zu vielen Unterhaltungen
+push-file = [Datei: { $name }, { $size }] { $caption }
 push-turned-off = Push-Benachrichtigungen sind in diesem Chat deaktiviert
 push-service-refused = dieser Chat lässt den Push-Dienst deines Browsers nicht zu; bitte einen Admin, ihn zuzulassen
 push-not-subscribed = dieser Browser ist nicht für Push registriert; schalte Benachrichtigungen aus und wieder ein

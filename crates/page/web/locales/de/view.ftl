@@ -435,6 +435,7 @@ view-help-free = Namen verlorener Konten freigeben
 view-help-win = zu Unterhaltung N, wie Alt-N
 view-help-clear = Anzeige leeren, Verlauf behalten
 view-help-say = TEXT unverändert senden
+view-help-shrug = ¯\_(ツ)_/¯ an eine Nachricht anhängen
 view-help-status = Serverstatus zeigen; chatty beenden
 view-help-help = Befehle auflisten oder erklären
 view-help-help-messages = Upload, Bearbeiten, Antwort, Suche

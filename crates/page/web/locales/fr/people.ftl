@@ -1,5 +1,6 @@
 people-tag-bot = bot
 people-tag-imported = importé
+people-deleted-user = Compte supprimé
 people-title = Personnes
 people-search = Rechercher des personnes
 people-search-placeholder = Nom, pseudo ou fonction
@@ -24,6 +25,7 @@ people-member-you = vous
 people-member-moderator = modérateur
 people-profile = Profil
 people-profile-unavailable = Ce profil est indisponible.
+people-profile-deleted = Ce compte a été supprimé.
 people-online = En ligne
 people-offline = Hors ligne
 people-away = Indisponible

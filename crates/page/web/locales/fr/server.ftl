@@ -60,6 +60,7 @@ time-zone-too-far = un fuseau horaire ne peut pas s’écarter d’UTC de plus d
 no-password-yet = vous n’avez pas encore de mot de passe ; définissez-en d’abord un
 limit-device-names = vous avez trop de noms d’appareils ; réutilisez-en un
 limit-read-markers = vous avez des repères de lecture dans trop de conversations
+push-file = [fichier : { $name }, { $size }] { $caption }
 push-turned-off = les notifications push sont désactivées dans ce chat
 push-service-refused = ce chat n’autorise pas le service push de votre navigateur ; demandez à un administrateur de l’autoriser
 push-not-subscribed = ce navigateur n’est pas abonné ; désactivez puis réactivez les notifications

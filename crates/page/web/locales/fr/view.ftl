@@ -451,6 +451,7 @@ view-help-free = libérer le nom d’un compte perdu
 view-help-win = aller à la conversation N (Alt-N)
 view-help-clear = vider l’écran, garder l’historique
 view-help-say = envoyer TEXT tel quel
+view-help-shrug = ajouter ¯\_(ツ)_/¯ à un message
 view-help-status = état des serveurs ; quitter chatty
 view-help-help = lister ou expliquer les commandes
 view-help-help-messages = joindre, modifier, répondre, chercher
