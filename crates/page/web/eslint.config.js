@@ -8,6 +8,12 @@ export const globals = (files, names) => ({
   languageOptions: { globals: Object.fromEntries(names.split(" ").map((name) => [name, "readonly"])) },
 });
 
+/** Words in JSX, other than the product's name. */
+const UNTRANSLATED = [
+  "JSXText[value=/[a-z]{2}/i]:not([value=/^chatty/])",
+  "JSXAttribute[name.name=/^(alt|aria-label|label|placeholder|title)$/] > Literal[value=/[a-z]{2}/i]",
+];
+
 export default defineConfig(
   globalIgnores(["machine", "src/types.ts"]),
   js.configs.recommended,
@@ -21,6 +27,18 @@ export default defineConfig(
       },
     },
     rules: { "@typescript-eslint/no-confusing-void-expression": ["error", { ignoreArrowShorthand: true }] },
+  },
+  {
+    files: ["src/app/**/*.tsx"],
+    rules: {
+      "no-restricted-syntax": [
+        "error",
+        ...UNTRANSLATED.map((selector) => ({
+          selector,
+          message: "Put this text in locales/en, and use t().",
+        })),
+      ],
+    },
   },
   globals("static/*.js", "addEventListener document localStorage matchMedia"),
   globals("*.js", "console process"),
