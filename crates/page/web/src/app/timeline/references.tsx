@@ -37,7 +37,13 @@ export function Words({ words }: { words: Word[] }): ComponentChildren {
       if ("text" in word) return text;
       const typed = "mention" in word ? <b class={nickColorClass(text.replace(/^@/, ""))}>{text}</b> : text;
       const shown = text.startsWith("@") ? <Mention nick={text.slice(1)}>{typed}</Mention> : typed;
-      return "highlight" in word ? <mark>{shown}</mark> : shown;
+      return "highlight" in word ? (
+        <ReferenceTabIndex.Provider value={null}>
+          <mark>{shown}</mark>
+        </ReferenceTabIndex.Provider>
+      ) : (
+        shown
+      );
     });
   const parts: ComponentChildren[] = [];
   let at = 0;

@@ -63,6 +63,8 @@ export class Timeline extends Component<Props, State> {
   /** The latest first-unread entry that has been visible. */
   #seenNew: number | null = null;
   #isAnnouncing = false;
+  /** Whether the next render drops visible entries at the top, so that the last one must hold the position. */
+  #isAnchoredAtLast = false;
 
   /** The topmost visible entry, or null if the user is at the bottom. */
   anchor(): number | null {
@@ -128,6 +130,7 @@ export class Timeline extends Component<Props, State> {
 
   override componentDidUpdate(before: Props, _: unknown, scrollAnchor: ScrollAnchor | null) {
     const { messageWindow } = this.props;
+    this.#isAnchoredAtLast = false;
     if (conversationKey(before.conversation.id) !== conversationKey(this.props.conversation.id)) {
       messageWindow.savePosition(
         conversationKey(before.conversation.id),
@@ -247,6 +250,7 @@ export class Timeline extends Component<Props, State> {
 
   #move(way: "up" | "down") {
     this.#isAtEnd = false;
+    this.#isAnchoredAtLast = way === "down";
     this.props.messageWindow[way]();
     this.props.redraw();
   }
@@ -286,7 +290,9 @@ export class Timeline extends Component<Props, State> {
 
   #measure(): ScrollAnchor | null {
     const entries = [...(this.#scroller.current?.querySelectorAll<HTMLElement>("[data-entry]") ?? [])];
-    const at = partitionPoint(entries, (entry) => this.#topOf(entry) + entry.offsetHeight > 0);
+    const at = this.#isAnchoredAtLast
+      ? entries.length - 1
+      : partitionPoint(entries, (entry) => this.#topOf(entry) + entry.offsetHeight > 0);
     const [first, next] = entries
       .slice(at, at + 2)
       .map((entry) => ({ id: Number(entry.dataset.entry), top: this.#topOf(entry) }));
