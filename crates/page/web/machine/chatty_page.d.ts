@@ -38,7 +38,6 @@ export class Machine {
      * Serialization failed, which cannot happen for this data.
      */
     affairs(): string;
-    people(): string | undefined;
     /**
      * Handles a WebSocket message.
      */
@@ -79,6 +78,10 @@ export class Machine {
      */
     next_deadline(): number | undefined;
     /**
+     * Returns the `PeopleState` as JSON, unless it is the same as at the last call.
+     */
+    people(): string | undefined;
+    /**
      * Returns the next command for the web app.
      */
     poll(): Step | undefined;
@@ -118,6 +121,12 @@ export function hash_file(piece_hashes: Uint8Array | number[]): string;
  */
 export function hash_piece(file_size: number, index: number, piece: Uint8Array | number[]): Uint8Array;
 
+/**
+ * Sets the function that formats the Fluent message with an ID, given its arguments as JSON. If it returns nothing,
+ * the terminal's English is shown.
+ */
+export function setTranslator(translator: (id: string, args: string) => string | undefined): void;
+
 export type InitInput = RequestInfo | URL | Response | BufferSource | WebAssembly.Module;
 
 export interface InitOutput {
@@ -136,19 +145,22 @@ export interface InitOutput {
     readonly machine_kept: (a: number, b: number, c: number) => void;
     readonly machine_new: (a: number, b: number, c: bigint, d: number, e: number, f: number, g: number, h: number, i: number, j: number, k: number, l: number, m: number, n: number, o: number) => [number, number, number];
     readonly machine_next_deadline: (a: number) => [number, number];
+    readonly machine_people: (a: number) => [number, number];
     readonly machine_poll: (a: number) => any;
     readonly machine_seen: (a: number, b: number) => void;
     readonly machine_show: (a: number, b: number, c: number) => [number, number, number, number];
     readonly machine_timeout: (a: number, b: number) => void;
     readonly machine_unkept: (a: number, b: number, c: number, d: number) => void;
     readonly machine_woke: (a: number, b: number) => void;
+    readonly setTranslator: (a: any) => void;
     readonly __wbindgen_malloc: (a: number, b: number) => number;
     readonly __wbindgen_realloc: (a: number, b: number, c: number, d: number) => number;
     readonly __wbindgen_free: (a: number, b: number, c: number) => void;
+    readonly __wbindgen_exn_store: (a: number) => void;
+    readonly __externref_table_alloc: () => number;
     readonly __wbindgen_externrefs: WebAssembly.Table;
     readonly __externref_table_dealloc: (a: number) => void;
     readonly __externref_drop_slice: (a: number, b: number) => void;
-    readonly __externref_table_alloc: () => number;
     readonly __wbindgen_start: () => void;
 }
 

@@ -184,6 +184,19 @@ export class Machine {
         return ret[0] === 0 ? undefined : ret[1];
     }
     /**
+     * Returns the `PeopleState` as JSON, unless it is the same as at the last call.
+     * @returns {string | undefined}
+     */
+    people() {
+        const ret = wasm.machine_people(this.__wbg_ptr);
+        let v1;
+        if (ret[0] !== 0) {
+            v1 = getStringFromWasm0(ret[0], ret[1]);
+            wasm.__wbindgen_free(ret[0], ret[1] * 1, 1);
+        }
+        return v1;
+    }
+    /**
      * Returns the next command for the web app.
      * @returns {Step | undefined}
      */
@@ -292,6 +305,15 @@ export function hash_piece(file_size, index, piece) {
     wasm.__wbindgen_free(ret[0], ret[1] * 1, 1);
     return v4;
 }
+
+/**
+ * Sets the function that formats the Fluent message with an ID, given its arguments as JSON. If it returns nothing,
+ * the terminal's English is shown.
+ * @param {(id: string, args: string) => string | undefined} translator
+ */
+export function setTranslator(translator) {
+    wasm.setTranslator(translator);
+}
 function __wbg_get_imports() {
     const import0 = {
         __proto__: null,
@@ -310,6 +332,10 @@ function __wbg_get_imports() {
         __wbg___wbindgen_throw_4c88d8bf264fd984: function(arg0, arg1) {
             throw new Error(getStringFromWasm0(arg0, arg1));
         },
+        __wbg_call_fc92fee6137d452d: function() { return handleError(function (arg0, arg1, arg2, arg3) {
+            const ret = arg0.call(arg1, arg2, arg3);
+            return ret;
+        }, arguments); },
         __wbg_error_fa2779dbe8c04f6d: function(arg0, arg1) {
             console.error(getStringFromWasm0(arg0, arg1));
         },
@@ -402,6 +428,15 @@ function getUint8ArrayMemory0() {
         cachedUint8ArrayMemory0 = new Uint8Array(wasm.memory.buffer);
     }
     return cachedUint8ArrayMemory0;
+}
+
+function handleError(f, args) {
+    try {
+        return f.apply(this, args);
+    } catch (e) {
+        const idx = addToExternrefTable0(e);
+        wasm.__wbindgen_exn_store(idx);
+    }
 }
 
 function isLikeNone(x) {

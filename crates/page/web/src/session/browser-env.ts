@@ -1,6 +1,7 @@
 /** The browser APIs that a session uses, behind an interface that tests can replace. */
 
-import init from "../../machine/chatty_page.js";
+import init, { setTranslator } from "../../machine/chatty_page.js";
+import { type CodedText, translate } from "../i18n/index.js";
 import { allow_in_cache } from "../service-worker/cached-policy.js";
 import type { Network } from "./connections.js";
 import { with_head_start } from "./head-start.js";
@@ -63,7 +64,10 @@ let loading: Promise<void> | undefined;
 /** Downloads and compiles the wasm module, once. After a failure, the next call tries again. */
 export function load_machine(): Promise<void> {
   loading ??= init({ module_or_path: MACHINE }).then(
-    () => undefined,
+    () =>
+      setTranslator((code, args) =>
+        translate({ code, args: JSON.parse(args) as Required<CodedText>["args"] }),
+      ),
     (error: unknown) => {
       loading = undefined;
       throw error;
