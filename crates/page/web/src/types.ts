@@ -1060,6 +1060,8 @@ is_saved: boolean,
 is_pinned: boolean,
 /** Whether it says that its author joined or left. Consecutive ones can be drawn as one line. */
 membership: MembershipChange | null,
+/** Whom its author removed, banned or gave another role. */
+target?: Author,
 };
 
 export type Upload = {

@@ -24,7 +24,13 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
     let event = &line.event;
     let (besides, details) = (event.besides(), event.details());
     let mentions_me = me.is_some_and(|me| besides.mentions.contains(&me));
-    let (kind, nick, text) = match event.body()? {
+    let body = event.body()?;
+    let target = match &body {
+        Body::Kick(kick) => Some(Box::new((kick.account, kick.account_nick.clone()))),
+        Body::Role(role) => Some(Box::new((role.account, role.account_nick.clone()))),
+        _ => None,
+    };
+    let (kind, nick, text) = match body {
         Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. }) => {
             // Use the manner that its server recorded. Older servers record only plain messages.
             let bare = besides.manner.unmarked(&text);
@@ -45,6 +51,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
             Leave::KIND => Some(MembershipChange::Left),
             _ => None,
         },
+        target,
         who: Some((event.actor, nick)),
         mid: line.identity().map(|identity| identity.mid),
         key: Some(line.key()),

@@ -39,6 +39,8 @@ pub(crate) struct RawEntry {
     pub(crate) id: EntryId,
     pub(crate) kind: EntryKind,
     pub(crate) membership: Option<MembershipChange>,
+    /// Whom a moderator's event is about. Few entries have one.
+    pub(crate) target: Option<Box<(AccountId, String)>>,
     /// Its author, with their nickname at the time.
     pub(crate) who: Option<(AccountId, String)>,
     pub(crate) mid: Option<Mid>,

@@ -79,6 +79,10 @@ pub struct TimelineEntry {
     pub is_pinned: bool,
     /// Whether it says that its author joined or left. Consecutive ones can be drawn as one line.
     pub membership: Option<MembershipChange>,
+    /// Whom its author removed, banned or gave another role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub target: Option<Author>,
     /// Its text with the markup left in and its file's label, if it has either, for the released types.
     #[serde(skip)]
     pub(crate) unformatted: Option<Vec<Span>>,

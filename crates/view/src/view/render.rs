@@ -15,8 +15,8 @@ use crate::conversations::divider::first_unread_in;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::{self, EntryLocation, NewerEntries, Window};
 use crate::model::{
-    ActiveConversation, ConversationId, ConversationSummary, EntryId, EntryKind, HistoryState,
-    Snapshot, TimelineEntry, Viewport,
+    ActiveConversation, Author, ConversationId, ConversationSummary, EntryId, EntryKind,
+    HistoryState, Snapshot, TimelineEntry, Viewport,
 };
 use crate::text::{MentionMatcher, mentions_me, spans};
 use crate::translation::translate;
@@ -209,6 +209,10 @@ impl View {
             id: entry.id,
             kind: entry.kind,
             membership: entry.membership,
+            target: entry
+                .target
+                .as_deref()
+                .map(|(account, nick)| Author::new(*account, nick, *account == self.session.me())),
             author,
             time_ms: entry.time_ms,
             mentions_me,

@@ -102,7 +102,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const isEditingInThread =
     conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
   const selected = open && open.kind !== "viewer" && "entry" in open ? open.entry : null;
-  usePeopleSession(session, navigation);
+  usePeopleSession(session, navigation, snapshot.conversations);
   const { actions, toast } = useMessageActions({
     conversation,
     act,

@@ -11,6 +11,8 @@ export class FakeRooms {
   refusal = "";
   /** The non-members whom the user has mentioned. */
   offer: Author[] = [];
+  /** The other members of groups, by the room's name. */
+  readonly groups = new Map<string, Author[]>();
   /** The keys of conversations. */
   readonly archived = new Set<string>();
   readonly #favourites = new Set<string>();
@@ -50,6 +52,7 @@ export class FakeRooms {
     const { active, conversations } = snapshot;
     for (const one of active ? [active, ...conversations] : conversations) {
       one.is_favourite = this.#favourites.has(conversationKey(one.id));
+      one.group = this.groups.get(one.name) ?? null;
       one.is_archived = this.archived.has(conversationKey(one.id));
       one.can_add_people =
         "room" in one.id && !one.is_archived && (!one.is_private || snapshot.chat.is_owner);

@@ -7,6 +7,7 @@ import { AuthorName } from "../components/author-name";
 import { IconButton } from "../components/icon";
 import { SidePanel } from "../components/side-panel";
 import { Avatar } from "../components/avatar";
+import { splitAtName } from "../people/names";
 import { usePeople } from "../people/use-people";
 import { MessageText } from "../timeline/message-text";
 import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
@@ -122,14 +123,17 @@ function Item({ item, now, open, dismiss }: ItemProps) {
   const { author, kind, time_ms: time, is_unread: isUnread } = item;
   // A button can't contain links.
   const excerpt = item.excerpt.map((span) => ("link" in span ? { text: span.link } : span));
-  const subject = { title: item.title, author: usePeople().name(author) };
+  const people = usePeople();
+  const place = people.conversationName({ id: item.conversation, name: item.name });
+  const title = splitAtName(item.title, item.name)?.join(place) ?? item.title;
+  const subject = { title, author: people.name(author) };
   return (
     <li class={isUnread ? "item unread" : "item"}>
       <button class="open-item" onClick={open}>
         <Avatar {...author} />
         <small class={kind === "urgent" ? "warning" : undefined}>
           {isUnread && <span class="visually-hidden">{t("activity-panel-unread-prefix")} </span>}
-          <bdi>{item.title}</bdi>
+          <bdi>{title}</bdi>
         </small>{" "}
         <time dateTime={formatIso(time)} title={formatDateTime(time)}>
           {formatTimeOrDay(time, now)}

@@ -2,13 +2,8 @@
 // or an imported user.
 
 import type { JSX } from "preact";
-import { bareName, handleBeside, plainName, tagText } from "../people/names";
+import { bareName, handleBeside, tagText } from "../people/names";
 import { type PersonRef, usePeople } from "../people/use-people";
-
-export { nickOf } from "../people/names";
-
-/** The nickname in plain text: `ann`, or `ann (bot)`. */
-export const labelOf = (author: PersonRef): string => plainName(author, null);
 
 export function AuthorName({ author }: { author: PersonRef }): JSX.Element {
   const profile = usePeople().profile(author);

@@ -60,3 +60,10 @@ export function initialsOf(name: string): string[] {
     .flatMap((word) => /[\p{L}\p{N}]\p{M}*/u.exec(word)?.[0] ?? []);
   return [first, ...others.slice(-1)];
 }
+
+/** What is before and after a name in one of the view's sentences. Null unless it is there once, as a whole word. */
+export function splitAtName(sentence: string, name: string): [string, string] | null {
+  const escaped = name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  const [before = "", after, more] = sentence.split(new RegExp(`(?<![\\w@#-])${escaped}(?![\\w-])`));
+  return after !== undefined && more === undefined ? [before, after] : null;
+}

@@ -126,6 +126,7 @@ export function StatusDialog({ session, now, onClose }: Props): JSX.Element {
       {pickerAt &&
         createPortal(
           <EmojiPicker
+            isStandardOnly
             session={session}
             beside={pickerAt}
             onPick={(emoji) => setEdits({ ...edits, emoji })}

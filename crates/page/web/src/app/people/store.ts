@@ -1,7 +1,7 @@
 // Connects the components that show people to the session. It tells the session who is on screen, so that only their
 // profiles are fetched, and tells the components when something has changed.
 
-import type { CustomEmoji, PeopleChange, PeopleState, Profile } from "../../types";
+import type { ConversationSummary, CustomEmoji, PeopleChange, PeopleState, Profile } from "../../types";
 import type { ChatSession } from "../chat-session";
 import type { Navigation } from "../navigation";
 import { deepEqual } from "../util/deep-equal";
@@ -27,6 +27,7 @@ class PeopleStore {
   session: ChatSession | undefined;
   state: PeopleState | undefined;
   navigation: Navigation | undefined;
+  conversations: ConversationSummary[] = [];
   readonly #watchers = new Set<Watcher>();
   #byAccount = new Map<string, Profile>();
   #byNick = new Map<string, Profile>();

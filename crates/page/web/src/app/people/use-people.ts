@@ -1,7 +1,7 @@
 // Hooks for components that show people or custom emoji.
 
 import { useEffect, useLayoutEffect, useReducer, useRef } from "preact/hooks";
-import type { CustomEmoji, PeopleSearch, Profile } from "../../types";
+import type { ConversationSummary, CustomEmoji, PeopleSearch, Profile } from "../../types";
 import type { ChatSession } from "../chat-session";
 import type { Navigation } from "../navigation";
 import { deepEqual } from "../util/deep-equal";
@@ -33,7 +33,10 @@ export class PeopleReader {
 
   /** `general`, `Ann Lee` or `Dana, Cid`. */
   conversationName(conversation: ConversationRef): string {
-    return titleParts(conversation, (person) => this.profile(person)).join(", ");
+    // A search hit or an item of Activity doesn't say whether its room is a group.
+    const listed =
+      "group" in conversation ? null : store.conversations.find(({ id }) => deepEqual(id, conversation.id));
+    return titleParts(listed ?? conversation, (person) => this.profile(person)).join(", ");
   }
 
   me(): Profile | null {
@@ -112,8 +115,13 @@ export function usePeopleSearch(typed: string | null): PeopleSearch & { loadMore
 }
 
 /** Connects all these hooks to the session. The root component calls it. */
-export function usePeopleSession(session: ChatSession, navigation: Navigation): void {
+export function usePeopleSession(
+  session: ChatSession,
+  navigation: Navigation,
+  conversations: ConversationSummary[],
+): void {
   store.navigation = navigation;
+  store.conversations = conversations;
   useLayoutEffect(() => store.connect(session), [session]);
   // A profile starts with this device's time zone. Users who gave no name don't get one unasked.
   const me = usePeople().me();

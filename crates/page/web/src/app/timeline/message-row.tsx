@@ -19,6 +19,7 @@ import {
 import { Reactions } from "../messages/reactions";
 import { Acknowledgements, UrgentTag } from "../messages/urgency";
 import { ThreadSummary } from "../thread/thread-summary";
+import { EventText } from "../people/event-text";
 import { usePeople } from "../people/use-people";
 import { ReferenceTabIndex } from "./references";
 import { nickColorClass } from "../util/nick-color";
@@ -213,21 +214,6 @@ function Note({ entry, actions }: { entry: TimelineEntry; actions: MessageAction
         </button>
       )}
     </div>
-  );
-}
-
-/** Shows the full name in place of the nickname that an event starts with. */
-function EventText({ author, text }: TimelineEntry) {
-  const [first, ...rest] = text;
-  const start = first && "text" in first ? first.text : "";
-  const after = start.slice(author?.nick.length);
-  if (!author || author.tag || !start.startsWith(author.nick) || /^\w/.test(after))
-    return <MessageText text={text} />;
-  return (
-    <>
-      <AuthorName author={author} />
-      <MessageText text={[{ text: after }, ...rest]} />
-    </>
   );
 }
 
