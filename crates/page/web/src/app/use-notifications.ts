@@ -38,7 +38,7 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
     const workers = navigator.serviceWorker as ServiceWorkerContainer | undefined;
     workers?.addEventListener("message", onMessage);
     const stop = session.onNotification((message) => {
-      void withFullNames(message).then((named) => {
+      withFullNames(message, (named) => {
         notify(named, (action) => latestGo.current(action));
         if (named.is_urgent) setUrgent(named);
       });

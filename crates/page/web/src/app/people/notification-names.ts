@@ -8,26 +8,25 @@ import { store } from "./store";
 /** How long a notification waits for a profile, before it makes do with the nickname. */
 const WAIT_MS = 500;
 
-export function withFullNames(message: ChatNotification): Promise<ChatNotification> {
+/** Calls `show` at once if the author is known. */
+export function withFullNames(message: ChatNotification, show: (named: ChatNotification) => void): void {
   // The label of a bot or an imported user has a space, so it matches no nickname.
   const author = { nick: message.author };
   const listed = store.session?.show({ count: 0, last: null }).conversations ?? [];
   const conversation = listed.find(({ id }) => deepEqual(id, message.conversation));
-  return new Promise((resolve) => {
-    const finish = (): void => {
-      clearTimeout(timer);
-      stop();
-      const parts = conversation && titleParts(conversation, (person) => store.profile(person));
-      // Without a link to the message, the notification finds its room by name.
-      const name = parts && message.link !== null ? parts.join(", ") : message.name;
-      resolve({ ...message, name, author: plainName(author, store.profile(author)) });
-    };
-    const onChange = (): void => {
-      if (store.profile(author) || !store.state?.is_supported || author.nick.includes(" ")) finish();
-    };
-    const timer = setTimeout(finish, WAIT_MS);
-    const people = [author, ...(conversation ? peopleIn(conversation) : [])];
-    const stop = store.watch({ people, queries: [], onChange });
-    onChange();
-  });
+  const finish = (): void => {
+    clearTimeout(timer);
+    stop();
+    const parts = conversation && titleParts(conversation, (person) => store.profile(person));
+    // Without a link to the message, the notification finds its room by name.
+    const name = parts && message.link !== null ? parts.join(", ") : message.name;
+    show({ ...message, name, author: plainName(author, store.profile(author)) });
+  };
+  const onChange = (): void => {
+    if (store.profile(author) || !store.state?.is_supported || author.nick.includes(" ")) finish();
+  };
+  const timer = setTimeout(finish, WAIT_MS);
+  const people = [author, ...(conversation ? peopleIn(conversation) : [])];
+  const stop = store.watch({ people, queries: [], onChange });
+  onChange();
 }
