@@ -1,15 +1,15 @@
-// Records voice messages. They are ordinary files whose name gives their length, because a browser's recording states
-// none, and its first bytes don't tell it from a video.
+// Records voice messages. They are ordinary files whose name gives their length, so that it shows before they are
+// downloaded. The name also tells them from videos, which the first bytes of WebM and MP4 don't.
 
 import { t } from "../../i18n";
 import type { FileSummary } from "../../types";
 
 export const RECORDING_SECONDS_MAX = 300;
-/** The formats to record in, best first. Safari before version 18.4 has only MP4. */
+/** The formats of Firefox, Chromium and older Safari. Firefox also writes WebM, but players can't seek in that. */
 const FORMATS = [
+  { mimeType: "audio/ogg;codecs=opus", extension: "ogg", audioBitsPerSecond: 32_000 },
   { mimeType: "audio/webm;codecs=opus", extension: "webm", audioBitsPerSecond: 32_000 },
   { mimeType: "audio/mp4", extension: "m4a", audioBitsPerSecond: 64_000 },
-  { mimeType: "audio/ogg;codecs=opus", extension: "ogg", audioBitsPerSecond: 32_000 },
 ];
 const NAME = /^voice-message-(\d{1,4})s\.(webm|m4a|ogg)$/;
 const TICK_MS = 200;
