@@ -25,7 +25,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Rooms", &["rooms", "join", "leave", "new", "group", "who", "topic"]),
     (
         "Your account",
-        &["nick", "register", "login", "password", "devices", "token", "delete-account"],
+        &["nick", "profile", "register", "login", "password", "devices", "token", "delete-account"],
     ),
     ("Invitations", &["invite", "invitations", "accept"]),
     (
