@@ -4,7 +4,8 @@ import rules, { globals } from "../../crates/page/web/eslint.config.js";
 
 export default [
   ...rules,
-  globals("*.js", "Buffer URL"),
+  globals("**/*.js", "Buffer console process URL"),
+  globals("team/*.js", "document fetch localStorage location window"),
   globals("bench-page.js", "MutationObserver document navigator performance requestAnimationFrame window"),
   // Parts of the driver run in a page or a service worker.
   globals("driver.js", "clearInterval clearTimeout crypto location navigator self setInterval setTimeout"),

@@ -46,7 +46,6 @@ export async function launch_firefox({ profile, is_touch = false }) {
       "media.navigator.permission.disabled": true,
       "ui.primaryPointerCapabilities": pointer,
       "ui.allPointerCapabilities": pointer,
-      "ui.prefersReducedMotion": 1,
     },
   };
   return profile ? firefox.launchPersistentContext(profile, options) : firefox.launch(options);

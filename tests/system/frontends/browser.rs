@@ -23,6 +23,7 @@ mod messages;
 mod offline;
 mod passwords;
 mod slow_link;
+mod team;
 
 const ROOM: &str = "lobby";
 const PASSWORD: &str = "correct horse";
