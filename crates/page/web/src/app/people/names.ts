@@ -18,7 +18,7 @@ export const nickOf = (person: PersonRef): string => person.nick || localSetting
 /** The full name, or else the nickname. A deleted account's messages keep the nickname that they were sent under. */
 export function bareName(person: PersonRef, profile: Profile | null): string {
   if (profile?.is_deleted && person.nick === profile.nick) return t("people-deleted-user");
-  return profile?.name ? profile.name : nickOf(person);
+  return profile && profile.name !== "" ? profile.name : nickOf(person);
 }
 
 /** The handle to show beside the name, if that could be someone else's. */
