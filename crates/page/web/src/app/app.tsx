@@ -124,6 +124,13 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     act({ open_message: link });
   };
 
+  const isLoaded =
+    conversation !== null && (conversation.entries.length > 0 || conversation.history !== "loading");
+  useEffect(() => {
+    if (!isLoaded || !messageWindow.isStarting) return;
+    messageWindow.isStarting = false;
+    draw();
+  }, [isLoaded]);
   useOnScreenKeyboard();
   useEffect(() => {
     localSettings.name = me;
@@ -263,7 +270,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         {!conversation && <p class="waiting">{t("shell-loading")}</p>}
       </main>
       {hasMemberPanel && memberList && (
-        <aside aria-label={t("shell-members-of", { name: title })}>{memberList}</aside>
+        <aside aria-label={t("shell-members-of", { name: title })}>
+          {!messageWindow.isStarting && memberList}
+        </aside>
       )}
       {panel && <ActivePanel {...{ panel, session, snapshot }} isCovering={isCovered} />}
       {conversation && thread && (

@@ -3,7 +3,7 @@
 import "./app.css";
 import { t } from "../i18n";
 import { register_service_worker } from "../service-worker/register";
-import { load_machine } from "../session/browser-env";
+import { load_machine, prepare_connection } from "../session/browser-env";
 import { type SignIn, Session } from "../session/session";
 import type { ConnectionState } from "../types";
 import { App } from "./app";
@@ -235,6 +235,10 @@ void startLanguage((isChosen) => {
   if (resetLink) showReset(resetLink);
   else if (localSettings.name) open().catch(fail);
   else void showLogin(localSettings.logoutReason);
+});
+// Connect while the user types their name or password.
+addEventListener("input", () => {
+  if (!currentSession) prepare_connection();
 });
 onLogout(() => {
   if (currentSession && !isAtLogin) void leave(currentSession);

@@ -4,7 +4,7 @@ import init, { setTranslator } from "../../machine/chatty_page.js";
 import { type CodedText, translate } from "../i18n/index.js";
 import { allow_in_cache } from "../service-worker/cached-policy.js";
 import type { Network } from "./connections.js";
-import { with_head_start } from "./head-start.js";
+import { FRESH_MS, with_head_start } from "./head-start.js";
 import type { StorageEnv } from "./storage.js";
 
 /** Receives the tab's lifecycle events. */
@@ -59,6 +59,15 @@ const NETWORK: Network = {
   },
 };
 
+let prepared: { network: Network; at: number } | undefined;
+
+/** Starts connecting for a session that is about to open, unless that has just been done. */
+export function prepare_connection(): Network {
+  if (prepared === undefined || performance.now() - prepared.at > FRESH_MS)
+    prepared = { network: with_head_start(NETWORK, location.origin), at: performance.now() };
+  return prepared.network;
+}
+
 let loading: Promise<void> | undefined;
 
 /** Downloads and compiles the wasm module, once. After a failure, the next call tries again. */
@@ -84,7 +93,7 @@ export async function browser(): Promise<BrowserEnv> {
       document.addEventListener("prerenderingchange", resolve, { once: true });
     });
   }
-  const network = with_head_start(NETWORK, location.origin);
+  const network = prepare_connection();
   await load_machine();
   return {
     origin: location.origin,

@@ -25,7 +25,6 @@ export interface Network {
 }
 
 export const PROTOCOL = "chatty-c.1";
-export const PROBE_OPTIONS: RequestInit = { cache: "no-store", credentials: "omit" };
 export const socket_url = (page: string): string => `${page.replace(/^http/, "ws")}/ws`;
 /** How long the next server waits for its turn on a fast network, unless the previous attempt fails sooner. */
 const QUEUE_MS = 1000;
@@ -89,7 +88,8 @@ export class Connections {
 
   /** Resolves if the server accepts clients, and rejects otherwise. */
   async #ready(page: string, signal: AbortSignal): Promise<void> {
-    const probe = () => this.#network.fetch(`${page}/ready`, { ...PROBE_OPTIONS, signal });
+    const probe = () =>
+      this.#network.fetch(`${page}/ready`, { cache: "no-store", credentials: "omit", signal });
     const fail = () => {
       throw new Error(t("browser-unreachable"));
     };

@@ -3,22 +3,22 @@
  * the servers' addresses, the probe, and the WebSocket's three handshakes.
  */
 
-import { type Network, PROBE_OPTIONS, PROTOCOL, socket_url } from "./connections.js";
+import { type Network, PROTOCOL, socket_url } from "./connections.js";
 
 /** How long the results wait for the session. A server closes a WebSocket that stays silent for nine seconds. */
-const FRESH_MS = 5000;
+export const FRESH_MS = 5000;
 
 /** Returns a network that hands out each result once, and is like `network` otherwise. */
 export function with_head_start(network: Network, origin: string): Network {
-  const [ready, cluster] = [`${origin}/ready`, `${origin}/cluster.json`];
-  const requests = new Map([ready, cluster].map((url) => [url, begin(network, url)]));
+  const requests = new Map(
+    [`${origin}/ready`, `${origin}/cluster.json`].map((url) => [url, begin(network, url)]),
+  );
   let early_socket: WebSocket | undefined;
-  requests
-    .get(ready)
-    ?.response.then((response) => {
-      if (response.ok && requests.has(ready)) early_socket = network.socket(socket_url(origin), PROTOCOL);
-    })
-    .catch(() => undefined);
+  try {
+    early_socket = network.socket(socket_url(origin), PROTOCOL);
+  } catch {
+    // The session tries again, and reports the error.
+  }
   setTimeout(() => {
     for (const { stop } of requests.values()) stop.abort();
     requests.clear();
@@ -46,8 +46,8 @@ export function with_head_start(network: Network, origin: string): Network {
 
 function begin(network: Network, url: string): { response: Promise<Response>; stop: AbortController } {
   const stop = new AbortController();
-  const options = url.endsWith("/ready") ? PROBE_OPTIONS : {};
-  const response = network.fetch(url, { ...options, signal: stop.signal });
+  // With the default credentials, it can use one of the page's open connections.
+  const response = network.fetch(url, { signal: stop.signal });
   // The session handles a failure, if it takes the request.
   response.catch(() => undefined);
   return { response, stop };

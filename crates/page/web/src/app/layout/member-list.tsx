@@ -1,11 +1,13 @@
 // A room's member list, grouped by presence.
 
+import { Component } from "preact";
 import type { MemberList, Member } from "../../types";
 import { t } from "../../i18n";
 import { AuthorName } from "../components/author-name";
 import { Avatar } from "../components/avatar";
 import { openProfile } from "../people/store";
 import { useRovingFocus } from "../input/roving-focus";
+import { deepEqual } from "../util/deep-equal";
 import { formatDuration } from "../util/time-format";
 
 interface Props {
@@ -15,7 +17,19 @@ interface Props {
   now: number;
 }
 
-export function MemberPanel({ memberList, me, now }: Props) {
+/** Renders only when a row changes, because a large room has a hundred of them. */
+export class MemberPanel extends Component<Props> {
+  override shouldComponentUpdate(next: Props) {
+    const shown = ({ now, ...rest }: Props) => [rest, Math.floor(now / 60_000)];
+    return !deepEqual(shown(next), shown(this.props));
+  }
+
+  override render(props: Props) {
+    return <Members {...props} />;
+  }
+}
+
+function Members({ memberList, me, now }: Props) {
   const roving = useRovingFocus(
     memberList.people.map((person) => person.account),
     undefined,

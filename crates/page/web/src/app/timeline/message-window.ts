@@ -6,6 +6,8 @@ import { type ChatSession, conversationKey } from "../chat-session";
 
 /** The window's initial size. */
 export const INITIAL_ENTRIES = 60;
+/** About a screenful. The app paints these first, so that it is usable sooner. */
+const START_ENTRIES = 20;
 /** How many entries the window moves at a time. */
 export const STEP = 50;
 /** Far more than fit on any screen. */
@@ -23,6 +25,8 @@ export interface ScrollAnchor {
 }
 
 export class MessageWindow {
+  /** Whether the app has yet to paint its first entries. */
+  isStarting = true;
   #session: ChatSession;
   #conversationKey = "";
   #count = INITIAL_ENTRIES;
@@ -196,7 +200,11 @@ export class MessageWindow {
   }
 
   #refresh(): Snapshot {
-    const snapshot = this.#session.show({ count: this.#count, last: this.#lastId });
+    const isShort = this.isStarting && this.#lastId === null && this.#count === INITIAL_ENTRIES;
+    let snapshot = this.#session.show({ count: isShort ? START_ENTRIES : this.#count, last: this.#lastId });
+    // The timeline opens at the first unread entry if the whole window has it.
+    if (isShort && snapshot.active?.has_unread_above)
+      snapshot = this.#session.show({ count: this.#count, last: null });
     this.#active = snapshot.active;
     return snapshot;
   }
