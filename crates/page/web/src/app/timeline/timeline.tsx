@@ -54,6 +54,9 @@ export class Timeline extends Component<Props, State> {
   override state = { below: 0, isNewAbove: false, isLive: true, isHeldAbove: false, isHeldBelow: false };
   #scroller = createRef<HTMLDivElement>();
   #sizes: ResizeObserver | null = null;
+  #contents: MutationObserver | null = null;
+  /** The height of the contents when the position was last restored. */
+  #height = 0;
   /** Whether to follow new messages. */
   #isAtEnd = true;
   #isPlaced = false;
@@ -109,10 +112,14 @@ export class Timeline extends Component<Props, State> {
 
   override componentDidMount() {
     this.props.handle.current = this;
-    this.#sizes = new ResizeObserver(() =>
-      this.#restoreScroll(this.#trackScroll() ? null : this.#scrollAnchor),
-    );
-    if (this.#scroller.current) this.#sizes.observe(this.#scroller.current);
+    const scroller = this.#scroller.current;
+    if (!scroller) return;
+    const hold = () => this.#restoreScroll(this.#trackScroll() ? null : this.#scrollAnchor);
+    this.#sizes = new ResizeObserver(hold);
+    this.#sizes.observe(scroller);
+    // Rows also change their height by themselves, as when a full name arrives.
+    this.#contents = new MutationObserver(() => scroller.scrollHeight !== this.#height && hold());
+    this.#contents.observe(scroller, { subtree: true, childList: true, characterData: true });
     document.addEventListener("visibilitychange", this.#onVisibilityChange);
     this.#restoreScroll(null);
   }
@@ -120,6 +127,7 @@ export class Timeline extends Component<Props, State> {
   override componentWillUnmount() {
     this.props.handle.current = null;
     this.#sizes?.disconnect();
+    this.#contents?.disconnect();
     document.removeEventListener("visibilitychange", this.#onVisibilityChange);
   }
 
@@ -188,6 +196,7 @@ export class Timeline extends Component<Props, State> {
     if (conversation.has_unloaded_newer) this.#isAtEnd = false;
     else if (messageWindow.isAtNewest && this.#distanceToEnd(scroller) < AT_END_PX) this.#isAtEnd = true;
     this.#top = scroller.scrollTop;
+    this.#height = scroller.scrollHeight;
     this.#reportVisible("still");
   }
 
