@@ -178,5 +178,6 @@ to_arg! {
     Arg => |arg| arg.clone();
     Text => |text| Arg::Text(text.clone());
     str, String, char, Slot => |string| Arg::String(string.to_string());
-    u8, u16, u32, u64, usize => |number| Arg::Number(*number as u64);
+    u64 => |number| Arg::Number(*number);
+    u8, u16, u32, usize => |number| Arg::Number(*number as u64);
 }

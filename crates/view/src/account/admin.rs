@@ -75,7 +75,7 @@ impl Account {
             _ => Ok(()),
         };
         if let Err(cause) = done {
-            conversations.show_note(active, EntryKind::Error, cause.into(), session);
+            conversations.show_note(active, EntryKind::Error, cause, session);
         }
     }
 

@@ -28,11 +28,7 @@ impl Account {
         };
         self.away.clone_from(&reason);
         self.is_seen_away = false;
-        session.request_feature(
-            active,
-            RequestPurpose::Done(text.into()),
-            &SetAway { why: reason },
-        );
+        session.request_feature(active, RequestPurpose::Done(text), &SetAway { why: reason });
     }
 
     pub(super) fn resend_away(&mut self, active: ConversationId, session: &mut Session) {
