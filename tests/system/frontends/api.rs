@@ -186,6 +186,13 @@ mod long {
 
     use super::*;
 
+    /// No schema can say what a valid image or name is, or that an upload needs a name in either its query or its form.
+    const OPERATIONS: &str = r#"
+[[operations]]
+include-operation-id = ["setPhoto", "updateProfile", "uploadFile"]
+checks.positive_data_acceptance.expected-statuses = ["2xx", "400", "404", "429"]
+"#;
+
     /// `scripts/release-check` installs `schemathesis`.
     #[test]
     fn schemathesis_finds_no_server_error_and_no_departure_from_the_description() {
@@ -202,7 +209,7 @@ mod long {
         );
         let keep_message = ["--exclude-operation-id", "deleteMessage"];
         for (parameters, options) in [("", &[][..]), (real.as_str(), &keep_message[..])] {
-            let config = format!("[parameters]\n\"query.duration\" = 0\n{parameters}");
+            let config = format!("[parameters]\n\"query.duration\" = 0\n{parameters}{OPERATIONS}");
             fs::write(cluster.folder().join("schemathesis.toml"), config).unwrap();
             let output = Command::new("schemathesis")
                 .args(["run", &description, "--checks", "all", "--max-examples", "25"])
