@@ -65,6 +65,7 @@ impl View {
             }
         });
         let entry = |(conv, c): (&ConversationId, &Conversation)| {
+            let group = self.rooms.group(*conv);
             let counts = match (self.preferences.is_silenced(*conv, &self.session), conv) {
                 _ if self.is_being_read(*conv, c) => (0, 0),
                 (false, _) => (c.counts.unread, c.counts.mentions),
@@ -77,6 +78,8 @@ impl View {
             } else {
                 self.attention.items.add_to_counts(*conv, counts, &self.session)
             };
+            let is_direct = group.is_some() && self.preferences.notifies_all(*conv, &self.session);
+            let mentions = if is_direct { mentions.max(unread) } else { mentions };
             let is_opened = self.conversations.active_id() == Some(*conv)
                 || matches!(conv, ConversationId::Room(room) if self.conversations.opened_groups().contains(room));
             ConversationSummary {
@@ -91,7 +94,7 @@ impl View {
                 has_draft: !c.draft.is_empty(),
                 is_favourite: self.rooms.is_favourite(*conv, &self.session),
                 is_archived,
-                group: self.rooms.group(*conv),
+                group,
                 can_add_people: self.rooms.can_add_people(*conv, &self.conversations),
             }
         };

@@ -341,6 +341,25 @@ impl FeatureHandler for SetNotifyAll {
     }
 }
 
+/// Makes every message in a room notify an account, unless it has made its own choice or has reached the limit.
+pub(crate) fn notify_all_by_default(
+    context: &mut RequestContext<'_>,
+    account: AccountId,
+    room: RoomId,
+) -> Result<(), Refusal> {
+    let (rooms, own) = (context.rooms(), RoomId::own(account));
+    if rooms.is_visitor(account)
+        || rooms.feature(NOTIFY_ALL, own, room.bits()).is_some()
+        || rooms.features(NOTIFY_ALL, own).count() >= NOTIFY_ALL_MAX
+    {
+        return Ok(());
+    }
+    let register = FeatureKey::new(NOTIFY_ALL, own, room.bits());
+    context
+        .change_as(Author::without_session(account), register, Merge::Last, &Switch::On)
+        .map(drop)
+}
+
 fn is_on(value: &[u8]) -> bool {
     postcard::from_bytes(value) == Ok(Switch::On)
 }

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::policy::{self, Door, RoomRules};
 use crate::bugs::bug;
 use crate::chat::access;
+use crate::chat::features::account::push::notify_all_by_default;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
@@ -248,6 +249,8 @@ fn create(
         && generated_name(context.rooms(), room).is_none()
         && context.node.check_feature(GENERATED_NAME).is_ok()
     {
+        // It is a direct message to several people.
+        users.iter().try_for_each(|account| notify_all_by_default(context, *account, room))?;
         context.change(GENERATED_NAME, room, 0, Merge::First, &name)?;
     }
     // The requester is first in the list and is added last. Writes replicate in order, so wherever

@@ -1,6 +1,7 @@
 //! Adding people, favourites, archived and default rooms, groups, and the panel of pins and files.
 
 use chatty_core::chat::features::account::favourites::{Favourites, SetFavourite};
+use chatty_core::chat::features::account::push::NotifyAllRooms;
 use chatty_core::chat::features::moderation::admit::AdmitUser;
 use chatty_core::chat::features::room::add::{
     AddMember, AddedBy, FindMentionedOutsiders, MentionedOutsiders,
@@ -200,6 +201,18 @@ fn new_message_to_the_same_people_opens_their_group() {
     app.receive_listing(listed("crew", 0, 0));
     app.act(Action::Request(model::Request::CreateGroup(vec!["Mate".into(), "cook".into()])));
     assert_eq!((app.active().group.unwrap().len(), app.requested::<CreateGroup>().len()), (2, 0));
+}
+
+#[test]
+fn group_has_the_badge_of_a_direct_message_while_it_notifies() {
+    let (mut app, crew) = (current(&[]), RoomId::public("crew"));
+    report(&mut app, &GroupMembers::new(crew, vec![(COOK, "cook".into())]));
+    app.receive_listing(listed("crew", 3, 0));
+    for (rooms, expected) in [(vec![crew], 3), (Vec::new(), 0)] {
+        report(&mut app, &NotifyAllRooms::new(rooms));
+        let summary = app.screen().conversations.into_iter().find(|it| it.name == "crew");
+        assert_eq!(summary.unwrap().mentions, expected);
+    }
 }
 
 #[test]

@@ -2,13 +2,16 @@
 
 use super::cluster::{Cluster, User, updates_of};
 use crate::chat::features::account::delete::DeleteAccount;
+use crate::chat::features::account::push::notifies_all;
 use crate::chat::features::admin::cluster_settings::SetClusterSetting;
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::members::lookup::{FindUsers, UserList};
 use crate::chat::features::profiles::emoji::EMOJI_PER_USER_MAX;
 use crate::chat::features::profiles::*;
+use crate::chat::features::room::group::CreateGroup;
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::annotations::React;
+use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Close, Open};
 use crate::kit;
 use crate::types::event::Identity;
@@ -294,4 +297,18 @@ fn custom_emoji_are_added_used_and_removed() {
     assert!(cluster.submit(&ann, &add("more")).contains("limit of 200"));
     cluster.succeeds(&ann, &RemoveEmoji::new("e0".into()));
     cluster.succeeds(&ann, &add("more"));
+}
+
+#[test]
+fn group_notifies_of_every_message_unless_it_has_a_name() {
+    let (mut cluster, olga) = Cluster::new();
+    for (nick, name) in [("ann", None), ("bob", Some("board"))] {
+        let account = cluster.guest(1, nick).account;
+        let people = vec![UserRef::Account(account)];
+        cluster.submit(&olga, &CreateGroup { name: name.map(Into::into), people });
+        let rooms = cluster.converged();
+        let room = rooms.memberships(account).next().unwrap();
+        let notified = [olga.account, account].map(|it| notifies_all(&rooms, it, room));
+        assert_eq!(notified, [name.is_none(); 2]);
+    }
 }
