@@ -1,6 +1,6 @@
 // Renders the side panel that is shown. `App` renders a thread itself, because it shares the conversation's composers.
 
-import { useRef } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { Snapshot } from "../../types";
 import { ActivityPanel } from "../activity/activity-panel";
 import type { ChatSession } from "../chat-session";
@@ -21,11 +21,13 @@ interface Props {
 export function ActivePanel({ panel, session, snapshot, isCovering }: Props) {
   const { act, uncover, closePanel } = useNavigation();
   const searchField = useRef<HTMLInputElement>(null);
+  // The directory keeps its search while a profile covers it.
+  const [peopleQuery, setPeopleQuery] = useState("");
   const frame = { isCovering, onClose: closePanel };
   const { activity, clock_ms: now } = snapshot;
   switch (panel.kind) {
     case "people":
-      return <PeoplePanel {...frame} />;
+      return <PeoplePanel {...frame} typed={peopleQuery} setTyped={setPeopleQuery} />;
     case "profile":
       return <ProfilePanel {...frame} {...{ session, snapshot }} who={panel.value} />;
     case "pins":

@@ -1,7 +1,6 @@
 // The directory of everyone in the chat.
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import { t } from "../../i18n";
 import type { Profile } from "../../types";
 import { SidePanel } from "../components/side-panel";
@@ -10,9 +9,15 @@ import { PersonRow, searchNote } from "./person-row";
 import { openProfile } from "./store";
 import { usePeople, usePeopleSearch } from "./use-people";
 
-export function PeoplePanel(props: { isCovering: boolean; onClose: () => void }): JSX.Element {
+interface Props {
+  typed: string;
+  setTyped: (typed: string) => void;
+  isCovering: boolean;
+  onClose: () => void;
+}
+
+export function PeoplePanel({ typed, setTyped, ...props }: Props): JSX.Element {
   const people = usePeople();
-  const [typed, setTyped] = useState("");
   const search = usePeopleSearch(typed);
   const blocked = people
     .blocked()

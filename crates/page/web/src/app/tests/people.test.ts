@@ -100,6 +100,10 @@ test("the directory pages and searches", async () => {
   await expect.poll(rows).toBe(67);
   await page.getByLabel("Search people").fill("harbour");
   await expect.poll(rows).toBe(1);
+  await page.locator(".person-row").click();
+  await button(page, "Block Eva Núñez").waitFor();
+  await page.keyboard.press("Escape");
+  expect(await page.getByLabel("Search people").inputValue()).toBe("harbour");
   await page.getByLabel("Search people").fill("zebra");
   await page.getByText("Nobody found.").waitFor();
 });
