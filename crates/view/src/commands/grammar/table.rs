@@ -336,7 +336,7 @@ const UNSUPPORTED_HINTS: &[(&[&str], Hint)] = &[
     (&["archive"], || {
         tr!(
             "view-hint-archive",
-            "/room moderated lets only moderators post, and /delete ROOM deletes the room and its messages"
+            "/room archive archives this room, and /room unarchive undoes that"
         )
     }),
 ];
