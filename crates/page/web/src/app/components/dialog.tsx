@@ -60,6 +60,8 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
       tabIndex={-1}
       // The browser would close the dialog before it fires `close`, and keystrokes in between would be lost.
       onCancel={(event) => {
+        // A file picker's `cancel` bubbles.
+        if (event.target !== event.currentTarget) return;
         event.preventDefault();
         onClose();
       }}

@@ -1,7 +1,7 @@
 // What all dialogs have in common: the close button, and Back.
 
 import { expect, test } from "vitest";
-import { PHONE, site } from "./helpers";
+import { PHONE, rendered, site } from "./helpers";
 
 const chatty = await site();
 
@@ -42,4 +42,11 @@ test("a long label doesn't push its switch out of the dialog", async () => {
   expect(await page.locator("dialog .dialog-body").evaluate((all) => all.scrollWidth - all.clientWidth)).toBe(
     0,
   );
+});
+
+test("cancelling a file picker leaves its dialog open", async () => {
+  const page = await chatty.open("/#/room/room-deck?dialog=edit_profile");
+  await page.locator("dialog [type=file]").dispatchEvent("cancel");
+  await rendered(page);
+  expect(await page.getByRole("dialog").count()).toBe(1);
 });
