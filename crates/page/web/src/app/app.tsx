@@ -27,7 +27,7 @@ import { Timeline } from "./timeline/timeline";
 import { totalMentions } from "./util/unread-counts";
 import { ActivePanel } from "./layout/active-panel";
 import { Places, Tabs } from "./layout/places";
-import { Banners } from "./layout/banners";
+import { Banners, Offers } from "./layout/banners";
 import { ActiveDialog } from "./dialogs/active-dialog";
 import { localSettings } from "./local-settings";
 import { MessageWindow } from "./timeline/message-window";
@@ -211,7 +211,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       onEmptyEdit={(entry) => setOpen({ kind: "delete_message", entry, beside: new DOMRect() })}
     />
   );
-  const banners = <Banners {...{ session, snapshot, notifications, outageMs }} redraw={draw} />;
+  const banners = <Banners {...{ snapshot, notifications, outageMs }} />;
   const memberList = conversation !== null && "room" in conversation.id && (
     <>
       <MemberPanel memberList={conversation.members} me={me} now={snapshot.clock_ms} />
@@ -236,6 +236,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       <main inert={isCovered}>
         {conversation && <ConversationHeader {...{ conversation, snapshot, hasMemberPanel }} />}
         {!isHome && banners}
+        <Offers {...{ session, snapshot, notifications }} redraw={draw} />
         {conversation && (
           <Timeline
             handle={timeline}

@@ -19,37 +19,48 @@ import { formatDateTime, formatDuration } from "../util/time-format";
 const BANNER_DELAY_MS = 2000;
 
 interface Props {
-  session: ChatSession;
   snapshot: Snapshot;
   notifications: ReturnType<typeof useNotifications>;
-  /** How long the session has been disconnected. */
-  outageMs: number;
-  redraw: () => void;
 }
 
-export function Banners({ session, snapshot, notifications, outageMs, redraw }: Props) {
-  const { go, openDialog } = useNavigation();
-  const { hasOffer, urgent, hideUrgent } = notifications;
+/** What the user must know. `outageMs` is how long the session has been disconnected. */
+export function Banners({ snapshot, notifications, outageMs }: Props & { outageMs: number }) {
+  const { go } = useNavigation();
+  const { urgent, hideUrgent } = notifications;
+  return (
+    <>
+      <ConnectionBanner connectionState={snapshot.connection} sinceMs={outageMs} />
+      <SitesNote away={snapshot.sites_away} />
+      <HealthBanner problems={snapshot.problems} />
+      {urgent && <UrgentBanner message={urgent} open={() => go(openingOf(urgent))} dismiss={hideUrgent} />}
+    </>
+  );
+}
+
+/** What the user could set up. The style sheet shows one at a time. */
+export function Offers({
+  session,
+  snapshot,
+  notifications,
+  redraw,
+}: Props & { session: ChatSession; redraw: () => void }) {
+  const { openDialog } = useNavigation();
   const { connection } = snapshot;
   const isClosed = connection !== "connected" && "closed" in connection;
   return (
-    <>
-      <ConnectionBanner connectionState={connection} sinceMs={outageMs} />
+    <div class="offers">
       <PendingName isConnected={connection === "connected"} />
-      <SitesNote away={snapshot.sites_away} />
-      <HealthBanner problems={snapshot.problems} />
       {snapshot.offers_password && !isClosed && (
         <PasswordReminder isOwner={snapshot.chat.is_owner} onAccept={() => openDialog({ kind: "account" })} />
       )}
-      {urgent && <UrgentBanner message={urgent} open={() => go(openingOf(urgent))} dismiss={hideUrgent} />}
-      {hasOffer && (
+      {notifications.hasOffer && (
         <NotificationBanner
           session={session}
           explain={() => openDialog({ kind: "home_screen" })}
           onDone={redraw}
         />
       )}
-    </>
+    </div>
   );
 }
 

@@ -13,6 +13,7 @@ import { type Files, FilesContext } from "../files/files";
 import { FileImage } from "../files/media";
 import { useNavigation } from "../navigation";
 import { MessageText } from "../timeline/message-text";
+import { ReferenceTabIndex } from "../timeline/references";
 import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
 
 interface Props {
@@ -118,7 +119,9 @@ function Item({ entry, now, unpin }: ItemProps) {
       )}
       {entry.text.length > 0 && (
         <div class="text" dir="auto">
-          <MessageText text={entry.rich_text ?? entry.text} />
+          <ReferenceTabIndex.Provider value={0}>
+            <MessageText text={entry.rich_text ?? entry.text} />
+          </ReferenceTabIndex.Provider>
         </div>
       )}
       {files && file && <FileRow {...{ files, entry, file }} />}
