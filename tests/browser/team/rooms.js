@@ -99,6 +99,7 @@ export async function use_favourites_pins_and_files({ ann, bob }) {
   await ann.click("Pin");
   await bob.click("About general", "Add to favourites", "Pins and files");
   await bob.find(".pins-item", /Ann Lee.*Ahoy!/);
+  await bob.find(".pins-item button", "#random");
   await bob.check("pins");
   await bob.click("Files");
   const photo = await bob.find(".pins-item", "pier-1");

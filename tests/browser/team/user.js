@@ -2,6 +2,9 @@
 
 import { WAIT_MS } from "../launch.js";
 
+/** The hash of a style that Playwright adds for screenshots, which Firefox reports as a policy violation. */
+const SCREENSHOT_STYLE = "sha256-YjaKGiklmzC6wjXA513HAMmzus8VE61XCOT+SmwNZWA=";
+
 export class User {
   constructor(name, context, checker, is_phone) {
     Object.assign(this, { name, context, checker, is_phone });
@@ -10,7 +13,9 @@ export class User {
 
   async visit(address) {
     this.page = await this.context.newPage();
-    this.page.on("pageerror", (error) => this.checker.report(this.name, "exception", [error]));
+    this.page.on("pageerror", (error) => {
+      if (!String(error).includes(SCREENSHOT_STYLE)) this.checker.report(this.name, "exception", [error]);
+    });
     await this.page.goto(address);
   }
 
@@ -108,9 +113,19 @@ export class User {
     return this.find(".log .message", text);
   }
 
+  /** Keeps the browser's own picker from opening, because Firefox reports only the first one of each field. */
   async choose_files(button, files) {
-    const [picker] = await Promise.all([this.page.waitForEvent("filechooser"), this.click(button)]);
-    await picker.setFiles(files);
+    await this.page.evaluate(() => {
+      window.picker = null;
+      document.onclick = (event) => {
+        if (event.target.type !== "file") return;
+        event.preventDefault();
+        window.picker = event.target;
+      };
+    });
+    await this.click(button);
+    const picker = await this.page.waitForFunction(() => window.picker);
+    await picker.asElement().setInputFiles(files);
   }
 
   check(screen) {
