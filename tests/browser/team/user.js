@@ -2,8 +2,8 @@
 
 import { WAIT_MS } from "../launch.js";
 
-/** The hash of a style that Playwright adds for screenshots, which Firefox reports as a policy violation. */
-const SCREENSHOT_STYLE = "sha256-YjaKGiklmzC6wjXA513HAMmzus8VE61XCOT+SmwNZWA=";
+/** Firefox reports these like exceptions: a killed server, and a style that Playwright adds for screenshots. */
+const EXPECTED = /connection to .*ws:\/\/|sha256-YjaKGiklmzC6wjXA513HAMmzus8VE61XCOT/;
 
 export class User {
   constructor(name, context, checker, is_phone) {
@@ -14,7 +14,7 @@ export class User {
   async visit(address) {
     this.page = await this.context.newPage();
     this.page.on("pageerror", (error) => {
-      if (!String(error).includes(SCREENSHOT_STYLE)) this.checker.report(this.name, "exception", [error]);
+      if (!EXPECTED.test(String(error))) this.checker.report(this.name, "exception", [error]);
     });
     await this.page.goto(address);
   }
