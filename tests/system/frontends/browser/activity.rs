@@ -149,7 +149,7 @@ fn threads_and_urgent_messages_work_while_a_server_is_killed() {
     }
     ann.wait_for_text("Resume notifications");
     ann.press("Escape");
-    bob.click("Attach or format");
+    bob.click_selector("main [aria-label='Attach or format']");
     bob.click("Mark as urgent");
     bob.fill("Message to lobby", "@ann the pump is leaking");
     bob.press("Enter");
