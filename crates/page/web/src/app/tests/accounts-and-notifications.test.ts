@@ -20,8 +20,8 @@ test("where guests are not allowed, a visitor without an invitation can only log
     const page = await chatty.open(path);
     return page.locator("label small").allTextContents();
   };
-  expect(await fieldsAt("/?scene=invite_only")).toEqual(["Nickname", "Password"]);
-  expect(await fieldsAt("/?scene=invite_only#deck")).toEqual(["Nickname", "Password"]);
+  expect(await fieldsAt("/?scene=invite_only")).toEqual(["Nickname", "Password", "Language"]);
+  expect(await fieldsAt("/?scene=invite_only#deck")).toEqual(["Nickname", "Password", "Language"]);
 });
 
 test("registering shows errors in the form, and the password never becomes a draft", async () => {
