@@ -1,4 +1,4 @@
-//! The room directory. [`directory_visibility`] decides how much of each room a user sees.
+//! The room directory. `directory_visibility` decides how much of each room a user sees.
 
 use std::collections::BTreeSet;
 
