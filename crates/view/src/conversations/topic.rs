@@ -15,6 +15,9 @@ use crate::session::Session;
 pub(crate) struct RoomTopic {
     text: String,
     set: TopicSource,
+    /// An event that set the same text before the room was reopened. A lagging server may report
+    /// an earlier one.
+    not_before: Option<Key>,
 }
 
 /// The event that set the topic.
@@ -36,7 +39,18 @@ impl Default for TopicSource {
 impl RoomTopic {
     /// The topic of a room that was opened with these entries.
     pub(crate) fn of(text: &str, lines: &[Line]) -> Self {
-        Self { text: text.to_owned(), set: TopicSource::Unseen(lines.first().map(Line::key)) }
+        let set = TopicSource::Unseen(lines.first().map(Line::key));
+        Self { text: text.to_owned(), set, not_before: None }
+    }
+
+    /// Like [`Self::of`], for a room that may have been open before.
+    pub(crate) fn reopen(&mut self, text: &str, lines: &[Line]) {
+        let not_before = match self.set {
+            _ if self.text != text => None,
+            TopicSource::By(at) => Some(at),
+            TopicSource::Unseen(_) => self.not_before,
+        };
+        *self = Self { not_before, ..Self::of(text, lines) };
     }
 
     pub(crate) fn text(&self) -> &str {
@@ -54,7 +68,7 @@ impl RoomTopic {
                 OrderKnown::Yes
             }
             TopicSource::Unseen(first) => {
-                if first.is_none_or(|first| first < line) {
+                if first.max(self.not_before) < Some(line) {
                     (self.text, self.set) = (text, TopicSource::By(line));
                 }
                 OrderKnown::No
@@ -65,7 +79,7 @@ impl RoomTopic {
     /// Applies the event that a server reports as having set the current topic.
     fn apply_confirmed(&mut self, line: Key, text: String) {
         let is_older = matches!(self.set, TopicSource::By(at) if line < at);
-        if !is_older {
+        if !is_older && self.not_before <= Some(line) {
             (self.text, self.set) = (text, TopicSource::By(line));
         }
     }

@@ -7,7 +7,6 @@ use chatty_core::types::message::MessageRef;
 
 use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, KeepEnd, NewerEntries, OlderEntries};
-use crate::conversations::topic::RoomTopic;
 use crate::messages::refresh::is_temporary;
 use crate::messages::thread::{REPLIES_MAX, load_replies};
 use crate::model::{ConversationId, EntryKind};
@@ -32,7 +31,7 @@ impl View {
         let conversation = self.conversations.get_or_insert(conv, &opened.room.name);
         conversation.name.clone_from(&opened.room.name);
         conversation.has_its_id = true;
-        conversation.topic = RoomTopic::of(&opened.room.topic, &opened.lines);
+        conversation.topic.reopen(&opened.room.topic, &opened.lines);
         (conversation.status, conversation.mode) = (ConversationStatus::Open, Mode::Watch);
         conversation.watched = Ticket::default();
         let is_created = std::mem::take(&mut conversation.is_newly_created);
