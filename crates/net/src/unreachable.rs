@@ -12,10 +12,11 @@ use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use quinn::udp::{RecvMeta, Transmit, UdpSocketState};
-use quinn::{AsyncUdpSocket, Runtime, UdpPoller};
+use quinn::{AsyncUdpSocket, UdpPoller};
+use tokio::io::Interest;
 use tokio::sync::broadcast;
 
 #[cfg(target_os = "linux")]
@@ -59,12 +60,8 @@ impl Hints {
 /// The socket under a QUIC endpoint.
 #[derive(Debug)]
 pub(crate) struct HintSocket {
-    /// Receives datagrams and waits until the socket is writable.
-    inner: Arc<dyn AsyncUdpSocket>,
-    /// The same socket, used for sending, because `inner` silently drops a datagram that the kernel
-    /// rejects.
-    sender: UdpSocket,
-    sending: UdpSocketState,
+    socket: tokio::net::UdpSocket,
+    state: UdpSocketState,
     hints: broadcast::Sender<SocketAddr>,
     errors: ErrorQueue,
 }
@@ -82,15 +79,8 @@ impl HintSocket {
 
     fn with_hints(socket: UdpSocket, hints: broadcast::Sender<SocketAddr>) -> io::Result<Self> {
         let errors = ErrorQueue::watch(&socket, hints.clone())?;
-        let sender = socket.try_clone()?;
-        let sending = UdpSocketState::new((&sender).into())?;
-        Ok(Self {
-            inner: quinn::TokioRuntime.wrap_udp_socket(socket)?,
-            sender,
-            sending,
-            hints,
-            errors,
-        })
+        let state = UdpSocketState::new((&socket).into())?;
+        Ok(Self { socket: tokio::net::UdpSocket::from_std(socket)?, state, hints, errors })
     }
 
     pub(crate) fn hints(&self) -> Hints {
@@ -105,7 +95,7 @@ impl HintSocket {
 
     /// Sends a minimal datagram to `to`, which causes a hint if nothing listens there.
     pub(crate) fn probe(&self, to: SocketAddr) -> io::Result<()> {
-        let destination = match (self.inner.local_addr()?, to) {
+        let destination = match (self.socket.local_addr()?, to) {
             (SocketAddr::V6(_), SocketAddr::V4(to)) => {
                 SocketAddr::from((to.ip().to_ipv6_mapped(), to.port()))
             }
@@ -124,17 +114,20 @@ impl HintSocket {
 
 impl AsyncUdpSocket for HintSocket {
     fn create_io_poller(self: Arc<Self>) -> Pin<Box<dyn UdpPoller>> {
-        self.inner.clone().create_io_poller()
+        Box::pin(WritablePoller { socket: self, waiting: None })
     }
 
     fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
+        let send = || self.state.try_send((&self.socket).into(), transmit);
         for _ in 0..SENDS_MAX {
-            match self.sending.try_send((&self.sender).into(), transmit) {
-                Ok(()) => return Ok(()),
+            let sent = send().or_else(|error| match error.kind() {
                 // This makes the runtime wait until the socket is writable.
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                    return self.inner.try_send(transmit);
-                }
+                io::ErrorKind::WouldBlock => self.socket.try_io(Interest::WRITABLE, send),
+                _ => Err(error),
+            });
+            match sent {
+                Ok(()) => return Ok(()),
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Err(error),
                 // A path MTU probe.
                 Err(error) if error.raw_os_error() == Some(TOO_LONG) => return Ok(()),
                 Err(error) => {
@@ -154,12 +147,22 @@ impl AsyncUdpSocket for HintSocket {
         meta: &mut [RecvMeta],
     ) -> Poll<io::Result<usize>> {
         for _ in 0..ERRORS_MAX {
-            match self.inner.poll_recv(cx, bufs, meta) {
-                Poll::Ready(Err(error)) => {
+            if ready!(self.socket.poll_recv_ready(cx)).is_err() {
+                break;
+            }
+            let mut count = 0;
+            let result = self.socket.try_io(Interest::READABLE, || {
+                count = self.state.recv((&self.socket).into(), bufs, meta)?;
+                // A partial batch has emptied the socket. Telling the runtime saves a system call.
+                if count < bufs.len() { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
+            });
+            match result {
+                _ if count > 0 => return Poll::Ready(Ok(count)),
+                Err(error) if error.kind() != io::ErrorKind::WouldBlock => {
                     tracing::debug!(%error, "an error instead of a datagram");
                     self.errors.drain(&self.hints);
                 }
-                other => return other,
+                _ => {}
             }
         }
         // A persistent error means that the runtime is shutting down; yield to other tasks until
@@ -169,19 +172,48 @@ impl AsyncUdpSocket for HintSocket {
     }
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.inner.local_addr()
+        self.socket.local_addr()
     }
 
     fn max_transmit_segments(&self) -> usize {
-        self.sending.max_gso_segments()
+        self.state.max_gso_segments()
     }
 
     fn max_receive_segments(&self) -> usize {
-        self.inner.max_receive_segments()
+        self.state.gro_segments()
     }
 
     fn may_fragment(&self) -> bool {
-        self.inner.may_fragment()
+        self.state.may_fragment()
+    }
+}
+
+/// Lets one connection wait until the socket is writable. The socket's own `poll_send_ready` would
+/// wake only the last of them.
+struct WritablePoller {
+    socket: Arc<HintSocket>,
+    waiting: Option<Pin<Box<dyn Future<Output = io::Result<()>> + Send + Sync>>>,
+}
+
+impl UdpPoller for WritablePoller {
+    fn poll_writable(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let Self { socket, waiting } = &mut *self;
+        let result = match socket.socket.try_io(Interest::WRITABLE, || Ok(())) {
+            Ok(()) => Ok(()),
+            Err(_) => {
+                let shared = socket.clone();
+                let writable = async move { shared.socket.writable().await };
+                ready!(waiting.get_or_insert_with(|| Box::pin(writable)).as_mut().poll(cx))
+            }
+        };
+        *waiting = None;
+        Poll::Ready(result)
+    }
+}
+
+impl std::fmt::Debug for WritablePoller {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("WritablePoller").finish_non_exhaustive()
     }
 }
 
@@ -224,6 +256,40 @@ mod tests {
 
             assert_eq!(living.recv(&mut [0; 8]).unwrap(), PROBE.len());
             assert_eq!(hints.0.try_recv(), Ok(dead), "the error was there, and is read");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::poll_fn;
+    use std::time::Duration;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn no_datagram_is_stranded_by_a_partial_batch_or_an_error() {
+        let bind = || UdpSocket::bind("127.0.0.1:0").unwrap();
+        let (socket, sender) = (HintSocket::new(bind()).unwrap(), bind());
+        // A connected socket holds its port, but refuses everyone else's datagrams.
+        let closed = bind();
+        closed.connect(sender.local_addr().unwrap()).unwrap();
+        let (mut buffers, mut meta) = ([[0; 8]; 4], [RecvMeta::default(); 4]);
+        let mut buffers = buffers.each_mut().map(|it| IoSliceMut::new(it));
+        for (burst, has_error) in (1..10).flat_map(|burst| [(burst, false), (burst, true)]) {
+            for _ in 0..burst {
+                sender.send_to(b"x", socket.local_addr().unwrap()).unwrap();
+            }
+            if has_error {
+                socket.probe(closed.local_addr().unwrap()).unwrap();
+            }
+            let mut received = 0;
+            while received < burst {
+                let next = poll_fn(|cx| socket.poll_recv(cx, &mut buffers, &mut meta));
+                let next = tokio::time::timeout(Duration::from_secs(30), next).await;
+                received += next.expect("a datagram is stranded").unwrap();
+            }
+            assert_eq!(received, burst);
         }
     }
 }
