@@ -25,9 +25,9 @@ impl Client {
 
     pub(super) fn on_shown(&mut self, now: Time, shown: Shown) {
         let entry = shown.line;
-        let (event, key) = (entry.event.clone(), entry.key());
-        self.note_direct(&event);
-        self.note_name(&event, key);
+        let key = entry.key();
+        self.note_direct(&entry.event);
+        self.note_name(&entry.event, key);
         self.deliver(now, entry);
         self.advance_cursor(now, key);
     }

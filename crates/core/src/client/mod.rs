@@ -488,6 +488,9 @@ impl Client {
     /// per ping interval.
     fn account_for_stall(&mut self, now: Time) {
         let ran_at = std::mem::replace(&mut self.ran_at, now);
+        if now == ran_at {
+            return; // another item of the same read
+        }
         let timing = &self.config.timing;
         let Phase::Attached(session) = &mut self.phase else { return };
         session.add_grace(now, timing, ran_at);

@@ -6,6 +6,7 @@ use super::server_clock::SKEW_MAX_MS;
 use crate::chat::features::Tell as _;
 use crate::chat::features::admin::sites::SitesUpdate;
 use crate::chat::features::refusal_detail::RefusalDetail;
+use crate::types::event::Msg;
 use crate::types::id::{RequestId, Slot};
 use crate::types::round_trip::RoundTrip;
 use crate::types::time::Time;
@@ -252,6 +253,10 @@ impl Client {
                 self.on_room_opened(opened);
             }
             Item::RoomClosed(closed) => self.on_room_closed(closed),
+            // No request waits for a room's message, which is by far the most common item.
+            Item::Event(shown) if shown.line.event.kind == Msg::KIND => {
+                return self.on_shown(now, shown);
+            }
             Item::Event(shown) => self.on_shown(now, shown),
             Item::Moved(moved) => self.on_moved(now, moved),
             Item::Page(mut page) => {

@@ -368,11 +368,10 @@ impl<V: View> Plan<'_, V> {
     }
 
     fn sum(&mut self, room: RoomId) -> Result<&mut RoomChecksum, V::Error> {
-        let held = match self.sums.get(&room) {
-            Some(sum) => *sum,
-            None => self.view.sum(room)?,
-        };
-        Ok(self.sums.entry(room).or_insert(held))
+        Ok(match self.sums.entry(room) {
+            btree_map::Entry::Occupied(held) => held.into_mut(),
+            btree_map::Entry::Vacant(none) => none.insert(self.view.sum(room)?),
+        })
     }
 
     pub(super) fn event(&self, key: Key) -> Result<Option<Arc<Event>>, V::Error> {

@@ -118,10 +118,10 @@ impl Event {
     /// The hash chain at this event: 8 bytes over the previous value and the whole event, so that
     /// log prefixes can be compared by one number.
     pub fn chain(&self, previous: u64) -> u64 {
-        let mut hasher = blake3::Hasher::new();
-        hasher.update(&previous.to_be_bytes());
-        hasher.update(&self.hash());
-        first_eight(&hasher.finalize())
+        let mut bytes = [0; 40];
+        bytes[..8].copy_from_slice(&previous.to_be_bytes());
+        bytes[8..].copy_from_slice(&self.hash());
+        first_eight(&blake3::hash(&bytes))
     }
 }
 

@@ -45,11 +45,13 @@ impl Vector {
 
     /// Extends the coverage of `log` to at least `upto`. Returns whether it grew.
     pub fn raise(&mut self, log: Log, upto: u64) -> bool {
-        if upto == 0 || upto <= self.upto(log) {
+        if upto == 0 {
             return false;
         }
-        self.0.insert(log, upto);
-        true
+        let held = self.0.entry(log).or_default();
+        let has_grown = upto > *held;
+        *held = upto.max(*held);
+        has_grown
     }
 
     /// Covers what either covers (the least upper bound).

@@ -57,9 +57,8 @@ fn candidates(
     is_name: impl Fn(&str) -> bool,
     is_prefix: impl Fn(&str) -> bool,
 ) -> Vec<&str> {
-    let is_letter = |c: char| c.is_ascii_alphanumeric();
-    let is_boundary =
-        |at: usize| !(text[..at].ends_with(is_letter) && text[at..].starts_with(is_letter));
+    let is_letter = |at: usize| text.as_bytes().get(at).is_some_and(u8::is_ascii_alphanumeric);
+    let is_boundary = |at: usize| at == 0 || !(is_letter(at - 1) && is_letter(at));
     let (mut found, mut lookups) = (Vec::new(), 0);
     // Whether any name starts with each ASCII character. Most words are ruled out by that alone.
     let mut is_initial = [None; 128];
