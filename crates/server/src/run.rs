@@ -21,7 +21,7 @@ use crate::commands::check::{self, CheckError};
 use crate::config::{self, Config, GuestRules};
 use crate::control::Socket;
 use crate::data_dir::{self, DataDir};
-use crate::driver::{Clock, Disk, Driver, DriverError, DriverServices};
+use crate::driver::{Clock, Disk, Driver, DriverError, DriverServices, Releaser};
 use crate::enrolment::Enrolments;
 use crate::enrolment::discovery::Peers;
 use crate::enrolment::relay::Relay;
@@ -134,7 +134,7 @@ fn run(config: Config, peers: Option<Peers>) -> Result<(), RunError> {
         return retire(&config);
     }
     let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(threads::count(&config))
+        .worker_threads(threads::CoreShare::of(&config).threads())
         .enable_all()
         .build()?;
     let mut last_resources = None;
@@ -384,6 +384,7 @@ impl RunningServer {
             file_ledger,
             heartbeat,
             probe: monitor.probe(),
+            releaser: Releaser::spawn(threads::CoreShare::of(&config).competing_servers()),
         };
         let driver = Driver::start(replica, clock, inbox_sender.clone(), inbox, services)?;
         let driver = tokio::spawn(driver.run());

@@ -8,7 +8,7 @@
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender, SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use chatty_core::id::{PersistToken, ReadToken};
 use chatty_core::io::Input;
@@ -28,6 +28,8 @@ const RETRY_MAX: Duration = Duration::from_secs(5);
 
 /// How often to check the free space while idle.
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// The shortest time between those checks. One after each write would compete with its delivery.
+const SPACE_CHECK_GAP: Duration = Duration::from_millis(50);
 
 type Write = (PersistToken, Arc<Batch>);
 type Read = (ReadToken, Query);
@@ -146,8 +148,12 @@ impl FreeSpace {
 
 fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, inbox: &InboxSender) {
     let mut room = FreeSpace(true);
+    let mut check_from = Instant::now();
     loop {
-        room.check(&store, inbox);
+        if Instant::now() >= check_from {
+            room.check(&store, inbox);
+            check_from = Instant::now() + SPACE_CHECK_GAP;
+        }
         let (token, batch) = match jobs.recv_timeout(SPACE_CHECK_INTERVAL) {
             Ok(job) => job,
             Err(RecvTimeoutError::Timeout) => continue,

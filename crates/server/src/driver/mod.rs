@@ -13,6 +13,7 @@ mod pacing;
 mod release;
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::time::{Duration, Instant, SystemTime};
 
 use chatty_core::id::{Origin, SessionId, Slot};
@@ -43,7 +44,8 @@ use activity::{input_activity, output_activity};
 pub(crate) use disk::Disk;
 use fanout_batch::Bundle;
 use pacing::Pacer;
-use release::{Releaser, SLICE};
+pub(crate) use release::Releaser;
+use release::SLICE;
 
 /// The maximum bytes of input per tick.
 const TICK_BYTES: usize = 64 * 1024;
@@ -95,6 +97,7 @@ pub(crate) struct DriverServices {
     pub(crate) file_ledger: watch::Sender<u64>,
     pub(crate) heartbeat: Heartbeat,
     pub(crate) probe: Probe,
+    pub(crate) releaser: Releaser,
 }
 
 /// The replica and its I/O.
@@ -184,6 +187,7 @@ impl Driver {
             file_ledger,
             heartbeat,
             probe,
+            releaser,
         } = services;
         let passwords = PasswordWorker::start(&sender)?;
         Ok(Self {
@@ -200,7 +204,7 @@ impl Driver {
             sessions: BTreeMap::new(),
             pacer: Pacer::start(Instant::now()),
             bundle: Bundle::default(),
-            releaser: Releaser::spawn(),
+            releaser,
             sender,
             inbox,
             writing: Writing::No,
@@ -222,6 +226,8 @@ impl Driver {
     /// The fatal error.
     pub(crate) async fn run(mut self) -> Result<(), DriverError> {
         let mut next_tick = Instant::now();
+        // Postponing a timer is cheap, whereas a new one can cost a system call to wake the runtime.
+        let mut timer = pin!(tokio::time::sleep_until(self.next_wakeup()));
         self.stop_if_no_member();
         loop {
             self.heartbeat.beat();
@@ -229,10 +235,10 @@ impl Driver {
             if next_tick > Instant::now() {
                 tokio::time::sleep_until(next_tick.into()).await;
             }
-            let due = self.next_wakeup();
+            timer.as_mut().reset(self.next_wakeup());
             let first = tokio::select! { biased;
                 event = self.inbox.next() => Some(event),
-                () = tokio::time::sleep_until(due) => None,
+                () = &mut timer => None,
             };
             let began = Instant::now();
             next_tick = match self.tick(first) {

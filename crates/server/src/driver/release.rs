@@ -5,6 +5,9 @@
 //! behind them in the runtime's queue, at every step of every message. So this task wakes a slice
 //! of them, lets them run, and then rests for as long as they took. Meanwhile, the later sessions
 //! collect more messages for their one packet.
+//!
+//! Servers that compete for a machine's cores rest longer. Otherwise they starve whatever receives
+//! the packets there, and the backlog moves to where it cannot be batched.
 
 use std::time::Duration;
 
@@ -17,6 +20,8 @@ use crate::transport::session_queue::SessionQueue;
 pub(super) const SLICE: usize = 32;
 /// Shorter rests are added up, because timers have a resolution of a millisecond.
 const REST_MIN: Duration = Duration::from_millis(2);
+/// A slice that was interrupted by other work does not cause a longer rest than this.
+const REST_MAX: Duration = Duration::from_millis(4);
 /// There is no rest while output is this overdue. That also bounds the waiting list, which has at
 /// most one entry for each write.
 const OVERDUE: Duration = Duration::from_millis(500);
@@ -25,12 +30,12 @@ const OVERDUE: Duration = Duration::from_millis(500);
 type Held = (Instant, Vec<SessionQueue>);
 
 /// A handle to the task, which ends when this is dropped.
-pub(super) struct Releaser(mpsc::UnboundedSender<Held>);
+pub(crate) struct Releaser(mpsc::UnboundedSender<Held>);
 
 impl Releaser {
-    pub(super) fn spawn() -> Self {
+    pub(crate) fn spawn(competing_servers: u32) -> Self {
         let (sender, held) = mpsc::unbounded_channel();
-        tokio::spawn(run(held));
+        tokio::spawn(run(held, competing_servers));
         Self(sender)
     }
 
@@ -43,7 +48,7 @@ impl Releaser {
     }
 }
 
-async fn run(mut held: mpsc::UnboundedReceiver<Held>) {
+async fn run(mut held: mpsc::UnboundedReceiver<Held>, competing_servers: u32) {
     let (mut woken, mut rest) = (0, Duration::ZERO);
     while let Some((due, queues)) = held.recv().await {
         if due > Instant::now() {
@@ -57,11 +62,11 @@ async fn run(mut held: mpsc::UnboundedReceiver<Held>) {
             woken = 0;
             let began = Instant::now();
             tokio::task::yield_now().await;
-            rest += began.elapsed();
+            rest += began.elapsed() * competing_servers;
             if due.elapsed() >= OVERDUE {
                 rest = Duration::ZERO;
             } else if rest >= REST_MIN {
-                sleep(std::mem::take(&mut rest)).await;
+                sleep(std::mem::take(&mut rest).min(REST_MAX)).await;
             }
         }
     }
@@ -92,7 +97,7 @@ mod tests {
 
     #[tokio::test]
     async fn other_tasks_run_between_the_slices_of_a_large_room() {
-        let (writes, releaser) = (Arc::default(), Releaser::spawn());
+        let (writes, releaser) = (Arc::default(), Releaser::spawn(1));
         releaser.release_after(Duration::ZERO, held_queues(20 * SLICE, &writes));
         let mut seen = vec![0];
         while seen.last() != Some(&(20 * SLICE)) {
@@ -104,7 +109,7 @@ mod tests {
 
     #[tokio::test]
     async fn output_is_held_for_the_delay() {
-        let (writes, releaser) = (Arc::default(), Releaser::spawn());
+        let (writes, releaser) = (Arc::default(), Releaser::spawn(1));
         let (began, delay) = (Instant::now(), Duration::from_millis(20));
         releaser.release_after(delay, held_queues(1, &writes));
         while writes.load(Ordering::Relaxed) == 0 {

@@ -8,6 +8,7 @@ use chatty_net::{Connection, FrameWriter};
 
 use super::sessions::{Session, SessionOptions, Sessions};
 use crate::transport::close::{self, DONE, PROTOCOL};
+use crate::transport::own_waker::with_own_waker;
 
 /// Time to open the stream after connecting.
 const OPEN_LIMIT: Duration = Duration::from_secs(10);
@@ -49,10 +50,15 @@ async fn write(session: Session, mut to: FrameWriter, connection: Connection) {
             let _ = stream.stopped().await;
         }
     };
+    let closed = with_own_waker(async {
+        tokio::select! {
+            () = session.wait_closed() => {}
+            _ = connection.closed() => {}
+        }
+    });
     tokio::select! {
         () = all => {}
-        () = session.wait_closed() => {}
-        _ = connection.closed() => {}
+        () = closed => {}
     }
     close::close(&connection, DONE, "the session is closed");
 }

@@ -3,5 +3,6 @@
 
 pub(crate) mod close;
 pub(crate) mod encode;
+pub(crate) mod own_waker;
 pub(crate) mod send_queue;
 pub(crate) mod session_queue;

@@ -15,6 +15,8 @@ use tokio::sync::Notify;
 const WRITE_BYTES: usize = 64 * 1024;
 /// Frames of this many bytes or more are handed over as they are, smaller ones copied together.
 const SHARED_BYTES: usize = 1024;
+/// The same for a frame that is written alone. A shorter one would hold on to a mostly empty buffer.
+const SHARED_ALONE_BYTES: usize = 128;
 /// Held frames are written once they add up to this many bytes.
 const HOLD_BYTES: usize = 32 * 1024;
 
@@ -234,6 +236,9 @@ impl SendQueue {
 
 /// Merges small frames into few buffers for one write.
 fn coalesce(frames: Vec<EncodedFrame>) -> Vec<Bytes> {
+    if matches!(&frames[..], [only] if only.bytes.len() >= SHARED_ALONE_BYTES) {
+        return frames.into_iter().map(|frame| frame.bytes).collect();
+    }
     let lengths = frames.iter().map(|frame| frame.bytes.len());
     let copied = lengths.filter(|length| *length < SHARED_BYTES).sum();
     let (mut pieces, mut small) = (Vec::new(), BytesMut::with_capacity(copied));

@@ -22,6 +22,7 @@ use super::idle::IdleTimer;
 use crate::gateway::chunks::{Chunk, Chunker};
 use crate::gateway::sessions::{CLOSE_LIMIT, Session, SessionEnd, SessionOptions, Sessions};
 use crate::transport::close::{DONE, PROTOCOL};
+use crate::transport::own_waker::with_own_waker;
 
 /// The longest message from a client, in bytes.
 const MESSAGE_BYTES_MAX: usize = 64 << 10;
@@ -43,10 +44,10 @@ where
     let mut from = Incoming { from, state: &state, unread: Bytes::new() };
     let closed = || SessionEnd::new(DONE, "the session is closed");
     let ended = tokio::select! { biased;
-        ended = session.read(&mut from, options) => ended,
+        ended = with_own_waker(session.read(&mut from, options)) => ended,
         // After a write error, the client cannot be told the reason.
         _ = write(&session, &mut to, &state) => closed(),
-        () = session.wait_closed() => closed(),
+        () = with_own_waker(session.wait_closed()) => closed(),
         () = state.idle.expired() => {
             SessionEnd::new(PROTOCOL, "timed out after 10 seconds without a response")
         }
