@@ -233,6 +233,7 @@ impl ErrorQueue {
 
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
+    use std::future::poll_fn;
     use std::net::Ipv4Addr;
     use std::time::Duration;
 
@@ -258,14 +259,6 @@ mod tests {
             assert_eq!(hints.0.try_recv(), Ok(dead), "the error was there, and is read");
         }
     }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::future::poll_fn;
-    use std::time::Duration;
-
-    use super::*;
 
     #[tokio::test]
     async fn no_datagram_is_stranded_by_a_partial_batch_or_an_error() {
