@@ -26,13 +26,13 @@ fn first_day(browser: &str, width: &str) {
     assert!(status.success(), "the output names the step that failed");
 }
 
-#[test]
-fn first_day_in_chromium_on_a_phone() {
-    first_day("chromium", "320");
-}
-
 mod long {
     use super::first_day;
+
+    #[test]
+    fn first_day_in_chromium_on_a_phone() {
+        first_day("chromium", "320");
+    }
 
     #[test]
     fn first_day_in_chromium_on_a_laptop() {
