@@ -14,7 +14,7 @@ def figures:
      ["latency", "p99", "The same: 99th percentile, ms"]]
   | map(. as [$workload, $key, $title] | {$key, $title, systems: [systems[] as [$system, $name]
       | $runs | map(select(.workload == $workload and .system == $system)) | select(length > 0)
-      | {$name, window: .[0].window, values: map(.[$key])}]})
+      | {$name, window: (map(.window) | [min, max] | unique | map(tostring) | join(" to ")), values: map(.[$key])}]})
   | map(select(.systems != []));
 
 def table:

@@ -94,9 +94,9 @@ pub async fn receive(messages: push::Ordered, recv: Arc<Mutex<Recv>>, sh: Arc<Sh
 
 pub type Sent = Result<jetstream::context::PublishAckFuture, jetstream::context::PublishError>;
 
-pub fn context(client: &Client) -> jetstream::Context {
+fn context(client: &Client, timeout: Duration) -> jetstream::Context {
     let mut js = jetstream::new(client.clone());
-    js.set_timeout(Duration::from_secs(2));
+    js.set_timeout(timeout);
     js
 }
 
@@ -151,7 +151,8 @@ pub async fn warm(client: &Client, id: usize, room: usize, size: usize) -> Resul
 impl Plan {
     pub(crate) async fn send_jetstream(self, client: Client, id: usize, sh: Arc<Shared>) {
         let s = &sh.senders[id];
-        let js = context(&client);
+        // With a large window, an acknowledgement takes seconds, and a retry would only add load.
+        let js = context(&client, Duration::from_secs(if self.interval == 0 { 60 } else { 2 }));
         let mut open = tokio::task::JoinSet::new();
         let mut seq = 0;
         tokio::time::sleep(Duration::from_nanos(self.start.saturating_sub(now_ns()))).await;

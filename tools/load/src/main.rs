@@ -420,8 +420,9 @@ impl Plan {
         if seq >= self.quota || at.max(now_ns()) >= self.end {
             return false;
         }
-        sleep(Duration::from_nanos(at.saturating_sub(now_ns()))).await;
+        // Even a sleep of zero lasts until the timer's next tick, which would throttle a closed loop.
         if self.interval > 0 {
+            sleep(Duration::from_nanos(at.saturating_sub(now_ns()))).await;
             sh.max_lag_ns.fetch_max(now_ns() - at, SeqCst);
         }
         true
