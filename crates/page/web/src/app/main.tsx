@@ -11,7 +11,7 @@ import { LoginScreen } from "./auth/login-screen";
 import { type Credentials, NameTaken } from "./auth/sign-in-form";
 import { startLanguage } from "./language";
 import { UNSTORED, redraw, showScreen } from "./screen";
-import { areGuestsDisallowed } from "./auth/guest-policy";
+import { loadGuestPolicy } from "./auth/guest-policy";
 import { InvitationScreen } from "./auth/invitation-screen";
 import { type Link, isInvitation, linkOf } from "./util/links";
 import { onLogout, localSettings } from "./local-settings";
@@ -49,8 +49,10 @@ let isAtLogin = false;
 let currentStep: LoginStep | null = null;
 /** Fetched when a login screen is first shown. */
 let provider: ProviderInfo | null = null;
-/** Whether guests need an invitation. Fetched when the login screen is first shown. */
-let isInviteOnly: boolean | undefined;
+/** Whether guests need an invitation. Until the server has responded, they may try to join. */
+let isInviteOnly = false;
+/** Resolves when the login screen has waited long enough for that response. */
+let guestPolicyWait: Promise<void> | undefined;
 /** The reset link whose screen is shown. */
 let resetLink = resetLinkOf(location.hash);
 /** Whether the latest attempt to join ended because the name belongs to an account. */
@@ -254,17 +256,19 @@ async function showLogin(reason = ""): Promise<void> {
   isAtLogin = true;
   currentStep = null;
   loadProvider();
-  isInviteOnly ??= await areGuestsDisallowed();
-  drawLogin(reason, isInviteOnly);
+  await (guestPolicyWait ??= loadGuestPolicy(() => {
+    isInviteOnly = true;
+    redraw();
+  }));
+  drawLogin(reason);
 }
 
-function drawLogin(reason: string, isInviteOnly: boolean): void {
+function drawLogin(reason: string): void {
   // A later step may have taken over.
   if (!isAtLogin) return;
   const { hash } = location;
   const link = linkOf(hash);
   const form = {
-    isInviteOnly,
     reason,
     signIn,
     awaitApproval: () => showStep({ kind: "approval" }),
@@ -274,9 +278,9 @@ function drawLogin(reason: string, isInviteOnly: boolean): void {
   // The key resets the form when the link changes.
   showScreen(() =>
     isInvitation(link) ? (
-      <InvitationScreen key={hash} {...{ link, provider }} {...form} />
+      <InvitationScreen key={hash} {...{ link, provider, isInviteOnly }} {...form} />
     ) : (
-      <LoginScreen key={hash} {...{ link, provider }} {...form} />
+      <LoginScreen key={hash} {...{ link, provider, isInviteOnly }} {...form} />
     ),
   );
 }

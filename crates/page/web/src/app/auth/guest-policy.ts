@@ -5,12 +5,16 @@ import { localSettings } from "../local-settings";
 /** How long the login screen waits for the response. */
 const TIMEOUT_MS = 1000;
 
-/** Asks the server of this address, and notes the others. If it doesn't respond, guests may try to join. */
-export function areGuestsDisallowed(): Promise<boolean> {
-  // The request goes on, because a late list of servers is still useful.
+/**
+ * Asks the server of this address, and notes the others. On a slow link, this resolves before the response, and
+ * `onInviteOnly` may be called later.
+ */
+export function loadGuestPolicy(onInviteOnly: () => void): Promise<void> {
   return Promise.race([
-    askServer(),
-    new Promise<boolean>((resolve) => setTimeout(resolve, TIMEOUT_MS, false)),
+    askServer().then((isInviteOnly) => {
+      if (isInviteOnly) onInviteOnly();
+    }),
+    new Promise<void>((resolve) => setTimeout(resolve, TIMEOUT_MS)),
   ]);
 }
 

@@ -19,14 +19,15 @@ export type Preview =
     }
   | { status: "expired" | "used_up" | "revoked" | "unknown" };
 
-/** What is assumed if the server does not answer. Another server then checks the link when the user joins. */
+/** What is assumed until the server answers. Another server then checks the link when the user joins. */
 const UNCHECKED: Preview = { status: "valid", chat: null, creator: null, room: null, admits_newcomers: true };
+/** How long the form waits for the answer. */
 const TIMEOUT_MS = 3000;
 
 async function fetchPreview(secret: string): Promise<Preview> {
   try {
     const headers = { authorization: `Bearer ${secret}` };
-    const response = await fetch("/invitation.json", { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const response = await fetch("/invitation.json", { headers });
     return response.ok ? ((await response.json()) as Preview) : UNCHECKED;
   } catch {
     return UNCHECKED;
@@ -44,7 +45,11 @@ export function InvitationScreen({ link, isInviteOnly, ...form }: Props) {
   const secret = isOwners ? link.own : link.join;
   const [preview, setPreview] = useState<Preview>();
   const [wantsLogin, setWantsLogin] = useState(!!form.name && !form.fullName);
-  useEffect(() => void fetchPreview(secret).then(setPreview), [secret]);
+  useEffect(() => {
+    void fetchPreview(secret).then(setPreview);
+    const timer = setTimeout(() => setPreview((known) => known ?? UNCHECKED), TIMEOUT_MS);
+    return () => clearTimeout(timer);
+  }, [secret]);
   const valid = preview?.status === "valid" ? preview : undefined;
   const canJoin = valid !== undefined && (valid.admits_newcomers || !isInviteOnly);
   const isLogin = wantsLogin || (valid !== undefined && !canJoin);

@@ -49,9 +49,15 @@ export class ProviderError extends Error {
 const TRIP_KEY = "chatty sso";
 /** How long each server has for a route. */
 const TIMEOUTS_MS = { info: 5000, start: 10_000, result: 20_000 };
+/** The same for a second attempt at `info`, because the first may have failed only for a slow link. */
+const SLOW_INFO_MS = 30_000;
 
 /** Asks this address's server, and the others if that is down, too old or cut off from the provider. */
-async function ask<Result>(route: keyof typeof TIMEOUTS_MS, body?: object): Promise<Result> {
+async function ask<Result>(
+  route: keyof typeof TIMEOUTS_MS,
+  body?: object,
+  timeoutMs = TIMEOUTS_MS[route],
+): Promise<Result> {
   let failure = new Error(t("signin-no-result"));
   // The provider returns to this address. While its server is down, only the service worker can respond there.
   const hasWorker = "serviceWorker" in navigator && navigator.serviceWorker.controller !== null;
@@ -59,7 +65,7 @@ async function ask<Result>(route: keyof typeof TIMEOUTS_MS, body?: object): Prom
   for (const origin of new Set([location.origin, ...others])) {
     try {
       const response = await fetch(`${origin}/sso/${route}`, {
-        signal: AbortSignal.timeout(TIMEOUTS_MS[route]),
+        signal: AbortSignal.timeout(timeoutMs),
         ...(body && { method: "POST", body: JSON.stringify(body) }),
       });
       const result = (await response.json()) as object;
@@ -75,7 +81,10 @@ async function ask<Result>(route: keyof typeof TIMEOUTS_MS, body?: object): Prom
 }
 
 /** Null if no server responds. */
-export const fetchProvider = (): Promise<ProviderInfo | null> => ask<ProviderInfo>("info").catch(() => null);
+export const fetchProvider = (): Promise<ProviderInfo | null> =>
+  ask<ProviderInfo>("info")
+    .catch(() => ask<ProviderInfo>("info", undefined, SLOW_INFO_MS))
+    .catch(() => null);
 
 /** Starts a login. Returns the address to go to, or null if the provider is unreachable. */
 export async function startTrip(purpose: Purpose): Promise<string | null> {

@@ -1,6 +1,6 @@
 // The "Invite people" dialog, the chat's name, and the screen that an invitation opens.
 
-import type { Page } from "playwright-core";
+import type { Page, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import type { Preview } from "../auth/invitation-screen";
 import { sentActions, heading, site } from "./helpers";
@@ -74,6 +74,16 @@ test("an invitation shows the chat and its sender, and offers to log in", async 
   await button(page, "Join").waitFor();
   await button(page, "I already have an account").click();
   await page.getByLabel("Password").waitFor();
+});
+
+test("a preview that arrives after the form is still shown", async () => {
+  const page = await openInvitation(VALID);
+  const request = new Promise<Route>((hold) => void page.route("**/invitation.json", hold, { times: 1 }));
+  await page.reload();
+  await button(page, "Join").waitFor();
+  expect(await heading(page)).not.toBe("The Ship");
+  await (await request).continue();
+  await page.getByText("ann invited you to join this chat.").waitFor();
 });
 
 test("a link that admits no newcomers only offers to log in", async () => {
