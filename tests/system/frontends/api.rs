@@ -187,10 +187,11 @@ mod long {
     use super::*;
 
     /// No schema can say what a valid image or name is, or that an upload needs a name in either its query or its form.
+    /// As for other operations, an `Idempotency-Key` that is reused for other content gives 409.
     const OPERATIONS: &str = r#"
 [[operations]]
 include-operation-id = ["setPhoto", "updateProfile", "uploadFile"]
-checks.positive_data_acceptance.expected-statuses = ["2xx", "400", "404", "429"]
+checks.positive_data_acceptance.expected-statuses = ["2xx", "400", "404", "409", "429"]
 "#;
 
     /// `scripts/release-check` installs `schemathesis`.

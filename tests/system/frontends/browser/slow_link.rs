@@ -180,7 +180,6 @@ fn reader_at_1_kb_per_second_stays_connected_and_misses_nothing() {
 mod long {
     use super::*;
 
-    /// Just under the nextest timeout.
     const SPAN: Duration = Duration::from_mins(9);
 
     #[test]
