@@ -118,6 +118,22 @@ fn turn(ann: &Page<'_>, hidden: &str) {
     ));
 }
 
+/// Scrolls down to Bob's message with this number. The page stays at the first unread one by itself.
+fn scroll_down_to(ann: &Page<'_>, number: u64) {
+    ann.evaluate(&format!(
+        "new Promise((done) => {{
+            const log = document.querySelector('.log');
+            const down = () => {{
+                log.scrollTop = log.scrollHeight;
+                const texts = [...log.querySelectorAll('.entry .text')];
+                if (texts.some((it) => it.textContent.startsWith('{number} word'))) done(null);
+                else requestAnimationFrame(down);
+            }};
+            down();
+        }})"
+    ));
+}
+
 /// Scrolls back to Bob's first message and returns the number of messages.
 fn reads_back(ann: &Page<'_>) -> u64 {
     let script = "new Promise((done) => {
@@ -166,6 +182,7 @@ fn reads_on_a_slow_line(servers: usize, span: Duration) -> Option<i64> {
     turn(&ann, "false");
     line.rate.store(0, Ordering::Relaxed);
     assert!(bob.finish().success());
+    scroll_down_to(&ann, sent - 1);
     ann.wait_for_text(&format!("bob {} word", sent - 1));
     assert_eq!(reads_back(&ann), sent);
     assert_eq!(line.sockets.load(Ordering::Relaxed), 1, "she was cut off, and came again");
