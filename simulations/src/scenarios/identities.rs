@@ -144,8 +144,10 @@ pub(super) fn private_rooms_are_imported(context: &mut ScenarioContext<'_>) -> S
     let (_, again) = source.import(context, a, &closed)?;
 
     let name = context.rooms(b)?.name(room).unwrap_or_default().to_owned();
+    let is_founder = context.rooms(b)?.founder(room) == Some(departed.account);
     let problems = [
         (outcome == RoomOutcome::Created(taken), "took a public room's name"),
+        (is_founder, "belongs to a user who had left it"),
         (opens(context, &departed, &name)?, "can be read by a user who had left it"),
         (opens(context, &owner, &name)?, "can be read by the cluster's owner"),
         (!matches!(again, RoomOutcome::Skipped(_)), "is imported into a public room"),

@@ -313,7 +313,7 @@ pub(crate) fn import_room(
         let topic = shortened(&room.topic, TOPIC_BYTES_MAX);
         write(chat, node, now, NOBODY, Merge::Last, RoomDefault::Topic.of(id), &topic)?;
     }
-    // A room's creator can read it, so one who had left it must not get it back.
+    // A room's creator can join it, so one who had left it must not get it back.
     let is_member = |owner: &&String| {
         room.members.iter().any(|member| member.id == **owner) || bug!(DepartedOwnerReads)
     };
