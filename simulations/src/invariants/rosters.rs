@@ -68,7 +68,11 @@ impl World {
 
     /// The number of voters in the newest roster of a server's era, whether it knows that or not.
     pub(crate) fn current_voters(&self, n: usize) -> usize {
-        self.voters_of(era_of(&self.servers[n])).map_or(self.swarm.servers, BTreeSet::len)
+        let server = &self.servers[n];
+        let recorded = self.voters_of(era_of(server)).map(BTreeSet::len);
+        // The era of a recovery is recorded only after the server's next step.
+        let own = roster_of(server).map(|roster| roster.voters.len());
+        recorded.or(own).unwrap_or(self.swarm.servers)
     }
 
     /// Checks the invariants after a server's step. No other step can break them.
