@@ -218,7 +218,7 @@ impl Client {
         }
         self.account = Some(welcome.account);
         self.token = welcome.token;
-        self.tip.learn(now, welcome.clock_ms, Duration::ZERO);
+        self.tip.learn(now, welcome.clock_ms, Duration::ZERO, now.since(self.dialled.1));
         self.requests.set_timestamps(welcome.clock_ms);
         self.dialer.welcome(&addr, &welcome.server, &welcome.servers, welcome.account);
         self.cancel_background_dials(Time::from_micros(u64::MAX));

@@ -1,7 +1,6 @@
 //! Delivers each timeline entry to the application once, even if servers repeat it, and advances
 //! the cursor.
 
-use super::server_clock::SKEW_MAX_MS;
 use super::session::StreamPhase;
 use super::{Client, Phase};
 use crate::types::event::{Body, Event};
@@ -66,8 +65,7 @@ impl Client {
         {
             return;
         }
-        let horizon = self.tip.clock_ms(now).saturating_add(SKEW_MAX_MS);
-        if let Some(event) = self.rooms.deliver(entry, horizon, &self.base) {
+        if let Some(event) = self.rooms.deliver(entry, self.tip.horizon_ms(now), &self.base) {
             self.emit(event);
         }
     }

@@ -14,13 +14,23 @@ pub(super) const SKEW_MAX_MS: u64 = 2000;
 pub(super) struct ServerClock {
     /// A server's time in Unix milliseconds, and when it was read.
     clock: Option<(u64, Time)>,
+    /// How far that time may be behind, because the response may have waited in a queue.
+    uncertainty_ms: u64,
     last_mid: Mid,
 }
 
 impl ServerClock {
-    pub(super) fn learn(&mut self, now: Time, clock_ms: u64, rtt: Duration) {
+    /// Records the time in a response that took `waited`, on a link whose round trip without queues
+    /// is `rtt`.
+    pub(super) fn learn(&mut self, now: Time, clock_ms: u64, rtt: Duration, waited: Duration) {
         let ahead = u64::try_from(rtt.as_millis() / 2).unwrap_or(0);
         self.clock = Some((clock_ms.saturating_add(ahead), now));
+        self.uncertainty_ms = u64::try_from(waited.as_millis()).unwrap_or(0).saturating_sub(ahead);
+    }
+
+    /// The latest timestamp that a server with a correct clock can have issued.
+    pub(super) fn horizon_ms(&self, now: Time) -> u64 {
+        self.clock_ms(now).saturating_add(self.uncertainty_ms).saturating_add(SKEW_MAX_MS)
     }
 
     /// The servers' current time. It is extrapolated with the monotonic clock, so this host's wall

@@ -370,9 +370,8 @@ impl Client {
         }
         (session.pinged, session.probe_until) = (None, None);
         // A delay on the way there must not put message IDs into the server's future.
-        let sample =
-            sample.min(session.round_trip.shortest).min(Duration::from_millis(SKEW_MAX_MS));
-        self.tip.learn(now, pong.clock_ms, sample);
+        let rtt = sample.min(session.round_trip.shortest).min(Duration::from_millis(SKEW_MAX_MS));
+        self.tip.learn(now, pong.clock_ms, rtt, sample);
     }
 
     fn on_token(&mut self, token: TokenBytes) {

@@ -134,6 +134,38 @@ fn entry_over_a_second_older_than_newest_is_late() {
     );
 }
 
+/// Which of three entries are late at `now_ms`: one from that moment, one from a clock that is an
+/// hour ahead, and one that is 1.5 s old.
+fn lateness_at(client: &mut Client, conn: Conn, now_ms: u64) -> Vec<bool> {
+    drain(client);
+    for (origin, ms) in [(1, now_ms), (2, 3_600_000), (3, now_ms - 1500)] {
+        let entry = timeline_entry(origin, 1, ms, "text");
+        client.handle(at(now_ms), Input::Item(conn, shown(&entry)));
+    }
+    let is_late = |event| matches!(event, ClientEvent::Line { late: true, .. });
+    events(client).into_iter().map(is_late).collect()
+}
+
+#[test]
+fn entry_is_late_although_the_servers_time_waited_in_a_queue() {
+    let (mut client, conn) = attached();
+    open_lobby(&mut client, conn, vec![]);
+    client.handle_timeout(at(1000));
+    let [Output::Request(_, Request::Ping(ping))] = drain(&mut client)[..] else { panic!() };
+    let pong = Pong { request: ping.request, clock_ms: CLOCK_MS + 1000 };
+    client.handle(at(7000), Input::Item(conn, Item::Pong(pong)));
+    assert_eq!(lateness_at(&mut client, conn, 7000), [false, false, true], "after a slow pong");
+
+    let (mut client, conn) = attached();
+    open_lobby(&mut client, conn, vec![]);
+    client.handle(at(100), Input::Disconnected(conn, "gone".into()));
+    let (conn, _) = dialed(&mut client);
+    client.handle(at(100), Input::Connected(conn));
+    let slow = Welcome { rooms: vec![lobby()], clock_ms: CLOCK_MS + 100, ..welcome("s2") };
+    client.handle(at(2500), Input::Item(conn, Item::Welcome(slow)));
+    assert_eq!(lateness_at(&mut client, conn, 2500), [false, false, true], "after a slow welcome");
+}
+
 #[test]
 fn second_old_entry_does_not_advance_cursor() {
     let log = Log::of(Origin::new(1));

@@ -9,7 +9,7 @@ use crate::wire::session::{Asked, FEATURES_SINCE};
 #[test]
 fn clock_estimate_adds_half_a_round_trip() {
     let mut tip = ServerClock::default();
-    tip.learn(at(0), 1000, ms(101));
+    tip.learn(at(0), 1000, ms(101), ms(101));
     assert_eq!(tip.clock_ms(at(0)), 1050);
     assert_eq!(tip.clock_ms(at(10)), 1060);
 }
@@ -18,7 +18,7 @@ fn clock_estimate_adds_half_a_round_trip() {
 fn ids_increase_unless_last_came_from_wrong_clock() {
     let mut rng = Rng::new(1);
     let mut tip = ServerClock::default();
-    tip.learn(at(0), CLOCK_MS, Duration::ZERO);
+    tip.learn(at(0), CLOCK_MS, Duration::ZERO, Duration::ZERO);
     let last = |tip: &mut ServerClock, ms: u64| {
         let mid = Mid::at(CLOCK_MS + ms, 5);
         tip.used(mid);
