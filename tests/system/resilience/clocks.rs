@@ -137,7 +137,7 @@ fn skew_and_correct_clock(all: &[i64]) {
     let cluster = TestCluster::up(3);
     cluster.ok(&["stop", "s3"]);
     let clock = clock_off_by(&cluster, 0);
-    let _s3 = cluster.server("s3").started(&clock.environment());
+    let s3 = cluster.server("s3").started(&clock.environment());
     cluster.wait_linked();
     let ann = cluster.user("ann").on("s3");
     assert_eq!(ann.send(ROOM, "before")["server"], "s3");
@@ -148,6 +148,7 @@ fn skew_and_correct_clock(all: &[i64]) {
         let words = format!("while it is {off} s off");
         if off.abs() < CORRECTED_MAX {
             wait_corrected(&cluster, off);
+            s3.wait_for_log("a warning", |line| line.contains("which it follows instead")).unwrap();
             assert_eq!(ann.send(ROOM, &words)["server"], "s3", "{words}");
         } else {
             cluster.wait_state("s3", "clock off");

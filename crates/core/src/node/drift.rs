@@ -79,6 +79,8 @@ pub(crate) struct Drift {
     offset_ms: i64,
     /// The offset for which a write was last requested.
     saved_ms: i64,
+    /// Whether the offset was far when that was last checked.
+    was_far: bool,
     /// The host's wall clock at the last tick.
     host: (u64, Time),
     /// The most precise sample of each linked voter.
@@ -95,6 +97,7 @@ impl Drift {
         Self {
             offset_ms,
             saved_ms: offset_ms,
+            was_far: offset_ms.unsigned_abs() > FAR_MS,
             host: (host.wall_ms, host.time),
             samples: BTreeMap::new(),
             has_reference: false,
@@ -112,8 +115,10 @@ impl Drift {
         self.host.1
     }
 
-    pub(super) const fn is_far(&self) -> bool {
-        self.offset_ms.unsigned_abs() > FAR_MS
+    /// Whether the offset has become far since the last call, by an adjustment or a step of the host's clock.
+    pub(super) const fn needs_warning(&mut self) -> bool {
+        let is_far = self.offset_ms.unsigned_abs() > FAR_MS;
+        !std::mem::replace(&mut self.was_far, is_far) && is_far
     }
 
     pub(super) fn host_ms(&self, time: Time) -> u64 {

@@ -97,7 +97,7 @@ impl Node {
             self.drift.has_reference = false;
             return;
         }
-        let (now_ms, was_far) = (self.time.now(time).wall_ms, self.drift.is_far());
+        let now_ms = self.time.now(time).wall_ms;
         let members = &self.broadcast.members;
         let own = Readings {
             host_ms: self.drift.host_ms(time),
@@ -108,9 +108,9 @@ impl Node {
         if let Some(wall_ms) = self.drift.adjust(time, own, is_voter, members.majority()) {
             self.time.correct(Now { time, wall_ms });
         }
-        if self.drift.is_far() && !was_far {
-            let (seconds, offset_ms) =
-                (self.drift.offset_ms().unsigned_abs() / 1000, self.drift.offset_ms());
+        if self.drift.needs_warning() {
+            let offset_ms = self.drift.offset_ms();
+            let seconds = offset_ms.unsigned_abs().saturating_add(500) / 1000;
             let side = if offset_ms > 0 { "behind" } else { "ahead of" };
             let message = format!(
                 "this server's clock is {seconds} s {side} the other servers' time, which it \
