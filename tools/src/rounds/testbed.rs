@@ -209,6 +209,14 @@ impl Testbed {
         })
     }
 
+    /// A server's status, with retries for a link that is saturated or loses packets.
+    ///
+    /// # Errors
+    /// Why it does not respond.
+    pub fn wait_response(&mut self, server: usize) -> Result<Status, String> {
+        self.wait_status(server, "responds", |_| true)
+    }
+
     /// Waits until a server is linked to all others.
     ///
     /// # Errors

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use chatty_core::id::{Log, Origin};
+use chatty_core::node::clock::HORIZON_MS;
 use chatty_core::session::{ServerState, Status};
 use chatty_core::time::Time;
 use chatty_simulations::history::{History, OpKind, Server};
@@ -60,6 +61,11 @@ impl Skew {
         Ok(())
     }
 
+    /// Whether the offset is so small that the server corrects it and keeps accepting writes.
+    const fn is_correctable(&self) -> bool {
+        self.seconds.unsigned_abs() * 1000 <= HORIZON_MS
+    }
+
     fn clock(&self) -> Result<&FakeClock, String> {
         self.clock.as_ref().ok_or_else(|| "it has the machine's clock".into())
     }
@@ -94,6 +100,13 @@ impl FaultInjection for Skew {
 
     fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         let server = context.stage.server(self.victim)?;
+        if self.is_correctable() {
+            server
+                .wait_for_log("a correction", |line| line.contains("which it follows instead"))?;
+            context.stage.wait_status(self.victim, "takes writes", |now| !rejects_writes(now))?;
+            context.note("it follows the others' time");
+            return Ok(());
+        }
         server.wait_for_log("that the clock is off", |line| line.contains("clock is off"))?;
         let status = context.stage.wait_status(self.victim, "takes no writes", rejects_writes)?;
         self.fenced = Some((status.origin, context.recorder.now()));
@@ -106,9 +119,12 @@ impl FaultInjection for Skew {
     }
 
     fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
-        let status = context.stage.status(self.victim)?;
-        if !rejects_writes(&status) {
-            return Err(format!("its clock is off, and it is {}", status.state));
+        let status = context.stage.wait_response(self.victim)?;
+        if rejects_writes(&status) == self.is_correctable() {
+            return Err(format!(
+                "its clock is {:+} s off, and it is {}",
+                self.seconds, status.state
+            ));
         }
         self.corrected = Some(context.recorder.now());
         self.clock()?.set_offset(0)?;
@@ -117,7 +133,8 @@ impl FaultInjection for Skew {
         context.stage.wait_status(self.victim, "takes writes again", |now| now.state == ready)?;
         self.clock = None;
         self.restart(context)?;
-        Ok(format!("s{} took no writes until its clock was mended", self.victim + 1))
+        let effect = if self.is_correctable() { "followed the others" } else { "took no writes" };
+        Ok(format!("s{} {effect} until its clock was mended", self.victim + 1))
     }
 
     fn check_history(&self, history: &History) -> Vec<String> {

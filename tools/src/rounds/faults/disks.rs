@@ -75,7 +75,7 @@ impl FaultInjection for Wipe {
     }
 
     fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
-        self.before = Some(context.stage.status(self.victim)?.disk);
+        self.before = Some(context.stage.wait_response(self.victim)?.disk);
         context.recorder.note(OpKind::Down(self.victim));
         // Kill it without a drain, so that unreplicated events may be lost with the disk.
         context.stage.server(self.victim)?.kill()?;
@@ -220,7 +220,8 @@ impl FaultInjection for Rollback {
         )
     }
 
-    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+    /// Makes the stale backup. That takes clients, which a server behind a limited link may not get.
+    fn prepare(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         let backup = context.stage.dir().join("backup");
         context.recorder.note(OpKind::Down(self.victim));
         let server = context.stage.server(self.victim)?;
@@ -232,13 +233,17 @@ impl FaultInjection for Rollback {
         context.note("backed up");
         // The backup becomes stale once a peer has received more from that disk.
         let disk = context.stage.status(self.victim)?;
-        let reported = until("others have heard more from that disk", CONVERGE_MAX, || {
+        until("others have heard more from that disk", CONVERGE_MAX, || {
             let held = held_by_others(context, self.victim)?;
             let log = chatty_core::id::Log::of(disk.origin);
             let upto = held.upto(log);
             if upto >= EVENTS_SINCE_BACKUP { Ok(()) } else { Err(format!("{upto} events")) }
-        });
-        reported?;
+        })
+    }
+
+    fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
+        let backup = context.stage.dir().join("backup");
+        let data = context.stage.server(self.victim)?.data();
         context.recorder.note(OpKind::Down(self.victim));
         context.stage.server(self.victim)?.kill()?;
         context.recorder.note(OpKind::DiskLost(self.victim));

@@ -235,13 +235,13 @@ impl FaultInjection for RollingRestart {
             for every in 0..context.stage.servers.len() {
                 context.stage.wait_linked(every)?;
             }
-            let before = context.stage.status(server)?.origin;
+            let before = context.stage.wait_response(server)?.origin;
             context.stage.drain(server)?;
             context.recorder.note(OpKind::Down(server));
             context.stage.start(server)?;
             context.recorder.note(OpKind::Up(server));
             context.note(format!("s{} is restarted", server + 1));
-            self.runs.push((before, context.stage.status(server)?.origin));
+            self.runs.push((before, context.stage.wait_response(server)?.origin));
         }
         Ok(())
     }
