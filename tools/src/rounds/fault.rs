@@ -342,6 +342,12 @@ pub trait FaultInjection {
         true
     }
 
+    /// How much longer than its duration it slowed down a server, while the round waited for another
+    /// fault. Clients stay with a slow server that still responds, so they may wait that much longer.
+    fn slowdown_overrun(&self) -> Duration {
+        Duration::ZERO
+    }
+
     /// Returns what clients received that they must not have under this fault.
     fn check_history(&self, _history: &History) -> Vec<String> {
         Vec::new()

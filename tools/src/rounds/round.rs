@@ -130,7 +130,8 @@ pub fn run_round(testbed: &mut Testbed, mut plan: RoundPlan) -> Result<RoundResu
     let cells = plan.acts.iter().flatten().flat_map(|injection| injection.cells()).collect();
     let mut judged = CheckedRound::new(history, errors);
     if plan.acts.iter().all(|act| leaves_servers(act)) {
-        let too_long = stalled(&judged, testbed.servers.len());
+        let overrun = plan.acts.iter().flatten().map(|fault| fault.slowdown_overrun()).sum();
+        let too_long = stalled(&judged, testbed.servers.len(), overrun);
         judged.errors.extend(too_long);
     }
     Ok(RoundResult { judged, notes, evidence: proofs, timelines, convergence_time: rest, cells })
@@ -268,9 +269,11 @@ fn leaves_servers(act: &[Box<dyn FaultInjection>]) -> bool {
     one || act.iter().all(|injection| injection.allows_failover())
 }
 
-/// Reports a client that waited longer than a failover and an acknowledgement should take.
-fn stalled(judged: &CheckedRound, servers: usize) -> Option<String> {
-    let most = chatty_simulations::invariants::reachability::longest_outage(servers) + STORED_AFTER;
+/// Reports a client that waited longer than a failover and an acknowledgement should take. For
+/// `overrun`, see [`FaultInjection::slowdown_overrun`].
+fn stalled(judged: &CheckedRound, servers: usize, overrun: Duration) -> Option<String> {
+    let outage = chatty_simulations::invariants::reachability::longest_outage(servers);
+    let most = outage + STORED_AFTER + overrun;
     let longest = judged.stalls().values().map(Stall::longest).max()?;
     (longest > most).then(|| {
         format!(
@@ -371,14 +374,16 @@ mod tests {
 
     #[test]
     fn stall_longer_than_failover_is_a_finding() {
-        let waits = |s: u64| {
+        let waits = |s: u64, overrun_s: u64| {
             let history =
                 History { sessions: vec!["talker-s1".into()], ..answered(1, 1 + s, Level::Stored) };
-            stalled(&CheckedRound::new(history, Vec::new()), 3)
+            stalled(&CheckedRound::new(history, Vec::new()), 3, Duration::from_secs(overrun_s))
         };
-        assert_eq!(waits(13), None);
-        let found = waits(14).expect("a finding");
+        assert_eq!(waits(13, 0), None);
+        let found = waits(14, 0).expect("a finding");
         assert!(found.contains("14000 ms (talker-s1)"), "{found}");
+        assert_eq!(waits(23, 10), None, "the link was limited for ten more seconds");
+        assert!(waits(24, 10).is_some());
 
         let mut rng = FaultRng::new(1, 5, Duration::from_secs(5));
         let isolate = |apart: Vec<Server>| -> Box<dyn FaultInjection> {

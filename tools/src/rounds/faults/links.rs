@@ -1,6 +1,6 @@
 //! Network faults: cut, lossy or bandwidth-limited links.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use chatty_core::session::LinkState;
 use chatty_simulations::history::{OpKind, Server};
@@ -305,7 +305,9 @@ pub struct BandwidthFault {
     victim: Server,
     kbit: u64,
     duration: Duration,
-    narrow: Option<BandwidthLimit>,
+    /// The limit, and when it was installed.
+    narrow: Option<(BandwidthLimit, Instant)>,
+    lasted: Duration,
 }
 
 impl BandwidthFault {
@@ -313,11 +315,11 @@ impl BandwidthFault {
     pub fn draw(rng: &mut FaultRng) -> Self {
         let victim = rng.shuffled()[0];
         let (kbit, duration) = (rng.number(64, 512), rng.millis(2000, 5000));
-        Self { victim, kbit, duration, narrow: None }
+        Self { victim, kbit, duration, narrow: None, lasted: Duration::ZERO }
     }
 
     fn held_up(&self) -> Result<u64, String> {
-        self.narrow.as_ref().ok_or("the cable is as it was")?.delayed_or_dropped()
+        self.narrow.as_ref().ok_or("the cable is as it was")?.0.delayed_or_dropped()
     }
 }
 
@@ -328,7 +330,8 @@ impl FaultInjection for BandwidthFault {
     }
 
     fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
-        self.narrow = Some(BandwidthLimit::install(&server_host(self.victim), self.kbit)?);
+        let limit = BandwidthLimit::install(&server_host(self.victim), self.kbit)?;
+        self.narrow = Some((limit, Instant::now()));
         context.note("narrow");
         Ok(())
     }
@@ -346,8 +349,13 @@ impl FaultInjection for BandwidthFault {
 
     fn heal(&mut self, context: &mut RoundContext<'_>) -> Result<String, String> {
         let held_up = self.held_up()?;
-        self.narrow = None;
+        self.lasted = self.narrow.take().map(|(_, since)| since.elapsed()).unwrap_or_default();
         context.note("wide again");
-        Ok(format!("{held_up} times a packet waited or was dropped"))
+        let ms = self.lasted.as_millis();
+        Ok(format!("{held_up} times a packet waited or was dropped in {ms} ms"))
+    }
+
+    fn slowdown_overrun(&self) -> Duration {
+        self.lasted.saturating_sub(self.duration)
     }
 }
