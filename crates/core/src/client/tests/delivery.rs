@@ -153,6 +153,10 @@ fn entry_is_late_although_the_servers_time_waited_in_a_queue() {
     client.handle_timeout(at(1000));
     let [Output::Request(_, Request::Ping(ping))] = drain(&mut client)[..] else { panic!() };
     let pong = Pong { request: ping.request, clock_ms: CLOCK_MS + 1000 };
+    // While the items ahead of the pong arrive, the client sends no other ping.
+    for ms in (1400..7000).step_by(400) {
+        client.handle(at(ms), Input::Item(conn, token(&[])));
+    }
     client.handle(at(7000), Input::Item(conn, Item::Pong(pong)));
     assert_eq!(lateness_at(&mut client, conn, 7000), [false, false, true], "after a slow pong");
 
