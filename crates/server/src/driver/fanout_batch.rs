@@ -10,7 +10,7 @@ use chatty_core::replica::Replica;
 use chatty_core::session::Item;
 use chatty_irc::Delivery;
 
-use crate::transport::encode::{TooLong, append};
+use crate::transport::encode::{TooLong, append, freeze};
 use crate::transport::send_queue::EncodedFrame;
 use crate::transport::session_queue::Deliveries;
 
@@ -54,7 +54,7 @@ impl Bundle {
                 let _ = append(&item.too_long(), &mut encoded);
             }
         }
-        EncodedFrame { bytes: encoded.into(), cost: self.cost }
+        EncodedFrame { bytes: freeze(encoded), cost: self.cost }
     }
 
     /// The items for IRC connections.
@@ -96,6 +96,15 @@ mod tests {
         let long = Item::Fact(Fact { number: 1, what: vec![0; FRAME_BYTES_MAX] });
         let read = read(&[done(1), long.clone(), done(2)]).await;
         assert_eq!(read, [done(1), long.too_long(), done(2)]);
+    }
+
+    #[test]
+    fn queued_items_take_little_more_memory_than_their_size() {
+        let mut bundle = Bundle::default();
+        bundle.add(Item::Fact(Fact { number: 1, what: vec![0; 10_500] }).into(), 0);
+        bundle.add(done(1).into(), 0);
+        let buffer = Vec::from(bundle.encode().bytes);
+        assert!(buffer.capacity() <= buffer.len() + 1024, "{} bytes", buffer.capacity());
     }
 
     #[test]

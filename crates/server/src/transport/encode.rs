@@ -6,6 +6,8 @@ use chatty_core::wire::framing::{self, LENGTH_BYTES};
 
 /// A capacity that fits most frames, for one allocation instead of four.
 const USUAL_BYTES: usize = 320;
+/// The most unused capacity that a buffer takes into a queue, whose limit does not count it.
+const SPARE_BYTES_MAX: usize = 1024;
 
 /// The frame was too long to be sent; it would have been this many bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,7 +17,16 @@ pub(crate) struct TooLong(pub(crate) usize);
 pub(crate) fn encode<W: Wire>(frame: &W) -> Result<Bytes, TooLong> {
     let mut bytes = Vec::new();
     append(frame, &mut bytes)?;
-    Ok(bytes.into())
+    Ok(freeze(bytes))
+}
+
+/// Prepares encoded frames for a queue. A buffer that grew by doubling may be half empty.
+pub(crate) fn freeze(frames: Vec<u8>) -> Bytes {
+    if frames.capacity() - frames.len() <= SPARE_BYTES_MAX {
+        return frames.into();
+    }
+    // Shrinking would free nothing: mimalloc keeps a block that is at least half full.
+    Bytes::copy_from_slice(&frames)
 }
 
 /// Appends an encoded frame. If it is too long, the buffer is unchanged.
