@@ -95,7 +95,7 @@ are_programs_new() {
   local stamp=$programs/.chatty-built
   [[ -x $programs/chatty && -x $programs/chatty-server ]] &&
     [[ $built == "$programs" || -e $stamp && -z $(find -H "$root/Cargo.toml" "$root/Cargo.lock" "$root/crates" \
-      -path "$root/crates/page/web" -prune -o -newer "$stamp" -print -quit) ]]
+      "$root/web/built" -newer "$stamp" -print -quit) ]]
 }
 
 # Builds both programs if they are missing or outdated, and exports CHATTY_BUILT for child scripts and tests. Prints

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 /// The built web app, relative to this folder.
-const BUILT: &str = "../page/built";
+const BUILT: &str = "../../web/built";
 /// The placeholder that is served if the web app is not built.
 const BARE: &str = "src/gateway/web/bare.html";
 

@@ -1,6 +1,6 @@
 // `scripts/page test` lints this folder with the web app's rules.
 
-import rules, { globals } from "../../crates/page/web/eslint.config.js";
+import rules, { globals } from "../../web/eslint.config.js";
 
 export default [
   ...rules,

@@ -74,8 +74,7 @@ fn calls() -> io::Result<Vec<Call>> {
 
 fn messages() -> io::Result<BTreeMap<String, Message>> {
     let mut messages = BTreeMap::new();
-    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../page/web/locales/en"))?
-    {
+    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../web/locales/en"))? {
         let entry = entry?;
         let joined = fs::read_to_string(entry.path())?.replace("\n ", " ");
         let lines = joined.lines().filter(|line| !line.starts_with('#'));
@@ -111,7 +110,7 @@ fn macros_and_messages_agree() {
             problems.push(format!("{id} in {file} is not used"));
         }
     }
-    assert!(problems.is_empty(), "see crates/page/web/locales/en:\n{}", problems.join("\n"));
+    assert!(problems.is_empty(), "see web/locales/en:\n{}", problems.join("\n"));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 //! All but the ids are `#[non_exhaustive]`, so new fields and variants break no program. Outside this crate, start
 //! from `Default` or a constructor.
 //!
-//! The web app exchanges these types as JSON, and `page/web/src/types.ts` is generated from them. After a change, run
+//! The web app exchanges these types as JSON, and `web/src/types.ts` is generated from them. After a change, run
 //! `CHATTY_TYPES=write cargo test -p chatty-page`. Use only what JavaScript can represent: 128-bit ids are strings,
 //! times are unix milliseconds, and a position in a log does not belong here.
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import axe from "axe-core";
 
-import { shownTexts } from "../../../crates/page/web/src/dev/shown-texts.js";
+import { shownTexts } from "../../../web/src/dev/shown-texts.js";
 
 const { CHATTY_SCREENSHOTS: screenshots } = process.env;
 /** A cluster, a guest, a server's name or address, or a slash command. */

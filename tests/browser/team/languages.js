@@ -1,6 +1,6 @@
 // The steps about translations. They find things by address and by class, because the labels change.
 
-import { shownTexts } from "../../../crates/page/web/src/dev/shown-texts.js";
+import { shownTexts } from "../../../web/src/dev/shown-texts.js";
 
 /** The words that the team has written. In the pseudo-locale, any other ASCII word is untranslated. */
 const WRITTEN = new Set(

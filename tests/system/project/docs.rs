@@ -45,10 +45,11 @@ fn documentation_links_resolve() {
 
 #[test]
 fn source_paths_in_the_documents_exist() {
+    let is_source = |code: &&str| code.starts_with("crates/") || code.starts_with("web/");
     let mut checked = 0;
     for page in markdown_pages() {
         let text = fs::read_to_string(&page).expect("a page");
-        for path in text.split('`').filter(|code| code.starts_with("crates/")) {
+        for path in text.split('`').filter(is_source) {
             assert!(repository().join(path).exists(), "{}: {path} is missing", page.display());
             checked += 1;
         }

@@ -1,7 +1,7 @@
 //! Texts that a client can translate.
 //!
 //! [`text!`](crate::text) gives an English text a code and named arguments. The code is the ID of a Fluent message in
-//! `crates/page/web/locales`. The terminal, the logs and older clients show the English.
+//! `web/locales`. The terminal, the logs and older clients show the English.
 
 use std::fmt;
 use std::ops::Deref;

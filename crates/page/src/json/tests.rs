@@ -50,7 +50,7 @@ fn types() -> String {
 
 #[test]
 fn the_generated_typescript_is_current() {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("web/src/types.ts");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../web/src/types.ts");
     if std::env::var("CHATTY_TYPES").as_deref() == Ok("write") {
         std::fs::write(&file, types()).unwrap();
     }

@@ -366,7 +366,7 @@ fn time_on_welcome_screen_is_not_an_outage() {
 #[test]
 fn connection_errors_are_worded_for_browsers() {
     chatty_view::translation::set_translator(|id, _| {
-        let mut messages = include_str!("../../web/locales/en/view.ftl").lines();
+        let mut messages = include_str!("../../../../web/locales/en/view.ftl").lines();
         let message = messages.find_map(|line| line.strip_prefix("view-server-silent = "))?;
         (id == "view-server-silent").then(|| message.to_owned())
     });

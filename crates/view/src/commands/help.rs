@@ -147,7 +147,7 @@ mod tests {
 
     #[test]
     fn every_row_has_its_own_message() {
-        let messages = include_str!("../../../page/web/locales/en/view.ftl");
+        let messages = include_str!("../../../../web/locales/en/view.ftl");
         let groups = SPECIALIST_GROUPS.map(|(group, _)| format!("/help {}", group.to_lowercase()));
         let mut ids = std::collections::BTreeSet::new();
         for usage in COMMANDS.iter().map(|row| row.usage).chain(groups.iter().map(String::as_str)) {

@@ -137,7 +137,7 @@ fn pins_archiving_and_emoji_are_imported_once() {
         json!({"type": "emoji", "name": "100", "path": "files/ship.png"}),
     ]);
     let export = write_export(&cluster, &records);
-    let icon = repository().join("crates/page/web/static/icon-192.png");
+    let icon = repository().join("web/static/icon-192.png");
     fs::copy(icon, export.join("files/ship.png")).expect("the folder is ours");
     let run = || {
         summary_of(

@@ -1,5 +1,5 @@
 //! The web app's transport, for benchmark clients: a WebSocket whose concatenated messages are the
-//! same bytes that a native client exchanges over QUIC. `crates/page/web/src/session/connections.ts` opens the
+//! same bytes that a native client exchanges over QUIC. `web/src/session/connections.ts` opens the
 //! same connection.
 
 use std::io;

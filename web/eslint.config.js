@@ -15,7 +15,7 @@ const UNTRANSLATED = [
 ];
 
 export default defineConfig(
-  globalIgnores(["machine", "src/types.ts"]),
+  globalIgnores(["built", "machine", "src/types.ts"]),
   js.configs.recommended,
   {
     files: ["src/**/*.{ts,tsx}"],

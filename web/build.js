@@ -1,5 +1,5 @@
 /**
- * Builds the web app into ../built: the wasm module from Rust, then the TypeScript, CSS and static files.
+ * Builds the web app into built/: the wasm module from Rust, then the TypeScript, CSS and static files.
  *
  *   node build.js                  build everything
  *   node build.js --page           reuse the existing wasm module
@@ -23,11 +23,11 @@ import { emojiData } from "./emoji-data.js";
 import { languages, messages } from "./locales.js";
 
 const here = dirname(fileURLToPath(import.meta.url));
-const root = resolve(here, "../../..");
+const root = resolve(here, "..");
 const { values: options } = parseArgs({
   options: {
     page: { type: "boolean", default: false },
-    to: { type: "string", default: join(here, "../built") },
+    to: { type: "string", default: join(here, "built") },
   },
 });
 const to = resolve(options.to);
@@ -189,7 +189,7 @@ function compress() {
 if (!options.page) build_machine();
 // With --page and no local wasm build, use the committed one.
 if (!existsSync(wasm)) {
-  const built = join(here, "../built");
+  const built = join(here, "built");
   const last = readdirSync(built).find((file) => file.endsWith(".wasm"));
   cpSync(join(built, last), wasm);
 }

@@ -47,7 +47,8 @@ function sources(folder: string): string {
 const DERIVED = /^(audit|chat-setting|health|view-help|why)-/;
 
 const english = read("en");
-const code = ["src", ...readdirSync("../..").map((crate) => `../../${crate}/src`)].map(sources).join("\n");
+const crates = readdirSync("../crates").map((crate) => `../crates/${crate}/src`);
+const code = ["src", ...crates].map(sources).join("\n");
 const matches = (pattern: RegExp) => new Set(Array.from(code.matchAll(pattern), ([, id = ""]) => id));
 
 test("every message that the code uses exists", () => {
