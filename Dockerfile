@@ -2,7 +2,7 @@
 FROM docker.io/library/rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN cargo build --release --locked && scripts/image-root target/release /image
+RUN cargo build --release --locked && scripts/lib/image-root target/release /image
 
 FROM scratch
 COPY --from=build /image/system/ /

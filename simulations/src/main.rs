@@ -17,7 +17,7 @@ use clap::{Parser, Subcommand};
 #[derive(Parser)]
 #[command(name = "chatty-simulations", version)]
 struct Cli {
-    /// Enable this seeded bug (`scripts/bugs` tries them all).
+    /// Enable this seeded bug (`scripts/dev bugs` tries them all).
     #[cfg(chatty_bugs)]
     #[arg(long)]
     bug: Option<String>,

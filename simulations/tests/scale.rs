@@ -9,8 +9,8 @@ use chatty_simulations::scale::results::SavedResults;
 #[test]
 fn the_figures_for_more_servers_are_those_that_were_measured() {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let saved =
-        SavedResults::read(&here.join("scale")).expect("scale.jsonl: what scripts/scale kept");
+    let saved = SavedResults::read(&here.join("scale"))
+        .expect("scale.jsonl: what scripts/bench scale kept");
     let page = fs::read_to_string(here.join("../docs/performance.md")).expect("the page");
     let rows = ScaleReport::new(&saved).rows();
     let section = page.split("\n## ").find(|part| part.starts_with("More servers"));

@@ -1,4 +1,4 @@
-/** The browser's part of `scripts/bench-page`. All times are taken in the page, from the start of the navigation. */
+/** The browser's part of `scripts/bench page`. All times are taken in the page, from the start of the navigation. */
 
 import { X509Certificate, createHash, randomUUID } from "node:crypto";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

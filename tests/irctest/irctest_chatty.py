@@ -1,4 +1,4 @@
-"""The controller through which progval/irctest starts chatty. scripts/irctest runs it.
+"""The controller through which progval/irctest starts chatty. scripts/dev irctest runs it.
 
 Environment:
   CHATTY_SERVER   the server program (required)

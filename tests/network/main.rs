@@ -39,7 +39,8 @@ impl Machines {
         fs::create_dir_all(folder.join("stubs")).expect("a folder");
         symlink(programs(), folder.join("home/target/release")).expect("a new folder");
         // The documented build step is skipped because the binaries already exist.
-        let lib = fs::read_to_string(repository().join("scripts/lib.sh")).expect("it is there");
+        let lib =
+            fs::read_to_string(repository().join("scripts/lib/common.sh")).expect("it is there");
         let build = lib.lines().find_map(|line| line.split_once("&& cargo build "));
         let arguments = build.and_then(|(_, rest)| rest.split(')').next()).expect("it builds");
         let arguments = arguments.replace("--profile \"$profile\"", "--release");

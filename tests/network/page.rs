@@ -208,8 +208,7 @@ is_at 3
             return;
         }
         // In runlevel 1, Debian doesn't start services on installation.
-        let need =
-            "source scripts/lib.sh; need nginx nginx 'a proxy' && need caddy caddy 'a proxy'";
+        let need = "source scripts/lib/common.sh; need nginx nginx 'a proxy' && need caddy caddy 'a proxy'";
         let mut shell = Command::new("bash");
         shell.args(["-c", need]).current_dir(repository()).env("RUNLEVEL", "1");
         assert!(shell.status().is_ok_and(|done| done.success()), "install nginx and caddy");

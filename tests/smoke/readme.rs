@@ -83,11 +83,19 @@ fn scripts_print_help_without_building() {
     let path = format!("{}:{}", clone.0.display(), std::env::var("PATH").expect("a path"));
     let files = fs::read_dir(clone.0.join("scripts")).expect("scripts").flatten();
     let mode = |file: &fs::DirEntry| file.metadata().expect("a file").permissions().mode();
-    for script in files.filter(|file| file.path().is_file() && mode(file) & 0o111 != 0) {
-        let usage = format!("usage: scripts/{}", script.file_name().display());
+    let name = |file: fs::DirEntry| file.file_name().display().to_string();
+    let scripts = files.filter(|file| file.path().is_file() && mode(file) & 0o111 != 0);
+    let mut scripts: Vec<_> = scripts.map(name).chain(["lib/image-root".into()]).collect();
+    for group in ["bench", "dev"] {
+        let tools = fs::read_dir(clone.0.join("scripts/lib").join(group)).expect("a folder");
+        scripts.extend(tools.flatten().map(|tool| format!("{group} {}", name(tool))));
+    }
+    for script in scripts {
+        let usage = format!("usage: scripts/{script}");
         for help in ["--help", "-h"] {
-            let mut command = Command::new(script.path());
-            command.arg(help).env("PATH", &path).env_remove("CARGO_TARGET_DIR");
+            let mut words = script.split(' ');
+            let mut command = Command::new(clone.0.join("scripts").join(words.next().unwrap()));
+            command.args(words).arg(help).env("PATH", &path).env_remove("CARGO_TARGET_DIR");
             let done = command.stdin(Stdio::null()).output().expect("the script runs");
             let printed = String::from_utf8_lossy(&done.stdout);
             assert!(done.status.success() && done.stderr.is_empty(), "{usage}: {done:?}");

@@ -25,7 +25,7 @@ pub fn repository() -> &'static Path {
 }
 
 /// The variable that names the folder of the built programs. Scripts set it for what they run
-/// (`build_programs` in `scripts/lib.sh`), and tests set it for scripts, so that the sources are
+/// (`build_programs` in `scripts/lib/common.sh`), and tests set it for scripts, so that the sources are
 /// checked once instead of for each test.
 const BUILT: &str = "CHATTY_BUILT";
 
@@ -37,7 +37,7 @@ pub fn programs() -> &'static Path {
 }
 
 fn build_programs() -> PathBuf {
-    let lib = repository().join("scripts/lib.sh");
+    let lib = repository().join("scripts/lib/common.sh");
     let done = Command::new("bash")
         .args(["-c", "set -eu; source \"$1\"; build_programs; echo \"$programs\"", "build"])
         .arg(lib)

@@ -189,7 +189,7 @@ fn unpack(archive: &str, to: &Path) {
         tar --no-same-owner -xf \"$2\" -C \"$3\"";
     let done = Command::new("bash")
         .args(["-c", script, "unpack"])
-        .arg(repository().join("scripts/lib.sh"))
+        .arg(repository().join("scripts/lib/common.sh"))
         .arg(recording(archive))
         .arg(to)
         .stdin(Stdio::null())

@@ -13,7 +13,7 @@ use nix::unistd::Pid;
 use serde_json::Value;
 
 const ROOM: &str = "lobby";
-/// `scripts/rounds kill` measures 100 kills.
+/// `scripts/dev rounds kill` measures 100 kills.
 const KILLS: usize = 5;
 
 fn server_of(receipt: &Value) -> String {

@@ -16,7 +16,7 @@ fn explored(scenario: Scenario, states: u64, forget: Option<&str>) -> Outcome {
     outcome
 }
 
-/// Checks a few of the disk states that a power failure can leave. `scripts/powercut` checks many
+/// Checks a few of the disk states that a power failure can leave. `scripts/dev powercut` checks many
 /// more.
 fn keeps_everything(scenario: Scenario, states: u64) {
     let outcome = explored(scenario, states, None);

@@ -1,4 +1,4 @@
-//! A short round of each fault of `scripts/torture`, in network namespaces (needs root), and a
+//! A short round of each fault of `scripts/dev torture`, in network namespaces (needs root), and a
 //! check that an interrupted run leaves nothing behind. `scripts/check` runs a cut link, and a
 //! killed server in `rounds.rs`. `scripts/release-check` runs all.
 

@@ -1,4 +1,4 @@
-//! The load of `scripts/bench-reactions`.
+//! The load of `scripts/bench reactions`.
 //!
 //! `reactions CLUSTER send COUNT` sends messages and prints their identities. `reactions CLUSTER react`
 //! reads those from standard input and reacts to each message once.

@@ -1,7 +1,7 @@
 //! Deliberately injected bugs, used to verify that the tests and the simulator detect them.
 //!
 //! They exist only in builds with `--cfg chatty_bugs`, where one is selected by name at run time.
-//! In other builds `bug!` is `false` and the code is compiled out. `scripts/bugs` tries all of
+//! In other builds `bug!` is `false` and the code is compiled out. `scripts/dev bugs` tries all of
 //! them.
 
 /// Whether the named bug is enabled.

@@ -1,7 +1,7 @@
 //! Measures the broadcast's cost with 3 to 1,000 servers, and its memory use.
 //!
 //! The real core runs on a lightweight simulated network. All randomness comes from the seed, so
-//! every figure is reproducible. `scripts/scale` generates the report, and the gates in
+//! every figure is reproducible. `scripts/bench scale` generates the report, and the gates in
 //! `scripts/test` check some results against formulas.
 //!
 //! - `graph.rs`: the link topology

@@ -2,7 +2,7 @@
 //!
 //! Each [`Target`] feeds arbitrary bytes to the real code and panics if a guarantee is violated:
 //! the code must not panic or exceed a memory limit ([`memory`]), decoded values must round-trip,
-//! and a replica's invariants must hold. libFuzzer searches for violations (`scripts/fuzz`). The
+//! and a replica's invariants must hold. libFuzzer searches for violations (`scripts/dev fuzz`). The
 //! inputs that it found interesting are stored in `corpus/` and replayed by an ordinary test.
 
 mod client;

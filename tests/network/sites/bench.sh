@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# The steps of scripts/sites-bench. Machine 4 is the site, 5 has a terminal, and home has a browser.
+# The steps of scripts/bench sites. Machine 4 is the site, 5 has a terminal, and home has a browser.
 main_site 3 >&2
 add_site 4 ship >&2
 now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }

@@ -1,4 +1,4 @@
-//! Simulates power cuts at many points of recorded runs. See `scripts/powercut --help`.
+//! Simulates power cuts at many points of recorded runs. See `scripts/dev powercut --help`.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -10,7 +10,7 @@ use clap::Parser;
 /// Records chatty's disk operations, rebuilds the states that a power cut could leave at many
 /// points, starts chatty on each, and checks that all acknowledged data survived.
 #[derive(Parser)]
-#[command(name = "scripts/powercut")]
+#[command(name = "scripts/dev powercut")]
 struct Args {
     /// Run only these scenes: talk, first-start, tables, files, mend, purge, backup, restore, renew, outbox.
     #[arg(value_parser = scene)]

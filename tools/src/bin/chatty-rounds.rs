@@ -1,5 +1,5 @@
 //! `chatty-rounds`: runs rounds of fault injection on real servers and checks each against the
-//! guarantees. `scripts/rounds` and `scripts/torture` build and run it. `docs/testing.md` explains
+//! guarantees. `scripts/dev rounds` and `scripts/dev torture` build and run it. `docs/testing.md` explains
 //! the results.
 
 use std::fs;
@@ -20,7 +20,7 @@ const INSIDE: &str = "CHATTY_ROUNDS_INSIDE";
 /// Exit code: 0 all guarantees held, 1 one was violated or the run failed, 2 usage error. After a
 /// violation, the folder keeps the files needed to debug it. Otherwise nothing is left.
 #[derive(Debug, Parser)]
-#[command(name = "scripts/rounds")]
+#[command(name = "scripts/dev rounds")]
 struct Arguments {
     #[command(subcommand)]
     command: Rounds,

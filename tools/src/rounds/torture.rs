@@ -131,7 +131,8 @@ impl Torture {
     /// The command that replays a round.
     fn replay_command(&self, scheduled: &ScheduledRound) -> String {
         let Self { rounds, seed, rate, .. } = self;
-        let mut command = format!("scripts/torture --rounds {rounds} --seed {seed} --rate {rate}");
+        let mut command =
+            format!("scripts/dev torture --rounds {rounds} --seed {seed} --rate {rate}");
         if let Some(only) = self.only {
             let _ = write!(command, " --only {}", only.name());
         }

@@ -1,7 +1,7 @@
 //! The report's text around its tables and charts.
 
 pub(super) const BEGIN: &str = "\
-`scripts/scale` takes all of these measurements and writes this page and its charts. To measure only a part,
+`scripts/bench scale` takes all of these measurements and writes this page and its charts. To measure only a part,
 see `cargo run --release -p chatty-simulations -- scale --help`.
 
 Every server runs the real broadcast code (`crates/core/src/node/broadcast`) on a lightweight simulated

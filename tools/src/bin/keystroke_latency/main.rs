@@ -1,4 +1,4 @@
-//! Measures keystroke latency in the full-screen terminal client. See `scripts/keys --help` and
+//! Measures keystroke latency in the full-screen terminal client. See `scripts/bench keys --help` and
 //! docs/performance.md.
 
 mod typist;
@@ -34,7 +34,7 @@ const FEW_KEYS: usize = 24;
 /// Exit code 1 if the median latency exceeds 10 ms, the 99th percentile exceeds 50 ms, or memory
 /// use grows with the history. A million messages temporarily need 4 GB in $TMPDIR.
 #[derive(Debug, Parser)]
-#[command(name = "scripts/keys", max_term_width = 100)]
+#[command(name = "scripts/bench keys", max_term_width = 100)]
 struct Arguments {
     /// The number of rooms that the user is in.
     #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u16).range(2..))]

@@ -1,4 +1,4 @@
-//! The clients of `scripts/bench-search`.
+//! The clients of `scripts/bench search`.
 
 mod corpus;
 
@@ -26,7 +26,7 @@ const PROBE_INTERVAL: Duration = Duration::from_millis(100);
 const DELAY_MAX: Duration = Duration::from_secs(30);
 
 #[derive(Parser)]
-#[command(about = "Measures search on a running cluster. scripts/bench-search runs it.")]
+#[command(about = "Measures search on a running cluster. scripts/bench search runs it.")]
 struct Arguments {
     /// The cluster's folder or URL.
     cluster: String,

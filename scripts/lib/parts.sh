@@ -1,0 +1,130 @@
+# Shared by scripts/test, scripts/check and scripts/release-check. Runs parts, each of which is a function of the same
+# name, and reports their results and durations. Source this file after common.sh.
+# shellcheck shell=bash
+
+not_run=77 # a part returns this when the machine cannot run it
+wanted=() allow_missing='' failed=() left_out=() took=()
+
+# Selects the parts named in the arguments, or by default every part in `all`.
+choose_parts() { # [--allow-missing] [PART…]
+  if [[ ${1-} == --allow-missing ]]; then
+    allow_missing=yes
+    shift
+  fi
+  wanted=("$@")
+  (($# > 0)) || wanted=("${all[@]}")
+  local part known=" ${all[*]} "
+  for part in "${wanted[@]}"; do
+    [[ $known == *" $part "* ]] || usage_error "unknown part '$part'; there are ${all[*]}"
+  done
+}
+
+run_parts() {
+  local part from code result
+  for part in "${wanted[@]}"; do
+    printf '\n── %s ──\n' "$part"
+    from=$SECONDS result=ok code=0
+    # With `||` a failure does not end the run; each part returns its own result.
+    "$part" || code=$?
+    if ((code == not_run)); then
+      result='NOT RUN'
+      left_out+=("$part")
+    elif ((code != 0)); then
+      result=FAILED
+      failed+=("$part")
+    fi
+    took+=("$(printf '%-12s %3d min %02d s  %s' "$part" $(((SECONDS - from) / 60)) $(((SECONDS - from) % 60)) "$result")")
+  done
+}
+
+# Prints each part's duration and the overall result. Fails if a part failed or a required part did not run.
+summary() { # DETAILS
+  local code=0
+  printf '\n'
+  printf '%s\n' "${took[@]}"
+  printf '%s: %s, %d min %02d s' "${0##*/}" "$1" $((SECONDS / 60)) $((SECONDS % 60))
+  if ((${#left_out[@]} > 0)); then
+    printf '; NOT RUN: %s (see above)' "${left_out[*]}"
+    [[ -n $allow_missing ]] || code=1
+  fi
+  if ((${#failed[@]} > 0)); then
+    printf '; FAILED: %s' "${failed[*]}"
+    code=1
+  fi
+  ((code != 0)) || printf '; ok'
+  printf '\n'
+  return "$code"
+}
+
+# Succeeds if the fault injection tools are installed and this user can create network namespaces.
+can_torture() {
+  need_torture || return 1
+  tests/machines.sh probe && return
+  say "no network namespaces here: run ${0##*/} as root on a machine that allows them"
+  return 1
+}
+
+# Like can_torture, plus the tools for the multi-machine tests.
+can_have_machines() {
+  can_torture && need nft nftables 'a firewall in those tests' &&
+    need systemd-analyze systemd 'checks the unit' &&
+    need openssl openssl 'a certificate for the page' && need pebble pebble 'an ACME authority' &&
+    need curl curl 'tests of HTTPS' && need certutil libnss3-tools 'root certificates for the browser' &&
+    need jq jq 'tests of sites' && need python3 python3 'emulates slow links' && need_alertmanager
+}
+
+# Installs the browser and its driver. If they are unavailable, the browser tests report that they were skipped.
+need_browser() {
+  local driver=tests/browser
+  [[ " ${left_out[*]} " != *' browser '* ]] || return 0
+  if need chromium chromium 'tests of the page' && need npm 'nodejs npm' 'drives the browser'; then
+    [[ $driver/node_modules/.package-lock.json -nt $driver/package-lock.json ]] ||
+      npm --prefix "$driver" ci --silent --no-audit --no-fund && return
+  fi
+  export CHATTY_NO_BROWSER=yes
+  left_out+=(browser)
+}
+
+# Provides programs from Debian's packages of the same names. They are only unpacked, because installing them starts a
+# service.
+need_unpacked() { # PURPOSE PROGRAM…
+  local tools=$PWD/target/tools/prometheus purpose=$1 name
+  shift
+  PATH=$PATH:$tools/usr/bin
+  for name; do
+    command -v "$name" >/dev/null && continue
+    say "downloading $name (for $purpose)"
+    mkdir -p "$tools"
+    (
+      cd "$tools" || exit
+      apt-get download -q "$name" || { apt-get update -q && apt-get download -q "$name"; } || exit
+      dpkg-deb -x "$name"_*.deb . && rm "$name"_*.deb
+    ) </dev/null >/dev/null 2>&1 && continue
+    say "${0##*/}: '$name' is missing ($purpose); on Debian: apt-get install $name"
+    return 1
+  done
+}
+
+# Before Debian 13, the first package has both programs.
+need_prometheus() { need_unpacked 'tests of monitoring' prometheus promtool; }
+
+need_alertmanager() { need_unpacked 'tests of webhooks' prometheus-alertmanager; }
+
+# Reports a missing prerequisite. Tests that need it are skipped and count as passed.
+untried() { # NAME WHAT
+  say "not tried here: $2"
+  left_out+=("$1")
+}
+
+# Checks that this machine can run the released programs, which the compatibility tests need.
+need_released() {
+  [[ $(rustc -vV) == *'host: x86_64-unknown-linux-gnu'* ]] ||
+    untried released 'the released programs, which are for Linux with glibc on x86_64'
+}
+
+# Succeeds if cargo-nextest is installed or can be installed.
+need_nextest() {
+  cargo nextest --version >/dev/null 2>&1 && return
+  say "installing cargo-nextest (runs the tests)"
+  cargo install cargo-nextest --locked --quiet
+}
