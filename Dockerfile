@@ -1,4 +1,5 @@
-# The chatty image: see docs/containers.md. scripts/package uses only the last stage, with programs that it builds itself.
+# The chatty image: see docs/operate/containers.md.
+# scripts/package uses only the last stage, with programs that it builds itself.
 FROM docker.io/library/rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .

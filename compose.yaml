@@ -1,5 +1,5 @@
 # Three chatty servers on this machine, to try it. Run `docker compose up`, and open the link that s1 prints.
-# For one server on each machine, use deploy/compose.yaml. See docs/containers.md.
+# For one server on each machine, use deploy/compose.yaml. See docs/operate/containers.md.
 
 x-server: &server
   image: localhost/chatty

@@ -1,4 +1,4 @@
-# One chatty server on this machine. Put its variables in the file .env beside this one: see docs/containers.md.
+# One chatty server on this machine. Put its variables in the file .env beside this one: see docs/operate/containers.md.
 
 services:
   chatty:

@@ -11,7 +11,7 @@ fn the_figures_for_more_servers_are_those_that_were_measured() {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let saved = SavedResults::read(&here.join("scale"))
         .expect("scale.jsonl: what scripts/bench scale kept");
-    let page = fs::read_to_string(here.join("../docs/performance.md")).expect("the page");
+    let page = fs::read_to_string(here.join("../docs/operate/performance.md")).expect("the page");
     let rows = ScaleReport::new(&saved).rows();
     let section = page.split("\n## ").find(|part| part.starts_with("More servers"));
     let is_figures = |line: &&str| {
@@ -19,7 +19,7 @@ fn the_figures_for_more_servers_are_those_that_were_measured() {
     };
     let shown: Vec<String> =
         section.unwrap_or_default().lines().filter(is_figures).map(str::to_owned).collect();
-    assert!(shown.len() >= 4, "docs/performance.md shows too few: {shown:?}");
+    assert!(shown.len() >= 4, "docs/operate/performance.md shows too few: {shown:?}");
     for row in shown {
         assert!(rows.contains(&row), "{row} was not measured, but {rows:#?}");
     }

@@ -33,7 +33,7 @@ request='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nod
 $request -subj /CN=root -keyout root.key -out root.pem
 $request -subj /CN=chat -CA root.pem -CAkey root.key -addext 'subjectAltName=DNS:*.example.org' \
   -addext basicConstraints=CA:FALSE -keyout proxy.key -out proxy.pem
-sed -n '/^```.*file=nginx.conf/,/^```$/{/^```/!p}' "${driver%/*}/../../docs/web-hosting.md" >nginx.conf
+sed -n '/^```.*file=nginx.conf/,/^```$/{/^```/!p}' "${driver%/*}/../../docs/operate/web-hosting.md" >nginx.conf
 echo 'user root; events {} http { access_log off; server { listen 443 ssl; ssl_certificate proxy.pem;
   ssl_certificate_key proxy.key; include nginx.conf; } }' >whole.conf
 for i in 1 2 3; do ip netns exec 10.0.0.$i nginx -c "$PWD/whole.conf" -e "$PWD/nginx.log" -g "pid $PWD/nginx$i.pid;"; done

@@ -1,4 +1,4 @@
-//! HTTPS without a proxy, as in `docs/web-hosting.md`. The browser checks certificates as usual, and
+//! HTTPS without a proxy, as in `docs/operate/web-hosting.md`. The browser checks certificates as usual, and
 //! trusts one additional root.
 
 use chatty_tests::Browser;

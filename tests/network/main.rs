@@ -60,9 +60,9 @@ impl Machines {
         self.types_headings(|heading| heading.starts_with(char::is_numeric));
     }
 
-    /// Adds the commands under the selected headings of `docs/offline-authority.md`.
+    /// Adds the commands under the selected headings of `docs/operate/offline-authority.md`.
     fn types_headings(&mut self, are_wanted: impl Fn(&str) -> bool) {
-        let text = fs::read_to_string(repository().join("docs/offline-authority.md"))
+        let text = fs::read_to_string(repository().join("docs/operate/offline-authority.md"))
             .expect("it is there");
         for section in text.split("\n## ") {
             let heading = section.lines().next().unwrap_or_default();

@@ -21,10 +21,11 @@ touch links
 "#;
 
 impl Machines {
-    /// Runs each block of `docs/operate.md` on the machines that it names, as in `on=2,3`, and
+    /// Runs each block of `docs/operate/manual.md` on the machines that it names, as in `on=2,3`, and
     /// pastes the newest join link.
     pub(super) fn types_manual(&mut self) {
-        let text = fs::read_to_string(repository().join("docs/operate.md")).expect("it is there");
+        let text =
+            fs::read_to_string(repository().join("docs/operate/manual.md")).expect("it is there");
         for block in code_blocks(&text).iter().filter(|block| block.language() == "sh") {
             let on = block.attribute("on").unwrap_or_else(|| panic!("who types this? {block:?}"));
             self.writes("block.sh", block);

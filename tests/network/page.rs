@@ -1,4 +1,4 @@
-//! The web app as deployed in `docs/web-hosting.md`: one host name for all servers, with an address for
+//! The web app as deployed in `docs/operate/web-hosting.md`: one host name for all servers, with an address for
 //! each. A user has it open at home.
 
 use chatty_tests::Browser;
@@ -120,7 +120,7 @@ target/release/chatty --cluster cluster history lobby --last 100 --json | grep -
 "#;
 
 impl Machines {
-    /// Sets up the servers as in `docs/offline-authority.md`, configures the web app with `pages`, and runs
+    /// Sets up the servers as in `docs/operate/offline-authority.md`, configures the web app with `pages`, and runs
     /// the steps in `life` as Ann.
     #[track_caller]
     fn live(mut self, pages: &str, life: &[&str]) -> Vec<String> {
@@ -144,7 +144,7 @@ fn web_app_behind_shared_hostname_survives_failover_and_network_change() {
         return;
     }
     let mut machines = Machines::new();
-    machines.types_block("docs/web-hosting.md", "page.toml");
+    machines.types_block("docs/operate/web-hosting.md", "page.toml");
     let sent = machines.live(OWN, &[KILLED, ELSEWHERE]);
     assert_eq!(sent, ["Is anybody here?", "And now?", "Not said yet.", "Half a sentence."]);
 }
@@ -213,8 +213,8 @@ is_at 3
         shell.args(["-c", need]).current_dir(repository()).env("RUNLEVEL", "1");
         assert!(shell.status().is_ok_and(|done| done.success()), "install nginx and caddy");
         let mut machines = Machines::new();
-        machines.types_block("docs/web-hosting.md", "Caddyfile");
-        machines.types_block("docs/web-hosting.md", "nginx.conf");
+        machines.types_block("docs/operate/web-hosting.md", "Caddyfile");
+        machines.types_block("docs/operate/web-hosting.md", "nginx.conf");
         assert_eq!(machines.live(PROXIES, &[LED]), ["By nginx.", "By Caddy."]);
     }
 }

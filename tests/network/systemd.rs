@@ -64,8 +64,8 @@ on 5 'chatty verify >&2 && systemctl is-enabled chatty'
             .into();
         machines
             .types(&format!("deb='{}'", packages.lines().find(|it| it.ends_with(".deb")).unwrap()));
-        write_block(&mut machines, "docs/install.md", "apt install", "install.sh");
-        write_block(&mut machines, "docs/operate.md", "--new-keys --from", "restore.sh");
+        write_block(&mut machines, "docs/operate/install.md", "apt install", "install.sh");
+        write_block(&mut machines, "docs/operate/manual.md", "--new-keys --from", "restore.sh");
         machines.types(INSTALL);
         machines.types_manual();
         machines.types(CHECKS);

@@ -1,4 +1,4 @@
-//! A real Alertmanager that reaches three servers through one name, as in `docs/webhooks.md`.
+//! A real Alertmanager that reaches three servers through one name, as in `docs/integrate/webhooks.md`.
 
 use super::https::MACHINES;
 use super::*;
@@ -45,7 +45,7 @@ fn an_alert_arrives_through_one_name_although_the_first_server_is_dead() {
     let mut machines = Machines::new();
     machines.types(MACHINES);
     machines.types(CLUSTER);
-    machines.types_block("docs/webhooks.md", "alertmanager.yml");
+    machines.types_block("docs/integrate/webhooks.md", "alertmanager.yml");
     let alertmanager = repository().join("tests/alertmanager.sh");
     machines.types(&format!("alertmanager='{}'", alertmanager.display()));
     machines.types(ALERTS);

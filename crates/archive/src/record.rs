@@ -1,4 +1,4 @@
-//! The lines of an export, as `docs/export.md` documents them.
+//! The lines of an export, as `docs/operate/export.md` documents them.
 //!
 //! IDs are opaque strings that only need to be unique within the export, and a message's only within
 //! its room. Readers ignore unknown keys.

@@ -265,19 +265,22 @@ fn reexports_have_their_folders_layer() {
 #[test]
 fn architecture_page_lists_exactly_the_existing_folders() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let page = fs::read_to_string(root.join("docs/architecture.md")).unwrap();
+    let page = fs::read_to_string(root.join("docs/internals/architecture.md")).unwrap();
     let is_path = |word: &&str| word.contains('/') && !word.starts_with('/') && !word.contains(' ');
     for path in page.split('`').skip(1).step_by(2).filter(is_path) {
         // In the section on a message's path, paths are relative to `crates`.
         let is_there = root.join(path).exists() || root.join("crates").join(path).exists();
-        assert!(is_there, "docs/architecture.md names {path}, which is not there");
+        assert!(is_there, "docs/internals/architecture.md names {path}, which is not there");
     }
     for above in ["crates", "crates/core/src"] {
         for entry in fs::read_dir(root.join(above)).unwrap() {
             let entry = entry.unwrap();
             let folder = format!("{above}/{}", entry.file_name().to_str().unwrap());
             let is_named = !entry.path().is_dir() || page.contains(&folder);
-            assert!(is_named || folder.ends_with("/kit"), "docs/architecture.md lacks {folder}");
+            assert!(
+                is_named || folder.ends_with("/kit"),
+                "docs/internals/architecture.md lacks {folder}"
+            );
         }
     }
 }

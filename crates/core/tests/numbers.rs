@@ -15,8 +15,8 @@ const LISTS: &str = concat!(
 /// `tests/released.sh`.
 const RELEASED: &str = include_str!("../../../tests/released/obeys.txt");
 /// Pages that name the newest versions.
-const PROTOCOL: &str = include_str!("../../../docs/protocol.md");
-const MANUAL: &str = include_str!("../../../docs/upgrading.md");
+const PROTOCOL: &str = include_str!("../../../docs/reference/protocol.md");
+const MANUAL: &str = include_str!("../../../docs/operate/upgrading.md");
 
 /// Names with their numbers.
 type Numbers = &'static [(&'static str, u128)];
@@ -477,7 +477,10 @@ fn unreleased_feature_requires_newer_version() {
 #[test]
 fn the_documentation_names_the_newest_versions() {
     let versions = format!("(servers {SERVER_MINOR}, clients {CLIENT_MINOR})");
-    assert!(PROTOCOL.contains(&versions), "docs/protocol.md is to say {versions:?}");
+    assert!(PROTOCOL.contains(&versions), "docs/reference/protocol.md is to say {versions:?}");
     let format = format!("\n- Format {SERVER_MINOR}: ");
-    assert!(MANUAL.contains(&format), "docs/upgrading.md is to say what format {SERVER_MINOR} is");
+    assert!(
+        MANUAL.contains(&format),
+        "docs/operate/upgrading.md is to say what format {SERVER_MINOR} is"
+    );
 }

@@ -1,7 +1,7 @@
 //! A machine is cloned with its memory, so one run of one log continues twice, on two disks.
 //!
 //! The world knows which machine produced each event, so it can check that no log mixes events of
-//! both. The operator follows the `FORK` procedure in `docs/troubleshooting.md`: stop the clone, restart
+//! both. The operator follows the `FORK` procedure in `docs/operate/troubleshooting.md`: stop the clone, restart
 //! the original, wipe the servers that hold the clone's version one at a time, and restart those
 //! that reported the fork.
 

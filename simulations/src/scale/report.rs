@@ -1,5 +1,5 @@
 //! Generates `scale.md` and its charts from the results, and the few rows that
-//! `docs/performance.md` shows.
+//! `docs/operate/performance.md` shows.
 
 mod charts;
 mod prose;
@@ -128,7 +128,7 @@ impl<'a> ScaleReport<'a> {
         files
     }
 
-    /// The rows for `docs/performance.md`: the real initial state, without faults.
+    /// The rows for `docs/operate/performance.md`: the real initial state, without faults.
     pub fn rows(&self) -> Vec<String> {
         let as_servers_do = |cost: &&Cost| {
             let Setting { servers, feeds, start, .. } = cost.setting;

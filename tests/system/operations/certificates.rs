@@ -133,7 +133,7 @@ fn server_from_other_cluster_is_rejected_and_logged_on_both_sides() {
     assert_eq!(receipt["level"], "stored", "no second disk takes it");
 }
 
-/// Restores what `docs/offline-authority.md` says to back up into a new folder.
+/// Restores what `docs/operate/offline-authority.md` says to back up into a new folder.
 fn restored_backup(cluster: &TestCluster, name: &str) -> PathBuf {
     let restored = cluster.folder().join(name);
     fs::create_dir(&restored).expect("the folder is writable");

@@ -1,4 +1,4 @@
-//! `/metrics`, and the alert rules and dashboard in `docs/monitoring`. The tests need Prometheus
+//! `/metrics`, and the alert rules and dashboard in `docs/operate/monitoring`. The tests need Prometheus
 //! (on Debian: `apt-get install prometheus`).
 
 use std::collections::BTreeSet;
@@ -10,7 +10,7 @@ use chatty_tests::{LONG, TestCluster, eventually, http_get, repository};
 use serde_json::{Value, json};
 
 fn shipped(name: &str) -> PathBuf {
-    repository().join("docs/monitoring").join(name)
+    repository().join("docs/operate/monitoring").join(name)
 }
 
 #[track_caller]

@@ -1,4 +1,4 @@
-//! `chatty-server serve`, through the cases in `docs/containers.md`.
+//! `chatty-server serve`, through the cases in `docs/operate/containers.md`.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};

@@ -123,7 +123,7 @@ fn owner_changes_settings_in_the_web_app() {
 
 #[test]
 fn reference_lists_every_setting_and_every_key_of_the_file() {
-    let page = fs::read_to_string(repository().join("docs/configuration.md")).unwrap();
+    let page = fs::read_to_string(repository().join("docs/reference/configuration.md")).unwrap();
     let defaults = SettingValues::of(&Limits::default(), <_>::default());
     let table = String::from_iter(ALL.iter().map(|it| {
         let who = match it.label {
@@ -138,7 +138,7 @@ fn reference_lists_every_setting_and_every_key_of_the_file() {
             it.description
         )
     }));
-    assert!(page.contains(&table), "docs/configuration.md needs this table:\n{table}");
+    assert!(page.contains(&table), "docs/reference/configuration.md needs this table:\n{table}");
 
     // The error for an unknown key lists the known ones.
     let cluster = TestCluster::down(1);

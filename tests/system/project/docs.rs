@@ -77,7 +77,7 @@ fn has_test(source: &str, name: &str) -> bool {
 /// every commit.
 #[test]
 fn guarantees_cite_existing_short_tests() {
-    let page = read("docs/guarantees.md");
+    let page = read("docs/operate/guarantees.md");
     let is_name = |text: &&str| {
         text.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_')
     };
@@ -104,10 +104,11 @@ fn protocol_tables_list_every_kind() {
     use chatty_core::wire::Wire;
     use chatty_core::wire::frame::Frame;
 
-    let doc = read("docs/protocol.md");
+    let doc = read("docs/reference/protocol.md");
     let rows = |title: &str| -> Vec<(u16, String)> {
         let section = doc.split("\n## ").find(|part| part.starts_with(title));
-        let section = section.unwrap_or_else(|| panic!("docs/protocol.md has no {title:?}"));
+        let section =
+            section.unwrap_or_else(|| panic!("docs/reference/protocol.md has no {title:?}"));
         section
             .lines()
             .filter_map(|line| {
@@ -147,7 +148,7 @@ fn protocol_example_matches_current_client() {
     attach.encode_body(&mut frame);
     let length = u32::try_from(frame.len()).expect("a short frame").to_be_bytes();
     let bytes: String = length.iter().chain(&frame).map(|byte| format!("{byte:02x}")).collect();
-    let page = read("docs/protocol.md");
+    let page = read("docs/reference/protocol.md");
     let is_shown = page.split('`').any(|code| code.replace(' ', "") == bytes);
-    assert!(is_shown, "docs/protocol.md is to show {bytes}");
+    assert!(is_shown, "docs/reference/protocol.md is to show {bytes}");
 }

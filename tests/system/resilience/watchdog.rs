@@ -13,7 +13,7 @@ use nix::unistd::Pid;
 const ROOM: &str = "lobby";
 /// The watchdog timeout in these tests.
 const LIMIT: Duration = Duration::from_secs(1);
-/// Exit code after an event loop stall, as documented in `docs/operate.md`.
+/// Exit code after an event loop stall, as documented in `docs/operate/manual.md`.
 const EXIT_CODE: i32 = 3;
 
 /// Returns the threads that run a server's event loop, peer links and client connections.

@@ -1,5 +1,5 @@
 //! `chatty-rounds`: runs rounds of fault injection on real servers and checks each against the
-//! guarantees. `scripts/dev rounds` and `scripts/dev torture` build and run it. `docs/testing.md` explains
+//! guarantees. `scripts/dev rounds` and `scripts/dev torture` build and run it. `docs/internals/testing.md` explains
 //! the results.
 
 use std::fs;

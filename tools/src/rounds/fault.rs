@@ -136,7 +136,7 @@ impl Fault {
     }
 
     /// Whether chatty's guarantees hold under both faults at once, and both have a visible effect.
-    /// Only one disk is lost at a time (`docs/guarantees.md`), and faults that peers must detect
+    /// Only one disk is lost at a time (`docs/operate/guarantees.md`), and faults that peers must detect
     /// need those peers.
     pub fn is_compatible_with(self, other: Self) -> bool {
         if self == other {

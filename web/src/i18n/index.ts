@@ -1,4 +1,4 @@
-// Texts, numbers and lists in the user's language. See `docs/translations.md`.
+// Texts, numbers and lists in the user's language. See `docs/use/translations.md`.
 
 export { type CodedText, translate } from "./coded-text";
 export { formatList, formatNumber, formatSize, perLocale } from "./format";

@@ -7,7 +7,7 @@ import { type NotificationData, as_urgent, show_notification, store_target } fro
 
 declare const self: ServiceWorkerGlobalScope;
 
-/** What a server pushes. See `docs/protocol.md`. */
+/** What a server pushes. See `docs/reference/protocol.md`. */
 interface Payload {
   title: string;
   body: string;

@@ -1,4 +1,4 @@
-//! Room access control: one permission table, shown in `docs/permissions.md`, and one function that
+//! Room access control: one permission table, shown in `docs/reference/permissions.md`, and one function that
 //! checks it.
 //!
 //! What a user can do depends on their [`AccessLevel`] and the room's join policy. Posting also
@@ -151,7 +151,7 @@ impl Permission {
     }
 }
 
-/// The tables of `docs/permissions.md`.
+/// The tables of `docs/reference/permissions.md`.
 pub fn tables() -> String {
     let permissions = TABLE.iter().map(|(description, open, invited)| {
         format!("| {description} | {} | {} |", open.description(), invited.description())

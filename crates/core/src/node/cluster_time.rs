@@ -18,7 +18,7 @@
 //! as that does not jump.
 //!
 //! The rest of the core sees cluster time as [`Now::wall_ms`]. See
-//! `docs/decisions/0021-cluster-time.md`.
+//! `docs/internals/decisions/0021-cluster-time.md`.
 
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 //!
 //! One of several servers then rejects writes until a majority confirms its clock. A sole voter keeps
 //! serving, but erases nothing until the operator confirms the date. See
-//! `docs/decisions/0010-clock-check-when-isolated.md`.
+//! `docs/internals/decisions/0010-clock-check-when-isolated.md`.
 
 use super::Node;
 use crate::bugs::bug;

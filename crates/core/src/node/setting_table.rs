@@ -1,5 +1,5 @@
-//! The table of cluster settings. `chatty-server config`, the owner's settings page and `docs/configuration.md` all
-//! come from it.
+//! The table of cluster settings. `chatty-server config`, the owner's settings page and
+//! `docs/reference/configuration.md` all come from it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The roster: the versioned list of a cluster's servers. See `docs/membership.md`.
+//! The roster: the versioned list of a cluster's servers. See `docs/internals/membership.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

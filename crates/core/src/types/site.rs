@@ -1,4 +1,4 @@
-//! Sites: servers that are somewhere else, behind a slow or metered link. See `docs/sites.md`.
+//! Sites: servers that are somewhere else, behind a slow or metered link. See `docs/operate/sites.md`.
 
 use serde::{Deserialize, Serialize};
 

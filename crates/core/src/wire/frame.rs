@@ -2,7 +2,7 @@
 //!
 //! `Have` serves as Plumtree's IHAVE, the replication acknowledgement and the anti-entropy digest.
 //! `Want` serves as graft, gap repair and catch-up (Leitao, Pereira, Rodrigues: Epidemic Broadcast
-//! Trees, 2007). `docs/protocol.md` has the table of kinds.
+//! Trees, 2007). `docs/reference/protocol.md` has the table of kinds.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

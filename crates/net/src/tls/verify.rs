@@ -172,7 +172,7 @@ pub(super) fn verify_leaf(
 /// The authority never postdates certificates, so every certificate has become valid, whatever the
 /// clock says. Only a clock can tell whether it has expired. A server whose own certificate appears
 /// expired cannot trust its clock, so it accepts any certificate whose validity overlaps its own.
-/// If its clock is right it gains nothing, since the others reject it. (docs/decisions/0010)
+/// If its clock is right it gains nothing, since the others reject it. (docs/internals/decisions/0010)
 fn verification_time(now: UnixTime, own: Option<Validity>, other: Validity) -> UnixTime {
     let (begins, ends) = (unix(other.not_before()), unix(other.not_after()));
     let at = now.max(begins);

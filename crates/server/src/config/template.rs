@@ -118,7 +118,7 @@ token_key = "{keys}token.key"
 {top}
 [web]
 {web}# TCP addresses of the web app. On loopback nothing else is needed. Anywhere else, browsers need a
-# certificate that they trust (docs/web-hosting.md), for example:
+# certificate that they trust (docs/operate/web-hosting.md), for example:
 #   listen = ["0.0.0.0:443"]
 #   address = "https://chat.example.org"
 #   https = "acme"
@@ -135,8 +135,8 @@ token_key = "{keys}token.key"
 # The default is "yes" on loopback and "no" anywhere else.
 # guests = "{page_guests}"
 
-# To serve IRC clients (docs/irc.md), add a section like this one. Anywhere but on loopback it needs
-# TLS, and uses the web app's certificate. Only listen is required. guests has the same default as in
+# To serve IRC clients (docs/use/irc.md), add a section like this one. Anywhere but on loopback
+# it needs TLS, and uses the web app's certificate. Only listen is required. guests has the same default as in
 # [web], and the two names are what IRC clients show.
 #   [irc]
 #   listen = ["[::]:6697"]
@@ -217,8 +217,8 @@ token_key = "{keys}token.key"
 #   contact = "admin@example.org"
 
 [monitoring]
-# A separate TCP address for /health and /metrics over plain HTTP (docs/monitoring.md), and the
-# addresses or networks that it answers. By default there is none, and it answers private networks.
+# A separate TCP address for /health and /metrics over plain HTTP (docs/operate/monitoring.md),
+# and the addresses or networks that it answers. By default there is none, and it answers private networks.
 #   listen = "0.0.0.0:9740"
 #   allow = ["10.0.0.9"]
 

@@ -56,7 +56,7 @@ mod tests {
 
     #[test]
     fn every_code_is_documented() {
-        let manual = include_str!("../../../../docs/monitoring.md");
+        let manual = include_str!("../../../../docs/operate/monitoring.md");
         for code in Code::ALL.iter().map(|code| code.as_str()) {
             assert!(manual.contains(&format!("\n| `{code}` |")), "{code}");
         }

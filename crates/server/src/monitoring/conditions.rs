@@ -245,7 +245,7 @@ impl Search<'_> {
                 "{me} has seen two versions of one log: a running server was probably cloned."
             );
             let action =
-                "Stop the clone, and follow \"Resolve a fork\" in docs/troubleshooting.md.";
+                "Stop the clone, and follow \"Resolve a fork\" in docs/operate/troubleshooting.md.";
             self.add(Code::LogForked, summary, action);
         }
     }

@@ -1,4 +1,4 @@
-//! Health checks and Prometheus metrics. See `docs/monitoring.md`.
+//! Health checks and Prometheus metrics. See `docs/operate/monitoring.md`.
 //!
 //! Once a second, the monitor looks for this server's problems (`conditions`) and passes those that
 //! have outlasted their grace period (`tracker`) to the replica, which shares them with the cluster.

@@ -1,4 +1,4 @@
-//! Single sign-on with OpenID Connect. See `docs/single-sign-on.md`.
+//! Single sign-on with OpenID Connect. See `docs/operate/single-sign-on.md`.
 //!
 //! This module talks to the provider, and turns a login there into a proof. The core exchanges proofs for accounts and
 //! tokens. The HTTP routes are in `gateway::web`.

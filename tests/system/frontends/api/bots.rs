@@ -1,4 +1,4 @@
-//! The bots in `docs/api.md` work.
+//! The bots in `docs/integrate/api.md` work.
 
 use std::fs;
 use std::os::unix::process::CommandExt as _;
@@ -14,7 +14,7 @@ struct Bot(Child);
 impl Bot {
     /// Runs the only block with this info string, in the lobby.
     fn start(cluster: &TestCluster, info: &str, program: &str) -> Self {
-        let page = fs::read_to_string(repository().join("docs/api.md")).unwrap();
+        let page = fs::read_to_string(repository().join("docs/integrate/api.md")).unwrap();
         let block = code_blocks(&page).into_iter().find(|block| block.info == info).unwrap();
         assert!(block.code.lines().count() <= 20);
         let user = cluster.user("pong");

@@ -1,5 +1,5 @@
 //! Measures keystroke latency in the full-screen terminal client. See `scripts/bench keys --help` and
-//! docs/performance.md.
+//! docs/operate/performance.md.
 
 mod typist;
 mod population;

@@ -28,7 +28,7 @@ export interface Transfer {
   onProgress: (bytes: number) => void;
 }
 
-/** A server refused a request, or didn't respond. See `docs/protocol.md` for the codes. */
+/** A server refused a request, or didn't respond. See `docs/reference/protocol.md` for the codes. */
 export class ServerError extends Error {
   constructor(readonly code = "unavailable") {
     super(t(PERMANENT[code] ?? "files-incomplete"));

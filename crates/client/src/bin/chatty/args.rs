@@ -44,7 +44,7 @@ pub struct Args {
     #[arg(long = "outbox", alias = "state", global = true, value_name = "FILE")]
     state: Option<PathBuf>,
 
-    /// Print JSON, one object per line (see docs/scripts.md).
+    /// Print JSON, one object per line (see docs/integrate/scripts.md).
     #[arg(long, global = true)]
     pub json: bool,
 

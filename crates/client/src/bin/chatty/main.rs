@@ -1,4 +1,4 @@
-//! The `chatty` program: interactive chat in a terminal, and commands for scripts. See `docs/user-guide.md`.
+//! The `chatty` program: interactive chat in a terminal, and commands for scripts. See `docs/use/user-guide.md`.
 
 mod commands;
 mod args;
@@ -20,7 +20,7 @@ use clap::Parser as _;
 use args::{Args, Command, InRoom};
 use commands::run::CommandContext;
 
-/// With the system allocator, a busy server spent a fifth of its time allocating. See `docs/performance.md`.
+/// With the system allocator, a busy server spent a fifth of its time allocating. See `docs/operate/performance.md`.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -16,7 +16,7 @@
 //! To add a feature, copy `annotations.rs` if it is about a message, `quiet.rs` if about a user,
 //! `policy.rs` if about a room, or `TopicLine` in `topic.rs` if it is read-only. Permissions are
 //! one table in [`crate::chat::access`]. Stored state needs an entry in `register_kinds!`, in
-//! `chat/register_kinds.rs`. `docs/adding-a-feature.md` lists the other files to change.
+//! `chat/register_kinds.rs`. `docs/internals/adding-a-feature.md` lists the other files to change.
 
 pub mod admin;
 pub mod members;

@@ -1,4 +1,4 @@
-//! Changes the cluster's servers while it runs. `docs/membership.md` explains the protocol and why
+//! Changes the cluster's servers while it runs. `docs/internals/membership.md` explains the protocol and why
 //! it is safe.
 //!
 //! - `admission.rs`: which servers may link, and whose rosters are believed

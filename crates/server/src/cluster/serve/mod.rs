@@ -1,4 +1,5 @@
-//! `chatty-server serve`: creates, joins or resumes, and stays in the foreground. `docs/containers.md` has the rules.
+//! `chatty-server serve`: creates, joins or resumes, and stays in the foreground.
+//! `docs/operate/containers.md` has the rules.
 //!
 //! The process executes itself again after setting its folder up, and after leaving the cluster. So each stage starts
 //! from the folder alone, as after a crash.

@@ -1,4 +1,4 @@
-//! The JSON objects that `docs/scripts.md` documents. Fields are written in declaration order.
+//! The JSON objects that `docs/integrate/scripts.md` documents. Fields are written in declaration order.
 
 use std::time::Duration;
 
