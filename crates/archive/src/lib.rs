@@ -18,6 +18,6 @@ pub use tally::Tally;
 pub use write::{ExportSummary, NewFile, STILL_ERASING, Writer};
 
 /// The source that a cluster's exports name.
-pub fn source_of(cluster: chatty_core::id::ClusterId) -> String {
+pub fn source_of(cluster: chatty_protocol::id::ClusterId) -> String {
     format!("chatty:{cluster}")
 }

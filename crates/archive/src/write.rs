@@ -7,13 +7,13 @@ use std::io::{self, BufWriter, Seek as _, Write};
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
-use chatty_core::chat::features::room::export::RoomOutline;
-use chatty_core::chat::features::room::export_details::{ExportDetails, ExportedUser};
-use chatty_core::event::{Body, Direct, Event, Msg};
-use chatty_core::id::{AccountId, ClusterId};
-use chatty_core::types::file::{Attachment, Hash, safe_name, sniff};
-use chatty_core::types::message::{MessageRef, Reaction};
-use chatty_core::types::strings::hex;
+use chatty_protocol::event::{Body, Direct, Event, Msg};
+use chatty_protocol::features::room::export::RoomOutline;
+use chatty_protocol::features::room::export_details::{ExportDetails, ExportedUser};
+use chatty_protocol::id::{AccountId, ClusterId};
+use chatty_protocol::types::file::{Attachment, Hash, safe_name, sniff};
+use chatty_protocol::types::message::{MessageRef, Reaction};
+use chatty_protocol::types::strings::hex;
 use serde::Serialize;
 
 use crate::record::{self, FILES_FOLDER, RECORDS_FILE, Record, RoomKind, Timestamp, VERSION};

@@ -5,14 +5,14 @@
 
 use std::ops::Deref;
 
-use chatty_core::chat::features::timeline::annotations::MessagesStale;
-use chatty_core::chat::features::timeline::typing::Typing;
-use chatty_core::event::Body;
-use chatty_core::id::AccountId;
-use chatty_core::session::{Line, Target, by_id};
-use chatty_core::types::attention::{ACKNOWLEDGEMENT, Attention};
-use chatty_core::types::file::Attachment;
-use chatty_core::types::message::{MessageRef, MessageUpdate, Reaction, Reply};
+use chatty_protocol::event::Body;
+use chatty_protocol::features::timeline::annotations::MessagesStale;
+use chatty_protocol::features::timeline::typing::Typing;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::{Line, Target, by_id};
+use chatty_protocol::types::attention::{ACKNOWLEDGEMENT, Attention};
+use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::message::{MessageRef, MessageUpdate, Reaction, Reply};
 
 use crate::events::{Event, Message};
 

@@ -35,15 +35,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use chatty_core::chat::features::Feature;
-use chatty_core::chat::features::account::approval::AwaitApproval;
-use chatty_core::chat::features::account::reset::ResetPassword;
-use chatty_core::client::{
+use chatty_protocol::client::{
     Answer, Ask, DRAFTS_MAX, Failure, Journal, LostWhy, Refusals, Ticket, WINDOW_MAX, Waiting,
 };
-use chatty_core::id::{AccountId, Slot};
-use chatty_core::session::{Code, Level, ServerAddr, Target, Why};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::features::Feature;
+use chatty_protocol::features::account::approval::AwaitApproval;
+use chatty_protocol::features::account::reset::ResetPassword;
+use chatty_protocol::id::{AccountId, Slot};
+use chatty_protocol::session::{Code, Level, ServerAddr, Target, Why};
+use chatty_protocol::types::secret::Secret;
 use chatty_view::connection::reason;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
@@ -84,7 +84,7 @@ enum SignIn {
 
 /// A session. Clones share it. It ends on [`Chat::leave_cluster`] or when all clones are dropped.
 ///
-/// Methods accept a room's name, or its ID as formatted by [`by_id`](chatty_core::session::by_id).
+/// Methods accept a room's name, or its ID as formatted by [`by_id`](chatty_protocol::session::by_id).
 /// An ID keeps referring to the same room after a rename.
 #[derive(Clone, Debug)]
 pub struct Chat {
@@ -428,9 +428,9 @@ fn unexpected_answer() -> Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use chatty_core::client::Note;
-    use chatty_core::id::Mid;
-    use chatty_core::session::Level;
+    use chatty_protocol::client::Note;
+    use chatty_protocol::id::Mid;
+    use chatty_protocol::session::Level;
 
     #[test]
     fn restored_messages_with_id_do_not_count_against_window() {

@@ -6,10 +6,10 @@ mod remembered;
 
 use std::path::{Path, PathBuf};
 
-use chatty_core::id::{ClusterId, Slot};
-use chatty_core::session::ServerAddr;
-use chatty_core::types::strings::encoding::decode_text;
 use chatty_net::{Fingerprint, is_address};
+use chatty_protocol::id::{ClusterId, Slot};
+use chatty_protocol::session::ServerAddr;
+use chatty_protocol::types::strings::encoding::decode_text;
 use serde::Deserialize;
 
 use crate::private_files;

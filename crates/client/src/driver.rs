@@ -24,15 +24,15 @@ use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use bytes::BufMut as _;
-use chatty_core::chat::features::account::login::Login;
-use chatty_core::chat::features::{Feature, Tell};
-use chatty_core::client::{Client, Command, Config, Conn, Failure, Input, Output, Ticket};
-use chatty_core::session::{Fact, Item, Request};
-use chatty_core::time::Time;
-use chatty_core::types::secret::Secret;
-use chatty_core::wire::{DecodeError, Wire as _};
 use chatty_net::frame::FrameError;
 use chatty_net::{Endpoint, RawFrame, Trust};
+use chatty_protocol::client::{Client, Command, Config, Conn, Failure, Input, Output, Ticket};
+use chatty_protocol::features::account::login::Login;
+use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::session::{Fact, Item, Request};
+use chatty_protocol::time::Time;
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::wire::{DecodeError, Wire as _};
 use tokio::time::{Sleep, sleep_until};
 
 use crate::cluster::LearnedServers;
@@ -273,7 +273,7 @@ impl<M: Machine> Driver<M> {
     }
 
     /// Waits for the next event for the program. Cancel-safe. After
-    /// [`Ended`](chatty_core::client::ClientEvent::Ended) it never returns.
+    /// [`Ended`](chatty_protocol::client::ClientEvent::Ended) it never returns.
     pub async fn next(&mut self) -> M::Told {
         loop {
             if let Some(output) = self.next_ready() {

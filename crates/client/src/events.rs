@@ -1,10 +1,12 @@
 //! The events that a program receives, with their bodies decoded.
 
-use chatty_core::client::{Attached, Client, ClientEvent, Failure, LostWhy, MessageState, Ticket};
-use chatty_core::event::{Body, Identity, Rank, Retention};
-use chatty_core::id::{AccountId, Mid, RoomId, Slot};
-use chatty_core::session::{Line, RoomClosed};
-use chatty_core::time::Key;
+use chatty_protocol::client::{
+    Attached, Client, ClientEvent, Failure, LostWhy, MessageState, Ticket,
+};
+use chatty_protocol::event::{Body, Identity, Rank, Retention};
+use chatty_protocol::id::{AccountId, Mid, RoomId, Slot};
+use chatty_protocol::session::{Line, RoomClosed};
+use chatty_protocol::time::Key;
 
 /// An event of a session.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,9 +9,9 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use chatty_core::id::AccountId;
-use chatty_core::token::Token;
-use chatty_core::types::strings::hex;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::token::Token;
+use chatty_protocol::types::strings::hex;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Cluster;
@@ -368,9 +368,9 @@ fn fit_nick(name: &str) -> Option<String> {
         c if c.is_whitespace() || c.is_control() => '_',
         c => c,
     });
-    let name: String = replaced.take(chatty_core::session::NICK_CHARS_MAX).collect();
+    let name: String = replaced.take(chatty_protocol::session::NICK_CHARS_MAX).collect();
     let name = name.trim_start_matches(['#', '@', '/', '-']);
-    chatty_core::session::check_nick(name).ok().map(|()| name.to_owned())
+    chatty_protocol::session::check_nick(name).ok().map(|()| name.to_owned())
 }
 
 #[cfg(test)]

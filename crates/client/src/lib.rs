@@ -3,7 +3,7 @@
 //! [`Chat`] connects to any server of a [`Cluster`], discovers the others, and fails over when its
 //! server dies or stops responding. Unacknowledged messages are resent with the same ID and missed
 //! messages are fetched, so the program sees each message once. The protocol is in
-//! [`chatty_core::client`]; this crate drives it with sockets, a clock and an account file.
+//! [`chatty_protocol::client`]; this crate drives it with sockets, a clock and an account file.
 //!
 //! An echo bot:
 //! ```no_run
@@ -66,27 +66,27 @@ pub use activity::{Activity, DetailedMessage, MessageChange};
 pub use chat::{ActivityEntries, ActivityEntry};
 pub use chat::{Chat, ConnectError, Events, History, Left, Options, Start};
 pub use chat::{DetailedHistory, SearchMatch, SearchMatches, parse_emoji};
-pub use chatty_core::chat::features::account::api_tokens::{ApiToken, ApiTokenId, CreatedApiToken};
-pub use chatty_core::chat::features::admin::account_list::{
+pub use chatty_protocol::client::{Attached, Failure, LostWhy, MessageState, Ticket};
+pub use chatty_protocol::event::Identity as MessageId;
+pub use chatty_protocol::features::account::api_tokens::{ApiToken, ApiTokenId, CreatedApiToken};
+pub use chatty_protocol::features::admin::account_list::{
     AccountFilter, AccountInfo, AccountPage, ChatRole, ListAccounts,
 };
-pub use chatty_core::chat::features::admin::audit::{
+pub use chatty_protocol::features::admin::audit::{
     AuditAction, AuditCategory, AuditEntry, AuditPage, ReadAuditLog,
 };
-pub use chatty_core::chat::features::moderation::removed::Rejoin;
-pub use chatty_core::chat::features::profiles::{UpdateProfile, UserProfile, UserStatus};
-pub use chatty_core::chat::features::timeline::activity::{ActivityFilter, ActivityKind};
-pub use chatty_core::chat::features::timeline::annotations::MessagesStale;
-pub use chatty_core::chat::features::timeline::flags::MarkAllRead;
-pub use chatty_core::chat::features::timeline::search::Search;
-pub use chatty_core::chat::features::timeline::typing::Typing;
-pub use chatty_core::client::{Attached, Failure, LostWhy, MessageState, Ticket};
-pub use chatty_core::event::Identity as MessageId;
-pub use chatty_core::id::{AccountId, Mid, RoomId};
-pub use chatty_core::session::{Code, Direct, Level, Mode, Target, Why};
-pub use chatty_core::types::attention::{Attention, RoomMention};
-pub use chatty_core::types::file::{Attachment, Dimensions};
-pub use chatty_core::types::message::{
+pub use chatty_protocol::features::moderation::removed::Rejoin;
+pub use chatty_protocol::features::profiles::{UpdateProfile, UserProfile, UserStatus};
+pub use chatty_protocol::features::timeline::activity::{ActivityFilter, ActivityKind};
+pub use chatty_protocol::features::timeline::annotations::MessagesStale;
+pub use chatty_protocol::features::timeline::flags::MarkAllRead;
+pub use chatty_protocol::features::timeline::search::Search;
+pub use chatty_protocol::features::timeline::typing::Typing;
+pub use chatty_protocol::id::{AccountId, Mid, RoomId};
+pub use chatty_protocol::session::{Code, Direct, Level, Mode, Target, Why};
+pub use chatty_protocol::types::attention::{Attention, RoomMention};
+pub use chatty_protocol::types::file::{Attachment, Dimensions};
+pub use chatty_protocol::types::message::{
     Annotations, Edit, Extras, MessageAction, MessageRef, MessageUpdate, Reaction, Reply,
     UpdateCause,
 };

@@ -1,7 +1,7 @@
 //! The outbox file, which persists a client's messages until they are replicated.
 //!
 //! A header identifies the file and its cluster. It is followed by frames, each a batch of records
-//! ([`chatty_core::client::Note`]) with a checksum over its offset and bytes. Each frame is fsynced
+//! ([`chatty_protocol::client::Note`]) with a checksum over its offset and bytes. Each frame is fsynced
 //! before the next is written, so a crash can only tear the last one. That frame is dropped, and
 //! nothing that it recorded has left the process. An invalid frame before a valid one is
 //! corruption, and the file is rejected, because losing an ID from the middle could post a message
@@ -17,7 +17,7 @@ use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use chatty_core::client::{Journal, Note};
+use chatty_protocol::client::{Journal, Note};
 use ring::digest::{SHA256, digest};
 
 use crate::cluster::Cluster;

@@ -5,18 +5,18 @@
 use std::time::Duration;
 
 use bytes::{BufMut as _, BytesMut};
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::check_name::{CheckName, NAME_IN_USE};
-use chatty_core::chat::features::admin::file_status::FileStatus;
-use chatty_core::chat::features::admin::health::{GetHealth, HealthReport};
-use chatty_core::chat::features::admin::roster::{GetRoster, ServerRoster};
-use chatty_core::chat::features::admin::sites::NetworkStatus;
-use chatty_core::chat::features::invite::{GetIdentityOffer, IdentityOffer, UseInvitation};
-use chatty_core::id::RequestId;
-use chatty_core::session::{Code, Item, Plain, Refused, Request, Status, Verified};
-use chatty_core::types::secret::Secret;
-use chatty_core::wire::{DecodeError, Wire as _};
 use chatty_net::{Endpoint, FrameReader, FrameWriter, Trust};
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::account::check_name::{CheckName, NAME_IN_USE};
+use chatty_protocol::features::admin::file_status::FileStatus;
+use chatty_protocol::features::admin::health::{GetHealth, HealthReport};
+use chatty_protocol::features::admin::roster::{GetRoster, ServerRoster};
+use chatty_protocol::features::admin::sites::NetworkStatus;
+use chatty_protocol::features::invite::{GetIdentityOffer, IdentityOffer, UseInvitation};
+use chatty_protocol::id::RequestId;
+use chatty_protocol::session::{Code, Item, Plain, Refused, Request, Status, Verified};
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::wire::{DecodeError, Wire as _};
 use tokio::task::JoinSet;
 
 use crate::cluster::Cluster;

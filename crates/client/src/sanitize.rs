@@ -1,7 +1,7 @@
 //! Sanitizes untrusted text, so that it cannot control the terminal.
 
-use chatty_core::types::strings::calendar::civil;
-use chatty_core::types::strings::invisible::is_layout_control;
+use chatty_protocol::types::strings::calendar::civil;
+use chatty_protocol::types::strings::invisible::is_layout_control;
 
 /// Characters that change how the ones around them are read or shown.
 fn is_unsafe(c: char) -> bool {

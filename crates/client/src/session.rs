@@ -7,10 +7,10 @@ use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use chatty_core::client::{Answer, ClientEvent, Input, Output};
-use chatty_core::session::Why;
-use chatty_core::time::Time;
-use chatty_core::types::file::Attachment;
+use chatty_protocol::client::{Answer, ClientEvent, Input, Output};
+use chatty_protocol::session::Why;
+use chatty_protocol::time::Time;
+use chatty_protocol::types::file::Attachment;
 use chatty_view::{
     AccountState, Action, Destination, EntryId, Notification, Snapshot, Upload, View, Viewport,
     Visibility, view,

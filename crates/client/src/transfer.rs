@@ -13,9 +13,9 @@ mod upload;
 use std::io;
 use std::time::Duration;
 
-use chatty_core::client::Failure;
-use chatty_core::id::Slot;
-use chatty_core::wire::transfer::TransferRefusal;
+use chatty_protocol::client::Failure;
+use chatty_protocol::id::Slot;
+use chatty_protocol::wire::transfer::TransferRefusal;
 
 use crate::driver::dial::DialTarget;
 pub use source::Source;

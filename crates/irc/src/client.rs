@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use chatty_core::chat::features::members::lookup::{Privileges, User};
-use chatty_core::chat::features::members::profile::Profile;
-use chatty_core::chat::features::room::modes::RoomMode;
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::types::mask;
+use chatty_protocol::features::members::lookup::{Privileges, User};
+use chatty_protocol::features::members::profile::Profile;
+use chatty_protocol::features::room::modes::RoomMode;
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::types::mask;
 
 use crate::capabilities::{Cap, Caps};
 use crate::error::{Error, Outcome};
@@ -88,7 +88,7 @@ impl Client {
     pub(crate) fn room_reference(&self, channel: &str) -> Outcome<String> {
         let name = names::parse_channel(channel).ok_or_else(|| Error::no_such_channel(channel))?;
         Ok(match self.joined(channel) {
-            Some(room) => chatty_core::session::by_id(room, &name),
+            Some(room) => chatty_protocol::session::by_id(room, &name),
             None => name,
         })
     }

@@ -8,8 +8,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::chat::features::account::gateway::Quit;
-use chatty_core::session::{Plain, Request};
+use chatty_protocol::features::account::gateway::Quit;
+use chatty_protocol::session::{Plain, Request};
 
 use crate::capabilities::Cap;
 use crate::client::Client;

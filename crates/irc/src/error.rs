@@ -1,6 +1,6 @@
 //! Why a command failed, and which numeric stands for which rejection.
 
-use chatty_core::session::Why;
+use chatty_protocol::session::Why;
 
 use crate::host::Rejection;
 use crate::numeric::*;

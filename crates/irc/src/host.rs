@@ -3,15 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::certificate::Fingerprint;
-use chatty_core::chat::features::account::login::{LoggedIn, Login};
-use chatty_core::chat::features::account::positions::ReadTimeChanged;
-use chatty_core::chat::features::members::lookup::User;
-use chatty_core::chat::features::room::entry::UserInvited;
-use chatty_core::chat::features::room::modes::ModeChanged;
-use chatty_core::id::AccountId;
-use chatty_core::session::{Item, Request, Why};
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::account::certificate::Fingerprint;
+use chatty_protocol::features::account::login::{LoggedIn, Login};
+use chatty_protocol::features::account::positions::ReadTimeChanged;
+use chatty_protocol::features::members::lookup::User;
+use chatty_protocol::features::room::entry::UserInvited;
+use chatty_protocol::features::room::modes::ModeChanged;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::{Item, Request, Why};
 
 use crate::messages::Post;
 

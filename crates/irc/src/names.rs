@@ -3,9 +3,9 @@
 //! A character that IRC can't carry in a name becomes a backslash and two hex digits, as in `a\2Cb`
 //! for `a,b`. A backslash is only escaped where it would look like such an escape.
 
-use chatty_core::id::AccountId;
-use chatty_core::types::mask;
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::types::mask;
+use chatty_protocol::types::strings::name::fold;
 
 /// The service that registers and identifies users.
 pub(crate) const NICKSERV: &str = "NickServ";

@@ -5,12 +5,12 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::chat::features::account::gateway::Synchronize;
-use chatty_core::chat::features::refusal_detail::RefusalDetail;
-use chatty_core::chat::features::{Feature, Tell};
-use chatty_core::id::{Mid, RequestId};
-use chatty_core::session::{Asked, Fact, Item, Refused, Request, Why};
-use chatty_core::types::to_bytes;
+use chatty_protocol::features::account::gateway::Synchronize;
+use chatty_protocol::features::refusal_detail::RefusalDetail;
+use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::id::{Mid, RequestId};
+use chatty_protocol::session::{Asked, Fact, Item, Refused, Request, Why};
+use chatty_protocol::types::to_bytes;
 
 use crate::connection::Connection;
 use crate::error::{Error, Outcome};

@@ -1,14 +1,14 @@
 //! Shows what happens to users and rooms, apart from messages.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::durability::{ChangeStatus, STORED_WARNING};
-use chatty_core::chat::features::members::activity::{RoomEntered, UserChange, UserChanged};
-use chatty_core::chat::features::members::lookup::User;
-use chatty_core::chat::features::room::entry::UserInvited;
-use chatty_core::chat::features::room::modes::{ModeChanged, RoomMode};
-use chatty_core::event::{Body, Event};
-use chatty_core::id::RoomId;
-use chatty_core::session::{ClosedWhy, Fact, Item, Level, RoomClosed};
+use chatty_protocol::event::{Body, Event};
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::durability::{ChangeStatus, STORED_WARNING};
+use chatty_protocol::features::members::activity::{RoomEntered, UserChange, UserChanged};
+use chatty_protocol::features::members::lookup::User;
+use chatty_protocol::features::room::entry::UserInvited;
+use chatty_protocol::features::room::modes::{ModeChanged, RoomMode};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::{ClosedWhy, Fact, Item, Level, RoomClosed};
 
 use crate::capabilities::Cap;
 use crate::client::{Client, away_text};

@@ -509,7 +509,7 @@ pub(crate) enum NotAMember {
     #[error("the certificate does not identify a server: {0}")]
     NoIdentity(PkiError),
     #[error("the certificate belongs to a different cluster ({0})")]
-    OtherCluster(chatty_core::id::ClusterId),
+    OtherCluster(chatty_protocol::id::ClusterId),
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Reads and writes length-prefixed frames, in the format of [`chatty_core::wire::framing`].
+//! Reads and writes length-prefixed frames, in the format of [`chatty_protocol::wire::framing`].
 //!
 //! A read takes up to 64 KiB and yields every frame in it, and a write sends many frames. (One
 //! message per write costs four times the CPU of 1 KiB per write; beyond 8 KiB little is gained.)
@@ -6,8 +6,8 @@
 //! by dropping the frame.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-pub use chatty_core::wire::FRAME_BYTES_MAX;
-use chatty_core::wire::framing::{self, BadLength, LENGTH_BYTES};
+pub use chatty_protocol::wire::FRAME_BYTES_MAX;
+use chatty_protocol::wire::framing::{self, BadLength, LENGTH_BYTES};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 use crate::sink::FrameSink;

@@ -4,7 +4,7 @@
 //! a stream is its class, followed by frames. A client connection has no classes, only the one
 //! bidirectional stream that the client opens.
 
-use chatty_core::wire::frame::Class;
+use chatty_protocol::wire::frame::Class;
 use quinn::{Connection, ConnectionError, ReadExactError, RecvStream, WriteError};
 
 use crate::frame::{FrameReader, FrameWriter};

@@ -11,9 +11,9 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
-use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
-use chatty_core::types::roster::RosterKey;
-use chatty_core::types::strings::hex;
+use chatty_protocol::id::{ClusterId, Generation, ServerId, Slot};
+use chatty_protocol::types::roster::RosterKey;
+use chatty_protocol::types::strings::hex;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
     Issuer, KeyPair, KeyUsagePurpose, PublicKeyData, SanType, SubjectPublicKeyInfo,

@@ -1,4 +1,4 @@
-//! Streams that carry the [file transfer protocol](chatty_core::wire::transfer), over QUIC or TCP.
+//! Streams that carry the [file transfer protocol](chatty_protocol::wire::transfer), over QUIC or TCP.
 //!
 //! Transfers use their own connections, so that they never share a window or a queue with chat.
 
@@ -6,10 +6,10 @@ use std::io;
 use std::marker::PhantomData;
 use std::time::Duration;
 
-use chatty_core::types::file::Part;
-use chatty_core::wire::Wire;
-use chatty_core::wire::framing::{LENGTH_BYTES, length_prefix};
-use chatty_core::wire::transfer::{
+use chatty_protocol::types::file::Part;
+use chatty_protocol::wire::Wire;
+use chatty_protocol::wire::framing::{LENGTH_BYTES, length_prefix};
+use chatty_protocol::wire::transfer::{
     PartData, TransferRefusal, TransferRequest, TransferResponse, TransferStatus,
 };
 use quinn::Connection;

@@ -1,7 +1,7 @@
 //! Framing for one connection: splits incoming bytes into frames and encodes outgoing ones.
 
-use chatty_core::wire::framing::{self, BadLength, LENGTH_BYTES};
-use chatty_core::wire::{FRAME_BYTES_MAX, Wire};
+use chatty_protocol::wire::framing::{self, BadLength, LENGTH_BYTES};
+use chatty_protocol::wire::{FRAME_BYTES_MAX, Wire};
 
 /// The maximum size of one message to a server, in bytes. A longer frame is split.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 64 * 1024;
@@ -45,8 +45,8 @@ pub(crate) fn frame(of: &impl Wire) -> Option<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::RequestId;
-    use chatty_core::session::{Plain, Request};
+    use chatty_protocol::id::RequestId;
+    use chatty_protocol::session::{Plain, Request};
 
     use super::*;
 

@@ -9,7 +9,7 @@ mod tests;
 
 use serde::Deserialize;
 
-use chatty_core::types::translatable::Arg;
+use chatty_protocol::types::translatable::Arg;
 pub(crate) use serde_json::from_str as read;
 
 /// Who opened the web app, and how.

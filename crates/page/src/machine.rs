@@ -7,14 +7,16 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use chatty_core::chat::features::account::check_name::NAME_IN_USE;
-use chatty_core::chat::features::account::delete::{DELETED, DELETED_WITH_MESSAGES};
-use chatty_core::client::{self, ClientEvent, Conn, Failure, Input, Journal, Output, Roam, Timing};
-use chatty_core::session::{Code, Direct, Item, Request, ServerAddr, Why};
-use chatty_core::time::Time;
-use chatty_core::types::secret_link::parts;
-use chatty_core::types::token::FOREIGN_TOKEN;
-use chatty_core::wire::{DecodeError, Wire as _};
+use chatty_protocol::client::{
+    self, ClientEvent, Conn, Failure, Input, Journal, Output, Roam, Timing,
+};
+use chatty_protocol::features::account::check_name::NAME_IN_USE;
+use chatty_protocol::features::account::delete::{DELETED, DELETED_WITH_MESSAGES};
+use chatty_protocol::session::{Code, Direct, Item, Request, ServerAddr, Why};
+use chatty_protocol::time::Time;
+use chatty_protocol::types::secret_link::parts;
+use chatty_protocol::types::token::FOREIGN_TOKEN;
+use chatty_protocol::wire::{DecodeError, Wire as _};
 use chatty_view::commands::grammar::{ParsedInput, parse};
 use chatty_view::commands::messages::MessageCommand;
 use chatty_view::offline::{CacheWrite, OfflineData};

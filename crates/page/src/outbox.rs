@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use chatty_core::client::{Journal, Note};
+use chatty_protocol::client::{Journal, Note};
 
 /// How far a saved outbox goes.
 #[derive(Clone, Copy, Debug, Default)]
@@ -89,8 +89,8 @@ pub(crate) fn encode(journal: &Journal) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::{AccountId, Mid};
-    use chatty_core::session::{Level, Target};
+    use chatty_protocol::id::{AccountId, Mid};
+    use chatty_protocol::session::{Level, Target};
 
     use super::*;
 

@@ -5,8 +5,8 @@
 
 use std::cell::RefCell;
 
-use chatty_core::types::file::{PieceHashes, piece_hash};
-use chatty_core::types::strings::hex;
+use chatty_protocol::types::file::{PieceHashes, piece_hash};
+use chatty_protocol::types::strings::hex;
 use chatty_view::Visibility;
 use chatty_view::offline::CacheWrite;
 use js_sys::{Array, Function, JsString, Uint8Array};

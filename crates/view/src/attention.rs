@@ -14,7 +14,7 @@ pub(crate) mod threads;
 mod throttle;
 pub(crate) mod urgent;
 
-use chatty_core::time::Time;
+use chatty_protocol::time::Time;
 
 use crate::attention::alerts::Alerts;
 use crate::attention::items::Items;

@@ -6,8 +6,8 @@ pub(crate) mod type_ahead;
 
 use std::time::Duration;
 
-use chatty_core::id::AccountId;
-use chatty_core::time::Time;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::time::Time;
 
 use crate::commands::grammar::password_at;
 use crate::composer::type_ahead::TypeAhead;
@@ -139,10 +139,10 @@ fn recent_partners(conversations: &Conversations) -> Vec<(AccountId, String)> {
 }
 
 /// Carries the active draft over to the next conversation.
-/// A deliberately injected bug: see `chatty_core::bugs`.
+/// A deliberately injected bug: see `chatty_protocol::bugs`.
 #[cfg(chatty_bugs)]
 pub(crate) fn take_draft_along(to: ConversationId, conversations: &mut Conversations) {
-    let is_on = chatty_core::bugs::is_on(chatty_core::bugs::Bug::DraftFollows);
+    let is_on = chatty_protocol::bugs::is_on(chatty_protocol::bugs::Bug::DraftFollows);
     let Some(from) = conversations.active_id().filter(|from| is_on && *from != to) else { return };
     let draft = conversations.get_mut(&from).map(|c| std::mem::take(&mut c.draft));
     let draft = draft.filter(|draft| !draft.is_empty());

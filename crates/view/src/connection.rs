@@ -1,7 +1,7 @@
 //! The connection state: which servers were tried, and why none is reachable or accepts messages.
 
-use chatty_core::client::{ClientEvent, LostWhy};
-use chatty_core::time::Time;
+use chatty_protocol::client::{ClientEvent, LostWhy};
+use chatty_protocol::time::Time;
 
 use crate::model::ConnectionState;
 use crate::tr;

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use chatty_core::chat::features::members::member_list::WatchMembers;
-use chatty_core::chat::features::timeline::conversations::{
+use chatty_protocol::client::Ticket;
+use chatty_protocol::features::members::member_list::WatchMembers;
+use chatty_protocol::features::timeline::conversations::{
     ConversationKind, ConversationsUpdate, FollowAccount,
 };
-use chatty_core::client::Ticket;
-use chatty_core::id::RoomId;
-use chatty_core::session::Why;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::Why;
 
 use crate::conversations::state::{ConversationStatus, room_of};
 use crate::conversations::topic::request_topic_event;

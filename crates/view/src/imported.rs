@@ -6,10 +6,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_core::chat::features::room::imported_direct::{DirectState, ImportedDirect};
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::Line;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::features::room::imported_direct::{DirectState, ImportedDirect};
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::Line;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::conversations::state::ConversationStatus;
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};

@@ -41,7 +41,7 @@ mod markup;
 pub mod emoji;
 pub mod released;
 
-pub use chatty_core::types::text::{self, Span};
+pub use chatty_protocol::types::text::{self, Span};
 
 pub use files::Destination;
 pub use model::*;

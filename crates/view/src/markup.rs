@@ -12,7 +12,7 @@ mod table;
 
 use std::ops::Range;
 
-use chatty_core::types::strings::invisible::is_invisible;
+use chatty_protocol::types::strings::invisible::is_invisible;
 use pulldown_cmark::{Event, LinkType, Options, Parser, Tag};
 
 use crate::model::TextSpan;

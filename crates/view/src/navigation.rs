@@ -3,7 +3,7 @@
 mod first_unread;
 pub(crate) mod jump;
 
-use chatty_core::id::RoomId;
+use chatty_protocol::id::RoomId;
 
 use crate::attention::items::Items;
 use crate::conversations::Conversations;

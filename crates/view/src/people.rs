@@ -7,14 +7,14 @@ pub(crate) mod profiles;
 
 use std::time::Duration;
 
-use chatty_core::chat::features::account::settings::Settings;
-use chatty_core::chat::features::admin::chat_name::ChatInfo;
-use chatty_core::chat::features::profiles::{PeoplePage, ProfileList, UserProfile};
-use chatty_core::chat::features::{Feature, Tell};
-use chatty_core::client::{Answer, ClientEvent, Failure, Ticket};
-use chatty_core::id::AccountId;
-use chatty_core::session::{ACTIVITY_SINCE, Fact};
-use chatty_core::time::Time;
+use chatty_protocol::client::{Answer, ClientEvent, Failure, Ticket};
+use chatty_protocol::features::account::settings::Settings;
+use chatty_protocol::features::admin::chat_name::ChatInfo;
+use chatty_protocol::features::profiles::{PeoplePage, ProfileList, UserProfile};
+use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::{ACTIVITY_SINCE, Fact};
+use chatty_protocol::time::Time;
 
 use self::changes::LatestChange;
 use self::directory::{Searches, acquaintances};

@@ -5,11 +5,11 @@ pub(crate) mod notifications;
 
 use std::collections::BTreeMap;
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::push::NotifyAllRooms;
-use chatty_core::chat::features::account::settings::{SETTINGS_MAX, Setting, Settings};
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::Fact;
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::account::push::NotifyAllRooms;
+use chatty_protocol::features::account::settings::{SETTINGS_MAX, Setting, Settings};
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::Fact;
 
 use crate::conversations::state::room_of;
 use crate::conversations::{Conversations, timeline};

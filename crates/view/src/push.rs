@@ -1,14 +1,14 @@
 //! This device's Web Push subscription. The front end gets it from the browser, and the view keeps the servers informed.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::push::{
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::account::push::{
     GetPushKey, PushKey, SubscribePush, TestPush, UnsubscribePush,
 };
-use chatty_core::client::{Failure, Ticket};
-use chatty_core::session::Fact;
-use chatty_core::types::push::Subscription;
-use chatty_core::types::secret::Secret;
-use chatty_core::types::strings::hex;
+use chatty_protocol::session::Fact;
+use chatty_protocol::types::push::Subscription;
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::strings::hex;
 
 use crate::account::NO_CONVERSATION;
 use crate::model::{PushState, RequestStatus};

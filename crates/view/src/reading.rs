@@ -4,11 +4,11 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use chatty_core::chat::features::timeline::conversations::LastMessage;
-use chatty_core::chat::features::timeline::flags::MarkPosition;
-use chatty_core::client;
-use chatty_core::id::RoomId;
-use chatty_core::time::{Key, Time};
+use chatty_protocol::client;
+use chatty_protocol::features::timeline::conversations::LastMessage;
+use chatty_protocol::features::timeline::flags::MarkPosition;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::time::{Key, Time};
 
 use crate::conversations::Conversations;
 use crate::conversations::divider::first_unread_in;
@@ -283,7 +283,7 @@ pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Sessio
         }
         conversation.marked = conversation.read.map(|read| (read, now));
     }
-    for shown in shown.chunks(chatty_core::session::MARKS_MAX) {
+    for shown in shown.chunks(chatty_protocol::session::MARKS_MAX) {
         let (conv, shown) = (ConversationId::Room(RoomId::new(0)), shown.to_vec());
         if has_activity {
             session.request_feature(conv, RequestPurpose::Background, &MarkPosition::new(shown));

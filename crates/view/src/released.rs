@@ -5,11 +5,11 @@
 
 mod convert;
 
-use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::members::member_list::Person;
-use chatty_core::event::Rank;
-use chatty_core::id::{AccountId, DeviceId, RoomId, Slot};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::members::member_list::Person;
+use chatty_protocol::id::{AccountId, DeviceId, RoomId, Slot};
+use chatty_protocol::types::secret::Secret;
 
 pub use crate::model::{ConversationId as Conv, EntryId as LineId};
 use crate::text::Span;

@@ -1,6 +1,6 @@
 //! What is remembered about a pending request.
 
-use chatty_core::time::Key;
+use chatty_protocol::time::Key;
 
 use crate::account::Refresh;
 use crate::account::cluster_rooms::ClusterRoomAction;
@@ -30,11 +30,11 @@ pub(crate) enum RequestPurpose {
     /// To look up a user and open their conversation, sending this text first.
     Person(Option<String>),
     /// To look up a user to ignore or unignore.
-    Ignore(chatty_core::chat::features::account::settings::Switch),
+    Ignore(chatty_protocol::features::account::settings::Switch),
     /// To look up the current names of ignored users.
     Ignored(IgnoreListLookup),
     /// To accept the invitation with this secret.
-    Accept(chatty_core::types::secret::Secret),
+    Accept(chatty_protocol::types::secret::Secret),
     /// To look up a user to suspend for this reason.
     Suspend(String),
     /// To look up the user or the devices that this command needs.

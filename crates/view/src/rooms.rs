@@ -5,17 +5,17 @@ pub(crate) mod panel;
 
 use std::collections::BTreeMap;
 
-use chatty_core::chat::features::account::favourites::{Favourites, SetFavourite};
-use chatty_core::chat::features::room::add::AddedBy;
-use chatty_core::chat::features::room::archive::ArchiveStatus;
-use chatty_core::chat::features::room::defaults::{DefaultRooms, SetDefaultRoom};
-use chatty_core::chat::features::room::group::GroupMembers;
-use chatty_core::chat::features::room::imported_direct::ImportedDirect;
-use chatty_core::chat::features::{Feature, Tell};
-use chatty_core::client::Failure;
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::Fact;
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::account::favourites::{Favourites, SetFavourite};
+use chatty_protocol::features::room::add::AddedBy;
+use chatty_protocol::features::room::archive::ArchiveStatus;
+use chatty_protocol::features::room::defaults::{DefaultRooms, SetDefaultRoom};
+use chatty_protocol::features::room::group::GroupMembers;
+use chatty_protocol::features::room::imported_direct::ImportedDirect;
+use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::Fact;
+use chatty_protocol::types::strings::name::fold;
 
 use crate::conversations::state::room_of;
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};

@@ -3,8 +3,8 @@
 //!
 //! Unacknowledged messages are stored by the client state machine, in its journal.
 
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::types::message::Reply;
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::types::message::Reply;
 use serde::{Deserialize, Serialize};
 
 use crate::composer::thread_drafts::ThreadDrafts;
@@ -108,7 +108,7 @@ impl SavedState {
         let active = self.active.map(|(conv, name)| (conv.into(), name));
         let drafts = self.drafts.into_iter().map(|(conv, name, text)| (conv.into(), name, text));
         let written = SavedDrafts { active, drafts: drafts.collect() };
-        chatty_core::types::to_bytes(&(
+        chatty_protocol::types::to_bytes(&(
             VERSION,
             written,
             self.names,

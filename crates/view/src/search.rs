@@ -4,14 +4,14 @@ mod query;
 
 use std::ops::Range;
 
-use chatty_core::chat::features::timeline::search::{Search, SearchHit, SearchResults};
-use chatty_core::client::{Failure, Ticket};
-use chatty_core::event::{Body, Direct, Identity, Msg};
-use chatty_core::id::{Mid, RoomId};
-use chatty_core::session::Target;
-use chatty_core::time::Key;
-use chatty_core::types::file::Attachment;
-use chatty_core::types::message::Annotations;
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::event::{Body, Direct, Identity, Msg};
+use chatty_protocol::features::timeline::search::{Search, SearchHit, SearchResults};
+use chatty_protocol::id::{Mid, RoomId};
+use chatty_protocol::session::Target;
+use chatty_protocol::time::Key;
+use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::message::Annotations;
 
 use crate::conversations::Conversations;
 use crate::messages::copies::Deleted;

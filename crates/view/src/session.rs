@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chatty_core::chat::features::Feature;
-use chatty_core::chat::features::admin::server_list::ServerReachability;
-use chatty_core::chat::features::room::imported_direct::ReadDirectHistory;
-use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
-use chatty_core::client::{self, Client, Command, Conn, Failure, Ticket};
-use chatty_core::event::{Body, Identity};
-use chatty_core::id::{AccountId, Mid};
-use chatty_core::session::{ACTIVITY_SINCE, ANNOTATIONS_SINCE, Item, Level, Target};
-use chatty_core::time::Time;
-use chatty_core::types::message::{Extras, MessageRef};
+use chatty_protocol::client::{self, Client, Command, Conn, Failure, Ticket};
+use chatty_protocol::event::{Body, Identity};
+use chatty_protocol::features::Feature;
+use chatty_protocol::features::admin::server_list::ServerReachability;
+use chatty_protocol::features::room::imported_direct::ReadDirectHistory;
+use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
+use chatty_protocol::id::{AccountId, Mid};
+use chatty_protocol::session::{ACTIVITY_SINCE, ANNOTATIONS_SINCE, Item, Level, Target};
+use chatty_protocol::time::Time;
+use chatty_protocol::types::message::{Extras, MessageRef};
 
 use crate::connection::ConnectionTracker;
 use crate::conversations::state::room_of;
@@ -388,7 +388,7 @@ impl Session {
     /// room.
     pub(crate) fn conversation_of(
         &self,
-        line: &chatty_core::session::Line,
+        line: &chatty_protocol::session::Line,
     ) -> Option<ConversationId> {
         match line.event.body()? {
             Body::Direct(direct) if line.event.actor == self.me() => {

@@ -2,14 +2,14 @@
 
 use std::cell::Cell;
 
-use chatty_core::client::{Client, ClientEvent, Failure, LostWhy};
-use chatty_core::session::Why;
-use chatty_core::types::translatable::{Arg, Text, ToArg};
+use chatty_protocol::client::{Client, ClientEvent, Failure, LostWhy};
+use chatty_protocol::session::Why;
+use chatty_protocol::types::translatable::{Arg, Text, ToArg};
 
-/// Like [`chatty_core::text!`], but returns a `String` in the user's language.
+/// Like [`chatty_protocol::text!`], but returns a `String` in the user's language.
 #[macro_export]
 macro_rules! tr {
-    ($($input:tt)+) => { chatty_core::call_with_text!($crate::translation::format, $($input)+) };
+    ($($input:tt)+) => { chatty_protocol::call_with_text!($crate::translation::format, $($input)+) };
 }
 
 /// Formats the message with an ID, or returns `None` if it has no such message. No argument is an [`Arg::Text`].

@@ -1,11 +1,11 @@
 //! Typing indicators: tells others that the user is typing, and shows who else is.
 
-use chatty_core::chat::features::timeline::typing::{
+use chatty_protocol::features::timeline::typing::{
     StartTyping, TYPING_LASTS, TYPING_REPEAT, Typing,
 };
-use chatty_core::id::AccountId;
-use chatty_core::time::Time;
-use chatty_core::types::strings::invisible::is_invisible;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::time::Time;
+use chatty_protocol::types::strings::invisible::is_invisible;
 
 use crate::composer::Composer;
 use crate::composer::modes::Mode;

@@ -18,13 +18,13 @@ mod render;
 
 use std::collections::VecDeque;
 
-use chatty_core::client::{self, Client, ClientEvent, Journal, Ticket, named};
-use chatty_core::id::Mid;
-use chatty_core::session::Target;
-use chatty_core::time::{Key, Time};
-use chatty_core::types::file::Attachment;
-use chatty_core::types::secret::Secret;
-use chatty_core::types::secret_link::LinkPurpose;
+use chatty_protocol::client::{self, Client, ClientEvent, Journal, Ticket, named};
+use chatty_protocol::id::Mid;
+use chatty_protocol::session::Target;
+use chatty_protocol::time::{Key, Time};
+use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::secret_link::LinkPurpose;
 
 use crate::account::Account;
 use crate::attention::Attention;

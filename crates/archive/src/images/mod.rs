@@ -5,8 +5,8 @@ mod pixels;
 mod strip;
 
 use bytes::Bytes;
-use chatty_core::types::file::Dimensions;
-use chatty_core::types::image::check_image;
+use chatty_protocol::types::file::Dimensions;
+use chatty_protocol::types::image::check_image;
 
 use orientation::Orientation;
 use pixels::Pixels;

@@ -1,7 +1,7 @@
 //! Decodes, shrinks and encodes images, in bounded time and memory.
 
 use bytes::Bytes;
-use chatty_core::types::file::sniff;
+use chatty_protocol::types::file::sniff;
 use img_parts::png::{Png, PngChunk};
 use jpeg_decoder::{CodingProcess, Decoder, PixelFormat};
 use jpeg_encoder::{ColorType, Encoder};

@@ -5,7 +5,7 @@
 //! written anew.
 
 use bytes::{Bytes, BytesMut};
-use chatty_core::types::file::sniff;
+use chatty_protocol::types::file::sniff;
 use img_parts::ImageEXIF as _;
 use img_parts::jpeg::markers::{APP0, APP1, APP2, APP14, APP15, COM, EOI, JPG0, RST0, RST7, SOS};
 use img_parts::png::Png;

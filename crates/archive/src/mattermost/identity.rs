@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_core::types::to_bytes;
+use chatty_protocol::types::to_bytes;
 use serde::Serialize;
 use serde_json::Value;
 

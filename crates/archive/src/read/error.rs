@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use chatty_core::types::file::format_size;
+use chatty_protocol::types::file::format_size;
 
 /// Why an archive can't be read.
 #[derive(Debug, thiserror::Error)]

@@ -29,7 +29,7 @@ pub(super) struct Position {
 type Fingerprint = [u8; 16];
 
 fn fingerprint(room: &str, id: &str) -> Fingerprint {
-    let hash = blake3::hash(&chatty_core::types::to_bytes(&(room, id)));
+    let hash = blake3::hash(&chatty_protocol::types::to_bytes(&(room, id)));
     hash.as_bytes().first_chunk().copied().unwrap_or_default()
 }
 

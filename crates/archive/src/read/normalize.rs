@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use chatty_core::event::{MENTIONS_MAX, TEXT_BYTES_MAX};
-use chatty_core::session::{NICK_CHARS_MAX, ROOM_CHARS_MAX, TOPIC_BYTES_MAX};
-use chatty_core::types::annotation::check_reaction;
-use chatty_core::types::file::{format_size, safe_name};
-use chatty_core::types::message::EMOJI_PER_MESSAGE_MAX;
-use chatty_core::types::strings::invisible::is_invisible;
-use chatty_core::types::strings::name::composed;
+use chatty_protocol::event::{MENTIONS_MAX, TEXT_BYTES_MAX};
+use chatty_protocol::session::{NICK_CHARS_MAX, ROOM_CHARS_MAX, TOPIC_BYTES_MAX};
+use chatty_protocol::types::annotation::check_reaction;
+use chatty_protocol::types::file::{format_size, safe_name};
+use chatty_protocol::types::message::EMOJI_PER_MESSAGE_MAX;
+use chatty_protocol::types::strings::invisible::is_invisible;
+use chatty_protocol::types::strings::name::composed;
 
 use crate::record::{File, Message, Room, RoomKind};
 

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use chatty_core::types::strings::name::composed;
+use chatty_protocol::types::strings::name::composed;
 use zip::ZipArchive;
 
 use super::{Error, Limits};

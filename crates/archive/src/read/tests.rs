@@ -1,7 +1,7 @@
 use std::fs;
 use std::io::Write as _;
 
-use chatty_core::event::TEXT_BYTES_MAX;
+use chatty_protocol::event::TEXT_BYTES_MAX;
 use serde_json::json;
 use tempfile::TempDir;
 use zip::write::SimpleFileOptions;

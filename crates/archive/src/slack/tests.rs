@@ -120,7 +120,7 @@ fn every_name_in_the_table_is_a_valid_reaction() {
     let rows = include_str!("emoji-names.txt").lines().filter(|line| !line.starts_with("//"));
     for name in rows.flat_map(|row| row.split(' ').skip(1)) {
         let emoji = converted(&format!(":{name}:"));
-        assert_eq!(chatty_core::types::annotation::check_emoji(&emoji), Ok(()), "{name}");
+        assert_eq!(chatty_protocol::types::annotation::check_emoji(&emoji), Ok(()), "{name}");
     }
 }
 

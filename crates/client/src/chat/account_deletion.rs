@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
-use chatty_core::chat::features::account::delete::{DeleteAccount, is_deletion};
-use chatty_core::client::{Client, ClientEvent, Failure};
-use chatty_core::id::AccountId;
-use chatty_core::session::Code;
-use chatty_core::token::Token;
+use chatty_protocol::client::{Client, ClientEvent, Failure};
+use chatty_protocol::features::account::delete::{DeleteAccount, is_deletion};
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::Code;
+use chatty_protocol::token::Token;
 
 use super::{Chat, ConnectError};
 use crate::identity::IdentityFile;

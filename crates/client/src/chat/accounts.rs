@@ -1,17 +1,17 @@
 //! Password accounts: registration, login, and the devices on which an account is logged in.
 
-use chatty_core::chat::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
-use chatty_core::chat::features::account::password::ChangePassword;
-use chatty_core::chat::features::account::register::RegisterAccount;
-use chatty_core::chat::features::account::reset::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
+use chatty_protocol::features::account::password::ChangePassword;
+use chatty_protocol::features::account::register::RegisterAccount;
+use chatty_protocol::features::account::reset::{
     ListResetLinks, MakeResetLink, PasswordResets, ResetLinkInfo, RevokeResetLink,
 };
-use chatty_core::client::Failure;
-use chatty_core::id::DeviceId;
+use chatty_protocol::id::DeviceId;
 
-pub use chatty_core::chat::features::account::devices::{Device, Whose};
-pub use chatty_core::chat::features::account::reset::{PasswordReset, ResetLink};
-pub use chatty_core::types::secret::Secret;
+pub use chatty_protocol::features::account::devices::{Device, Whose};
+pub use chatty_protocol::features::account::reset::{PasswordReset, ResetLink};
+pub use chatty_protocol::types::secret::Secret;
 
 use super::logins::Credentials;
 use super::task::Call;

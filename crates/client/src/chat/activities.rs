@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use chatty_core::client::{Client, ClientEvent};
-use chatty_core::id::RoomId;
-use chatty_core::types::message::MessageUpdate;
+use chatty_protocol::client::{Client, ClientEvent};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::types::message::MessageUpdate;
 
 use crate::activity::{Activity, DetailedMessage, MessageChange};
 use crate::driver::LiveUpdate;

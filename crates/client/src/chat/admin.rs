@@ -1,20 +1,20 @@
 //! Cluster administration: ownership, invitations and accounts.
 
-use chatty_core::chat::features::admin::appoint::Appoint;
-use chatty_core::chat::features::admin::census::{
+use chatty_protocol::client::{Answer, Ask, Failure};
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::admin::appoint::Appoint;
+use chatty_protocol::features::admin::census::{
     CensusPage, GetCensus, LIST_ENTRIES_MAX, Place, Resident,
 };
-use chatty_core::chat::features::admin::free_name::FreeName;
-use chatty_core::chat::features::admin::owner::ClaimOwnership;
-use chatty_core::chat::features::admin::suspend::{Suspend, Term};
-use chatty_core::chat::features::invite::{InvitationIs, UseInvitation};
-use chatty_core::chat::features::members::authors::FindAuthors;
-use chatty_core::client::{Answer, Ask, Failure};
-use chatty_core::event::Rank;
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::RoomOpened;
-use chatty_core::types::secret::Secret;
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::features::admin::free_name::FreeName;
+use chatty_protocol::features::admin::owner::ClaimOwnership;
+use chatty_protocol::features::admin::suspend::{Suspend, Term};
+use chatty_protocol::features::invite::{InvitationIs, UseInvitation};
+use chatty_protocol::features::members::authors::FindAuthors;
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::RoomOpened;
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::strings::name::fold;
 
 use super::rooms_and_nicks::check_room_ref;
 use super::{Chat, unexpected_answer};

@@ -1,11 +1,11 @@
 //! Administrators, and what they can read: the list of accounts and the audit log.
 
-use chatty_core::chat::features::admin::account_list::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::admin::account_list::{
     AccountFilter, AccountInfo, AccountPage, ListAccounts,
 };
-use chatty_core::chat::features::admin::administrators::SetAdministrator;
-use chatty_core::chat::features::admin::audit::{AuditPage, ReadAuditLog};
-use chatty_core::client::Failure;
+use chatty_protocol::features::admin::administrators::SetAdministrator;
+use chatty_protocol::features::admin::audit::{AuditPage, ReadAuditLog};
 
 use super::{Chat, unexpected_answer};
 

@@ -1,13 +1,13 @@
 //! Editing, deleting and reacting to messages, and announcing that the user is typing.
 
-use chatty_core::chat::features::timeline::annotations::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::annotations::{
     ClearReaction, DeleteMessage, EditMessage, React,
 };
-use chatty_core::chat::features::timeline::typing::StartTyping;
-use chatty_core::client::Failure;
-use chatty_core::event::Identity;
-use chatty_core::session::{Target, check_text};
-use chatty_core::types::annotation::check_emoji;
+use chatty_protocol::features::timeline::typing::StartTyping;
+use chatty_protocol::session::{Target, check_text};
+use chatty_protocol::types::annotation::check_emoji;
 
 use super::{Chat, invalid};
 

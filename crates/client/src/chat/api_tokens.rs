@@ -1,10 +1,10 @@
 //! The account's tokens for the HTTP API.
 
-use chatty_core::chat::features::account::api_tokens::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::account::api_tokens::{
     ApiToken, ApiTokenId, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens,
     RevokeApiToken,
 };
-use chatty_core::client::Failure;
 
 use super::{Chat, unexpected_answer};
 

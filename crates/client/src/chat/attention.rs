@@ -2,16 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use chatty_core::chat::features::timeline::activity::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::activity::{
     ActivityFilter, ActivityKind, ActivityPage, ITEMS_MAX, ListActivity,
 };
-use chatty_core::chat::features::timeline::flags::{
-    CHANGES_MAX, FlagChange, MarkAllRead, SetFlags,
-};
-use chatty_core::client::Failure;
-use chatty_core::event::Identity;
-use chatty_core::id::RoomId;
-use chatty_core::time::Key;
+use chatty_protocol::features::timeline::flags::{CHANGES_MAX, FlagChange, MarkAllRead, SetFlags};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::time::Key;
 
 use super::{Chat, unexpected_answer};
 use crate::activity::DetailedMessage;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use chatty_core::client::{Config, Failure, Roam, Timing};
-use chatty_core::session::{Direct, check_nick};
 use chatty_net::Trust;
+use chatty_protocol::client::{Config, Failure, Roam, Timing};
+use chatty_protocol::session::{Direct, check_nick};
 use ring::rand::{SecureRandom as _, SystemRandom};
 
 use super::stored_account::Account;

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use chatty_core::chat::features::profiles::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::profiles::{
     CustomEmoji, EmojiList, GetProfiles, ImageData, ImageId, PROFILES_MAX, ProfileList, ReadImage,
     UserProfile, WatchEmoji,
 };
-use chatty_core::chat::features::room::export::{ExportStep, NextExportStep};
-use chatty_core::chat::features::room::export_details::{ExportDetails, GetExportDetails};
-use chatty_core::chat::features::timeline::read_messages::Selection;
-use chatty_core::client::Failure;
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::{PAGE_LINES_MAX, Page};
-use chatty_core::time::Key;
+use chatty_protocol::features::room::export::{ExportStep, NextExportStep};
+use chatty_protocol::features::room::export_details::{ExportDetails, GetExportDetails};
+use chatty_protocol::features::timeline::read_messages::Selection;
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::{PAGE_LINES_MAX, Page};
+use chatty_protocol::time::Key;
 
 use super::{Chat, unexpected_answer};
 

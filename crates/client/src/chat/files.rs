@@ -2,14 +2,14 @@
 
 use std::io::Write;
 
-use chatty_core::chat::features::timeline::files::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::files::{
     CheckUpload, FileAccess, FileTickets, GetFileTickets,
 };
-use chatty_core::client::Failure;
-use chatty_core::event::Identity;
-use chatty_core::session::{Code, Level, Target};
-use chatty_core::types::file::Attachment;
-use chatty_core::types::message::{Extras, Reply};
+use chatty_protocol::session::{Code, Level, Target};
+use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::message::{Extras, Reply};
 use tokio::sync::oneshot;
 
 use super::task::Call;

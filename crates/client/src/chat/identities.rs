@@ -1,17 +1,17 @@
 //! Imported identities: the placeholders for the users of another chat.
 
-use chatty_core::chat::features::admin::census::LIST_ENTRIES_MAX;
-use chatty_core::chat::features::admin::identities::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::admin::census::LIST_ENTRIES_MAX;
+use chatty_protocol::features::admin::identities::{
     AssignIdentity, IdentityList, ImportedIdentity, ListIdentities,
 };
-use chatty_core::chat::features::invite::{
+use chatty_protocol::features::invite::{
     ClaimIdentity, GetIdentityOffer, INVITEES_MAX, IdentityOffer, InviteIdentities,
     PersonalInvitations,
 };
-use chatty_core::client::Failure;
-use chatty_core::id::AccountId;
-use chatty_core::session::Code;
-use chatty_core::types::secret::Secret;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::Code;
+use chatty_protocol::types::secret::Secret;
 
 use super::Chat;
 

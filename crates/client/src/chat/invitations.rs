@@ -1,10 +1,10 @@
 //! Creating, listing and revoking invitations, and the chat's name that they show.
 
-use chatty_core::chat::features::admin::chat_name::{ChatInfo, GetChatInfo, SetChatName};
-use chatty_core::chat::features::invite::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::admin::chat_name::{ChatInfo, GetChatInfo, SetChatName};
+use chatty_protocol::features::invite::{
     CreatedInvitation, InvitationInfo, InvitationList, Invite, ListInvitations, RevokeInvitations,
 };
-use chatty_core::client::Failure;
 
 use super::{Chat, unexpected_answer};
 

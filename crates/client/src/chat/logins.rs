@@ -1,18 +1,18 @@
 //! Logins beyond the password: second factors, approval on another device, and app passwords.
 
-use chatty_core::chat::features::account::app_passwords::CreateAppPassword;
-use chatty_core::chat::features::account::approval::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::account::app_passwords::CreateAppPassword;
+use chatty_protocol::features::account::approval::{
     ApproveDevice, AwaitApproval, FindApproval, WaitingDevice,
 };
-use chatty_core::chat::features::account::login::{GetLoginStatus, Login, LoginWithCode};
-use chatty_core::chat::features::account::provider::UnlinkProvider;
-use chatty_core::client::Failure;
-use chatty_core::session::Why;
-use chatty_core::types::secret::Secret;
+use chatty_protocol::features::account::login::{GetLoginStatus, Login, LoginWithCode};
+use chatty_protocol::features::account::provider::UnlinkProvider;
+use chatty_protocol::session::Why;
+use chatty_protocol::types::secret::Secret;
 
-pub use chatty_core::chat::features::account::app_passwords::AppPassword;
-pub use chatty_core::chat::features::account::login::{LoginChange, LoginStatus};
-pub use chatty_core::chat::features::account::second_factor::FactorSetup;
+pub use chatty_protocol::features::account::app_passwords::AppPassword;
+pub use chatty_protocol::features::account::login::{LoginChange, LoginStatus};
+pub use chatty_protocol::features::account::second_factor::FactorSetup;
 
 use super::accounts::device_name;
 use super::connect::random_bytes;

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::timeline::read_messages::{ReadMessages, SELECTED_MAX, Selection};
-use chatty_core::client::{Answer, Failure};
-use chatty_core::id::{AccountId, Mid, Origin, RoomId};
-use chatty_core::session::{Code, Line, PAGE_LINES_MAX, Page, Target, id_and_name};
-use chatty_core::time::{Hlc, Key};
-use chatty_core::types::message::MessageRef;
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::client::{Answer, Failure};
+use chatty_protocol::features::timeline::read_messages::{ReadMessages, SELECTED_MAX, Selection};
+use chatty_protocol::id::{AccountId, Mid, Origin, RoomId};
+use chatty_protocol::session::{Code, Line, PAGE_LINES_MAX, Page, Target, id_and_name};
+use chatty_protocol::time::{Hlc, Key};
+use chatty_protocol::types::message::MessageRef;
+use chatty_protocol::types::strings::name::fold;
 
 use super::messages::DetailedHistory;
 use super::{Chat, unexpected_answer};

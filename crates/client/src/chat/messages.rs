@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use chatty_core::client::{Answer, Ask, Failure, MessageState, Ticket};
-use chatty_core::id::{RoomId, Slot};
-use chatty_core::session::{
+use chatty_protocol::client::{Answer, Ask, Failure, MessageState, Ticket};
+use chatty_protocol::id::{RoomId, Slot};
+use chatty_protocol::session::{
     CloseMode, Level, Line, MARKS_MAX, Mode, PAGE_LINES_MAX, Page, RoomOpened, Target, check_text,
 };
-use chatty_core::time::Key;
-use chatty_core::types::message::{Extras, Reply};
+use chatty_protocol::time::Key;
+use chatty_protocol::types::message::{Extras, Reply};
 use tokio::sync::oneshot;
 
 use super::rooms_and_nicks::check_room_ref;

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::TopicLine;
-use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::moderation::admit::AdmitUser;
-use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
-use chatty_core::chat::features::moderation::quiet::SetReadOnly;
-use chatty_core::chat::features::moderation::transfer::TransferRoom;
-use chatty_core::chat::features::room::group::CreateGroup;
-use chatty_core::chat::features::room::policy::{Door, Listing, SetRoom, Writers};
-use chatty_core::chat::features::user_ref::UserRef;
-use chatty_core::client::{Answer, Ask, Failure};
-use chatty_core::event::{Rank, Retention};
+use chatty_protocol::client::{Answer, Ask, Failure};
+use chatty_protocol::event::{Rank, Retention};
+use chatty_protocol::features::TopicLine;
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::moderation::admit::AdmitUser;
+use chatty_protocol::features::moderation::ban::{Ban, BanAction};
+use chatty_protocol::features::moderation::quiet::SetReadOnly;
+use chatty_protocol::features::moderation::transfer::TransferRoom;
+use chatty_protocol::features::room::group::CreateGroup;
+use chatty_protocol::features::room::policy::{Door, Listing, SetRoom, Writers};
+use chatty_protocol::features::user_ref::UserRef;
 
 use super::rooms_and_nicks::check_room_ref;
 use super::{Chat, unexpected_answer};

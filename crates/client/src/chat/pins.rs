@@ -1,10 +1,10 @@
 //! A room's pinned messages.
 
-use chatty_core::chat::features::timeline::pins::{ListPins, Pin, Place};
-use chatty_core::client::{Answer, Failure};
-use chatty_core::event::Identity;
-use chatty_core::id::Mid;
-use chatty_core::session::{Code, Target, id_and_name};
+use chatty_protocol::client::{Answer, Failure};
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::pins::{ListPins, Pin, Place};
+use chatty_protocol::id::Mid;
+use chatty_protocol::session::{Code, Target, id_and_name};
 
 use super::{Chat, unexpected_answer};
 use crate::activity::DetailedMessage;

@@ -1,9 +1,9 @@
 //! Users' profiles.
 
-use chatty_core::chat::features::profiles::{GetProfiles, ProfileList, UpdateProfile, UserProfile};
-use chatty_core::client::Failure;
-use chatty_core::id::AccountId;
-use chatty_core::session::Code;
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::profiles::{GetProfiles, ProfileList, UpdateProfile, UserProfile};
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::Code;
 
 use super::Chat;
 

@@ -1,10 +1,10 @@
 //! Web Push subscriptions, for clients that receive pushes themselves.
 
-use chatty_core::chat::features::account::push::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::account::push::{
     GetPushKey, PushKey, SubscribePush, UnsubscribePush,
 };
-use chatty_core::client::Failure;
-use chatty_core::types::push::Subscription;
+use chatty_protocol::types::push::Subscription;
 
 use super::{Chat, unexpected_answer};
 

@@ -1,7 +1,7 @@
 //! Queries for the room list, a room's members and the cluster's status.
 
-use chatty_core::client::{Answer, Ask, Failure};
-use chatty_core::session::{Participant, RoomInfo, Status, check_nick};
+use chatty_protocol::client::{Answer, Ask, Failure};
+use chatty_protocol::session::{Participant, RoomInfo, Status, check_nick};
 
 use super::rooms_and_nicks::check_room_ref;
 use super::{Chat, invalid, unexpected_answer};

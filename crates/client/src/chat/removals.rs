@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_core::chat::features::moderation::removed::Rejoin;
-use chatty_core::client::{Client, ClientEvent};
-use chatty_core::id::RoomId;
-use chatty_core::session::RoomClosed;
-use chatty_core::time::Key;
+use chatty_protocol::client::{Client, ClientEvent};
+use chatty_protocol::features::moderation::removed::Rejoin;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::RoomClosed;
+use chatty_protocol::time::Key;
 
 use super::Chat;
 use crate::events::Happening;

@@ -1,12 +1,12 @@
 //! A room's key, member limit, topic lock, voiced members and masks.
 
-use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::room::entry::JoinRoom;
-use chatty_core::chat::features::room::modes::{
+use chatty_protocol::client::{Answer, Failure};
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::room::entry::JoinRoom;
+use chatty_protocol::features::room::modes::{
     GetRoomModes, MaskList, RoomMode, RoomModes, SetRoomMode,
 };
-use chatty_core::client::{Answer, Failure};
-use chatty_core::session::{PAGE_LINES_MAX, RoomOpened};
+use chatty_protocol::session::{PAGE_LINES_MAX, RoomOpened};
 use chatty_view::model::RoomRestrictions;
 
 use super::rooms_and_nicks::check_room_ref;

@@ -1,12 +1,12 @@
 //! Finding, creating, renaming and deleting rooms, and changing the user's own name.
 //!
 //! Calls about an existing room also accept its ID, as formatted by
-//! [`by_id`](chatty_core::session::by_id).
+//! [`by_id`](chatty_protocol::session::by_id).
 
-use chatty_core::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
-use chatty_core::client::{Answer, Ask, Failure};
-use chatty_core::id::RoomId;
-use chatty_core::session::{Code, Named, check_nick, check_room, id_and_name};
+use chatty_protocol::client::{Answer, Ask, Failure};
+use chatty_protocol::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::{Code, Named, check_nick, check_room, id_and_name};
 
 use super::{Chat, invalid, unexpected_answer};
 
@@ -108,7 +108,7 @@ impl Chat {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use chatty_core::session::by_id;
+    use chatty_protocol::session::by_id;
 
     #[test]
     fn room_is_given_by_name_or_by_id_and_name() {

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use chatty_core::chat::features::timeline::search::{HITS_MAX, Search, SearchResults};
-use chatty_core::client::Failure;
-use chatty_core::time::Key;
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::timeline::search::{HITS_MAX, Search, SearchResults};
+use chatty_protocol::time::Key;
 
 use super::{Chat, unexpected_answer};
 use crate::activity::DetailedMessage;

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use chatty_core::client::{Client, ClientEvent};
-use chatty_core::id::AccountId;
-use chatty_core::session::check_nick;
+use chatty_protocol::client::{Client, ClientEvent};
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::check_nick;
 
 use super::account_deletion::{deleted_account, files_of, neighbors};
 use super::{ConnectError, Options};

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::client::{
+use chatty_protocol::client::{
     Answer, Ask, Attached, ClientEvent, Command, Failure, LostWhy, MessageState, Refusals, Ticket,
 };
-use chatty_core::session::{Level, Target};
-use chatty_core::types::message::Extras;
+use chatty_protocol::session::{Level, Target};
+use chatty_protocol::types::message::Extras;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 use super::State;

@@ -1,7 +1,7 @@
 //! Requests that are answered with updates: see [`Tell`].
 
-use chatty_core::chat::features::{Feature, Tell};
-use chatty_core::client::Failure;
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::{Feature, Tell};
 use tokio::sync::oneshot;
 
 use super::Chat;

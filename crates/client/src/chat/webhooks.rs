@@ -1,9 +1,9 @@
 //! Creating, listing and revoking a room's incoming webhooks.
 
-use chatty_core::chat::features::room::webhooks::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::room::webhooks::{
     CreateWebhook, CreatedWebhook, ListWebhooks, RevokeWebhook, WebhookInfo, WebhookList,
 };
-use chatty_core::client::Failure;
 
 use super::{Chat, unexpected_answer};
 

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use chatty_core::session::ServerAddr;
+use chatty_protocol::session::ServerAddr;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 

@@ -3,8 +3,8 @@
 
 use std::path::PathBuf;
 
-use chatty_core::session::ServerAddr;
 use chatty_net::is_address;
+use chatty_protocol::session::ServerAddr;
 use serde::{Deserialize, Serialize};
 
 use super::Cluster;
@@ -83,7 +83,7 @@ impl LearnedServers {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::Slot;
+    use chatty_protocol::id::Slot;
 
     use super::*;
 

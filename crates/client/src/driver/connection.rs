@@ -9,7 +9,6 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use chatty_core::client::{Conn, Input};
 use chatty_net::endpoint::canonical;
 use chatty_net::frame::FrameError;
 use chatty_net::sink::{FlushingSink, FrameSink};
@@ -18,6 +17,7 @@ use chatty_net::{
     Connection, ConnectionError, Endpoint, FrameReader, FrameWriter, RawFrame, RecvStream,
     SendStream, tcp,
 };
+use chatty_protocol::client::{Conn, Input};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::custom_transport::Streams;

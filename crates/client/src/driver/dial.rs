@@ -6,9 +6,9 @@
 
 use std::time::Duration;
 
-use chatty_core::client::Conn;
 use chatty_net::tcp::Port;
 use chatty_net::{DialError, Endpoint, Trust, tcp};
+use chatty_protocol::client::Conn;
 use tokio::sync::Notify;
 use tokio::time::timeout;
 

@@ -5,9 +5,9 @@
 
 use std::path::PathBuf;
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::admin::tcp_addresses::TcpAddresses;
-use chatty_core::session::Item;
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::admin::tcp_addresses::TcpAddresses;
+use chatty_protocol::session::Item;
 
 use crate::private_files;
 

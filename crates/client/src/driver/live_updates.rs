@@ -1,11 +1,11 @@
 //! Receives updates about messages in order with the client's events.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::timeline::annotations::MessagesStale;
-use chatty_core::chat::features::timeline::typing::Typing;
-use chatty_core::client::{ClientEvent, Output};
-use chatty_core::session::Fact;
-use chatty_core::types::message::MessageUpdate;
+use chatty_protocol::client::{ClientEvent, Output};
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::timeline::annotations::MessagesStale;
+use chatty_protocol::features::timeline::typing::Typing;
+use chatty_protocol::session::Fact;
+use chatty_protocol::types::message::MessageUpdate;
 
 use super::Driver;
 

@@ -1,7 +1,7 @@
 //! Writes journal records to the outbox in batches. The next batch accumulates while one is being
 //! written.
 
-use chatty_core::client::Note;
+use chatty_protocol::client::Note;
 use tokio::task::JoinHandle;
 
 use crate::outbox::OutboxFile;

@@ -1,7 +1,7 @@
 //! Moves a client that fell back to TCP back to QUIC.
 //!
 //! Every minute, a handshake is attempted alongside the session. A successful connection waits for
-//! the state machine to adopt it when idle: see `chatty_core::client::Input::Better`.
+//! the state machine to adopt it when idle: see `chatty_protocol::client::Input::Better`.
 
 use std::pin::Pin;
 use std::time::{Duration, Instant};

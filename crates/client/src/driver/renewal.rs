@@ -6,11 +6,11 @@
 
 use std::time::{Duration, Instant};
 
-use chatty_core::chat::features::account::delete::is_deletion;
-use chatty_core::client::Conn;
-use chatty_core::id::RequestId;
-use chatty_core::session::{Code, Item, Moving, TokenBytes};
-use chatty_core::vector::Vector;
+use chatty_protocol::client::Conn;
+use chatty_protocol::features::account::delete::is_deletion;
+use chatty_protocol::id::RequestId;
+use chatty_protocol::session::{Code, Item, Moving, TokenBytes};
+use chatty_protocol::vector::Vector;
 
 use crate::identity::{IdentityFile, supersedes};
 

@@ -1,7 +1,7 @@
 //! The interface between a driver and its state machine.
 
-use chatty_core::client::{Client, ClientEvent, Input, Output};
-use chatty_core::time::Time;
+use chatty_protocol::client::{Client, ClientEvent, Input, Output};
+use chatty_protocol::time::Time;
 
 /// The client state machine, or a wrapper around it.
 pub trait Machine {

@@ -3,17 +3,17 @@
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 
-use chatty_core::chat::features::ListRooms;
-use chatty_core::chat::features::admin::tcp_addresses::TcpAddresses;
-use chatty_core::client::{Ask, Attached};
-use chatty_core::id::{AccountId, ClusterId, Origin, ServerId, Slot};
-use chatty_core::kit;
-use chatty_core::session::{Plain, Pong, RoomList, Welcome};
 use chatty_net::pki::SERVER_VALIDITY;
 use chatty_net::sink::{FlushingSink, FrameSink};
 use chatty_net::{
     Accepted, Authority, Credentials, FrameReader, FrameWriter, Identity, ServerEndpointConfig,
 };
+use chatty_protocol::client::{Ask, Attached};
+use chatty_protocol::features::ListRooms;
+use chatty_protocol::features::admin::tcp_addresses::TcpAddresses;
+use chatty_protocol::id::{AccountId, ClusterId, Origin, ServerId, Slot};
+use chatty_protocol::kit;
+use chatty_protocol::session::{Plain, Pong, RoomList, Welcome};
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -23,7 +23,7 @@ use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
 
 use super::*;
-use chatty_core::client::ClientEvent;
+use chatty_protocol::client::ClientEvent;
 
 /// The timeout for things that should happen promptly. Only a failing test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(60);

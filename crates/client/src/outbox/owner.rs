@@ -5,9 +5,9 @@
 //! lookup key, so it is written as a message that was sent and completed at once, which every
 //! version of chatty skips.
 
-use chatty_core::client::{Journal, Note};
-use chatty_core::id::AccountId;
-use chatty_core::session::{Level, Target};
+use chatty_protocol::client::{Journal, Note};
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::{Level, Target};
 
 /// Messages are numbered from 1, so no real message has this number.
 const OWNER_RECORD: u64 = 0;

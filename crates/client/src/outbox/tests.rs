@@ -2,8 +2,8 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
-use chatty_core::id::{AccountId, Mid};
-use chatty_core::session::{Level, Target};
+use chatty_protocol::id::{AccountId, Mid};
+use chatty_protocol::session::{Level, Target};
 
 use super::*;
 

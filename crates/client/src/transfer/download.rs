@@ -2,8 +2,8 @@
 
 use std::io::Write;
 
-use chatty_core::types::file::{Attachment, Part, PieceHashes};
 use chatty_net::transfer::Requester;
+use chatty_protocol::types::file::{Attachment, Part, PieceHashes};
 
 use super::connection::TransferConnection;
 use super::failover::{Failover, Interruption};

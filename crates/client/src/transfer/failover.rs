@@ -3,9 +3,9 @@
 use std::io;
 use std::time::Duration;
 
-use chatty_core::id::Slot;
-use chatty_core::wire::transfer::{RefusalCode, STORED_WITHOUT_MAJORITY, TransferRefusal};
 use chatty_net::transfer::TransferError;
+use chatty_protocol::id::Slot;
+use chatty_protocol::wire::transfer::{RefusalCode, STORED_WITHOUT_MAJORITY, TransferRefusal};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::connection::TransferConnection;

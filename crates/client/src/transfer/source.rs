@@ -5,7 +5,7 @@ use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
-use chatty_core::types::file::{
+use chatty_protocol::types::file::{
     Attachment, Dimensions, FILE_BYTES_MAX, PIECE_BYTES, Part, PieceHashes, SNIFF_BYTES, Thumbnail,
     piece_count, piece_hash, piece_offset,
 };

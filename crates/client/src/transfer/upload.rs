@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use chatty_core::types::file::{FileState, Part};
-use chatty_core::wire::transfer::{STORED_AT_SITE, TransferStatus};
 use chatty_net::transfer::Requester;
+use chatty_protocol::types::file::{FileState, Part};
+use chatty_protocol::wire::transfer::{STORED_AT_SITE, TransferStatus};
 use tokio::time::Instant;
 
 use super::connection::TransferConnection;

@@ -16,20 +16,22 @@
 mod denied;
 mod modes;
 
+use chatty_protocol::features::room::modes::MaskList;
+use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
+
 use crate::bugs::bug;
+use crate::chat::rooms::Refusal;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::bans::StoredBan;
-use crate::chat::rooms::masks::{self, MaskList};
+use crate::chat::rooms::masks;
 use crate::chat::rooms::members;
 use crate::chat::rooms::modes::{Posting, has_stepped_down, is_voiced, key, restricts_readers};
 use crate::chat::rooms::ownership::owner;
-use crate::chat::rooms::rules::{Door, Listing, RoomRules, Writers, is_archived};
+use crate::chat::rooms::rules::is_archived;
 use crate::store::register::Membership;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
-
-use crate::chat::rooms::Refusal;
-pub use denied::archived_reason;
+pub use chatty_protocol::features::room::archive::archived_reason;
 pub(crate) use denied::{
     BanRemaining, Denied, Removal, no_such_room, no_such_room_id, room_not_replicated,
 };

@@ -176,7 +176,8 @@ impl ImportedMessage {
         let mentions = self.mentions.iter().copied().take(MENTIONS_MAX).collect();
         let besides = Besides { mentions, access, manner: Manner::of(&text).0 };
         let message = Body::Msg(Msg { nick: self.nick.clone(), text });
-        let extras = Extras { is_thread_only, ..self.extras.clone() };
+        let mut extras = self.extras.clone();
+        extras.is_thread_only = is_thread_only;
         let mut details = MessageDetails::with_extras(salt(), extras);
         details.attention.urgent_for.clone_from(&self.urgent_for);
         let (kind, body) = (message.kind(), details.encode_after(&message, &besides));

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::room::policy::{Door, RoomRules};
 use serde::{Deserialize, Serialize};
 
 use super::Chat;
@@ -14,7 +15,7 @@ use super::register_kinds::{IMPORTED_DIRECT, IMPORTED_MEMBERS, ROOM};
 use super::rooms::Naming;
 use super::rooms::imported::RoomDefault;
 use super::rooms::imported_direct;
-use super::rooms::rules::{Door, JOIN_POLICY, RoomRules};
+use super::rooms::rules::JOIN_POLICY;
 pub use super::user_import::ImportedUser;
 pub(crate) use super::user_import::import_user;
 use crate::bugs::bug;

@@ -2,14 +2,13 @@
 //!
 //! A profile is stored like an account's, as the identity's own data, so erasing the identity erases it.
 
+use chatty_protocol::features::admin::identities::{IdentityContact, IdentityProfileFields};
 use serde::{Deserialize, Serialize};
 
 use super::Chat;
 use super::features::profiles::imported_field;
 use super::register_kinds::{IDENTITY_CONTACT, IMPORTED_USER, PHOTO, PROFILE};
 use super::room_import::{ImportError, ImportPreview, Importer, check_ready, shortened, write};
-use super::rooms::identities::IdentityContact;
-use super::rooms::imported::IdentityProfile;
 use super::rooms::profiles::ProfileField;
 use crate::node::Node;
 use crate::store::register::FeatureKey;
@@ -102,12 +101,13 @@ pub(crate) fn import_user(
         write_profile(chat, node, now, identity, user)?;
     }
     if is_new {
-        let profile = IdentityProfile {
+        let profile = IdentityProfileFields {
             name: user.name.clone(),
             source: shortened(source, SOURCE_BYTES_MAX).into(),
             source_id: shortened(&user.id, SOURCE_BYTES_MAX).into(),
             is_bot: user.is_bot,
-        };
+        }
+        .build();
         let register = FeatureKey::new(IMPORTED_USER, RoomId::own(identity), 0);
         write(chat, node, now, identity, Merge::First, register, &profile)?;
     }
@@ -124,7 +124,7 @@ fn write_profile(
 ) -> Result<(), ImportError> {
     let (room, stored) = (RoomId::own(identity), chat.rooms.identity_contact(identity));
     let email = user.valid_email().unwrap_or(&stored.email).to_owned();
-    let contact = IdentityContact { email, is_deactivated: user.is_deactivated };
+    let contact = IdentityContact::new(email, user.is_deactivated);
     if contact != stored {
         let register = FeatureKey::new(IDENTITY_CONTACT, room, 0);
         write(chat, node, now, identity, Merge::Last, register, &contact)?;

@@ -539,7 +539,8 @@ mod tests {
         let ((mut node, _), mut withheld, mut rooms) =
             (node(), Withheld::default(), Rooms::default());
         let room = RoomId::new(u128::MAX);
-        let value = postcard::to_allocvec(&crate::chat::rooms::rules::Door::Invited).unwrap();
+        let value =
+            postcard::to_allocvec(&crate::chat::features::room::policy::Door::Invited).unwrap();
         let (key, merge, by) = (Key::MIN, Merge::Last, AccountId::new(1));
         let closed = Register::Feature { key, merge, value, by };
         rooms.write_for_tests(RegisterKey::Feature(policy::FEATURE_ID, room, 1), closed);

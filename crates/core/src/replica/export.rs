@@ -1,9 +1,12 @@
 //! What the operator's export needs besides the messages on disk.
 
 use super::Replica;
-use crate::chat::features::profiles::{CustomEmoji, EmojiList, ImageId, images};
-use crate::chat::features::room::export::ExportStep;
-use crate::chat::features::room::export_details::{ExportDetails, ExportedUser};
+use crate::chat::features::profiles::emoji::emoji_list;
+use crate::chat::features::profiles::{CustomEmoji, ImageId, images};
+use crate::chat::features::room::export::{ExportStep, export_step};
+use crate::chat::features::room::export_details::{
+    ExportDetails, ExportedUser, export_details, exported_user,
+};
 use crate::types::id::{AccountId, EventId, RoomId};
 use crate::types::time::Now;
 
@@ -13,24 +16,24 @@ impl Replica {
         let rooms = &self.chat.rooms;
         let room = rooms.rooms().map(|(room, _)| room).find(|room| Some(*room) > after);
         let next = room.into_iter().chain(rooms.direct_after(after)).min();
-        ExportStep::new(self.node.config.me.cluster, rooms, next)
+        export_step(self.node.config.me.cluster, rooms, next)
     }
 
     /// A room's details, with the favourites of all its members.
     pub fn export_details(&self, room: RoomId) -> ExportDetails {
         let rooms = &self.chat.rooms;
-        let members = ExportStep::new(self.node.config.me.cluster, rooms, Some(room)).members;
-        ExportDetails::of(rooms, room, members.into_iter().map(|(account, _)| account))
+        let members = export_step(self.node.config.me.cluster, rooms, Some(room)).members;
+        export_details(rooms, room, members.into_iter().map(|(account, _)| account))
     }
 
     /// An account or an imported identity.
     pub fn export_user(&self, now: Now, account: AccountId) -> ExportedUser {
-        ExportedUser::of(&self.chat, self.time_ms(now), account)
+        exported_user(&self.chat, self.time_ms(now), account)
     }
 
     /// The custom emoji.
     pub fn export_emoji(&self) -> Vec<CustomEmoji> {
-        EmojiList::of(&self.chat.rooms).emoji
+        emoji_list(&self.chat.rooms).emoji
     }
 
     /// The event that holds an image, or the one that has replaced it.

@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 use super::{ImportBlocked, Replica};
 use crate::chat::activity;
 use crate::chat::features::account::favourites::FAVOURITES_MAX;
-use crate::chat::features::profiles::emoji::{self, CustomEmoji, EMOJI_MAX};
-use crate::chat::features::room::defaults::{DEFAULT_ROOMS_MAX, DefaultRooms};
-use crate::chat::features::timeline::pins::{PINS_MAX, PinCount, Place};
+use crate::chat::features::profiles::emoji;
+use crate::chat::features::profiles::emoji::{EMOJI_MAX, emoji_named};
+use crate::chat::features::room::defaults::{DEFAULT_ROOMS_MAX, default_rooms};
+use crate::chat::features::timeline::pins::{PINS_MAX, Place, pin_count};
 use crate::chat::register_kinds::{
     ACTIVITY_USED, ARCHIVED, CUSTOM_EMOJI, DEFAULT_ROOM, FAVOURITE, PINS,
 };
@@ -84,11 +85,10 @@ impl Replica {
     /// What importing this would do, after `pending` more pins in its room, or emoji, than are on disk.
     pub fn preview_import_state(&self, state: &ImportedState, pending: usize) -> StateOutcome {
         let (rooms, FeatureKey { feature, room, about }) = (&self.chat.rooms, state.register());
-        let is_taken =
-            |name| CustomEmoji::named(rooms, name).is_ok_and(|it| it.creator != OPERATOR);
+        let is_taken = |name| emoji_named(rooms, name).is_ok_and(|it| it.creator != OPERATOR);
         let in_effect = || rooms.features(feature, room).filter(|it| !it.1.is_empty()).count();
-        let defaults = || DefaultRooms::of(rooms).map_or(0, |it| it.rooms.len());
-        let pins = || usize::from(PinCount::of(rooms, room).lines);
+        let defaults = || default_rooms(rooms).map_or(0, |it| it.rooms.len());
+        let pins = || usize::from(pin_count(rooms, room).lines);
         match state {
             ImportedState::Emoji(name, _) if is_taken(name) => StateOutcome::InUse,
             _ if rooms.feature(feature, room, about).is_some() || rooms.is_deleted(room) => {

@@ -13,8 +13,10 @@ use crate::wire::session::{Attach, CLIENT_MINOR, Code, Direct, Item, Request};
 mod catch_up;
 mod disk;
 mod drain;
+mod drift;
 mod files;
 mod links;
+mod membership;
 mod settle;
 mod version;
 

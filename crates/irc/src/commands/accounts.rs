@@ -1,12 +1,12 @@
 //! Logging in and creating accounts, whichever command asks for it.
 
-use chatty_core::chat::features::account::gateway::Quit;
-use chatty_core::chat::features::account::login::Login;
-use chatty_core::chat::features::account::register::RegisterAccount;
-use chatty_core::id::AccountId;
-use chatty_core::session::Why;
-use chatty_core::types::mask;
-use chatty_core::types::secret::Secret;
+use chatty_protocol::features::account::gateway::Quit;
+use chatty_protocol::features::account::login::Login;
+use chatty_protocol::features::account::register::RegisterAccount;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::Why;
+use chatty_protocol::types::mask;
+use chatty_protocol::types::secret::Secret;
 
 use crate::capabilities::Cap;
 use crate::connection::Connection;
@@ -116,7 +116,7 @@ impl<H: Host> Connection<H> {
         }
         let name = names::parse_nick(account)
             .ok_or_else(|| fail("BAD_ACCOUNT_NAME", "That is not a valid nick"))?;
-        let is_named = chatty_core::session::check_nick(&name).is_ok();
+        let is_named = chatty_protocol::session::check_nick(&name).is_ok();
         let request = RegisterAccount {
             name: name.clone(),
             password: Secret::new(password),

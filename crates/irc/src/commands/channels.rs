@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::members::lookup::{FindUsers, Privileges, User};
-use chatty_core::chat::features::room::entry::{
+use chatty_protocol::features::members::lookup::{FindUsers, Privileges, User};
+use chatty_protocol::features::room::entry::{
     InviteUser, InvitedRooms, JoinRoom, ListInvitedRooms,
 };
-use chatty_core::chat::features::room::leave::LeaveRoom;
-use chatty_core::chat::features::room::modes::{RoomMode, TopicDetails};
-use chatty_core::chat::features::{Kick, Topic};
-use chatty_core::session::{ROOMS_OPEN_MAX, Why};
+use chatty_protocol::features::room::leave::LeaveRoom;
+use chatty_protocol::features::room::modes::{RoomMode, TopicDetails};
+use chatty_protocol::features::{Kick, Topic};
+use chatty_protocol::session::{ROOMS_OPEN_MAX, Why};
 
 use super::need_more_params;
 use crate::capabilities::Cap;

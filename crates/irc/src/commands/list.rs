@@ -1,8 +1,8 @@
 //! `LIST`, with the search extensions M (pattern), N (negated pattern) and U (number of users).
 
-use chatty_core::chat::features::ListRooms;
-use chatty_core::session::Item;
-use chatty_core::types::mask;
+use chatty_protocol::features::ListRooms;
+use chatty_protocol::session::Item;
+use chatty_protocol::types::mask;
 
 use crate::connection::Connection;
 use crate::error::Outcome;

@@ -1,11 +1,11 @@
 //! `MODE` for channels, and the letters that stand for a room's modes.
 
-use chatty_core::chat::features::room::modes::{
+use chatty_protocol::features::room::modes::{
     GetRoomModes, MaskList, RoomMode, RoomModes, SetRoomMode,
 };
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::Why;
-use chatty_core::types::mask::HOST_LETTERS;
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::Why;
+use chatty_protocol::types::mask::HOST_LETTERS;
 
 use super::need_more_params;
 use crate::client::Client;

@@ -1,7 +1,7 @@
 //! `MONITOR`: notifications when users come online and go offline.
 
-use chatty_core::chat::features::members::activity::{UserChange, WATCHED_NICKS_MAX, WatchNicks};
-use chatty_core::chat::features::members::lookup::User;
+use chatty_protocol::features::members::activity::{UserChange, WATCHED_NICKS_MAX, WatchNicks};
+use chatty_protocol::features::members::lookup::User;
 
 use super::need_more_params;
 use crate::client::Client;
@@ -71,7 +71,7 @@ impl<H: Host> Connection<H> {
 /// Whether anyone could have a nick, possibly with a suffix.
 fn is_valid(nick: &str) -> bool {
     let name = names::parse_nick(nick).unwrap_or_default();
-    chatty_core::session::check_nick(name.split('~').next().unwrap_or_default()).is_ok()
+    chatty_protocol::session::check_nick(name.split('~').next().unwrap_or_default()).is_ok()
 }
 
 impl Client {

@@ -1,11 +1,13 @@
 //! Connecting: `NICK`, `USER` and `PASS`, and attaching the session once they are complete.
 
-use chatty_core::chat::features::Nick;
-use chatty_core::chat::features::account::gateway::StartGateway;
-use chatty_core::chat::features::members::profile::{REAL_NAME_BYTES_MAX, USER_NAME_BYTES_MAX};
-use chatty_core::id::RequestId;
-use chatty_core::session::{Attach, CLIENT_MINOR, Direct, Item, Request, Welcome, Why, check_nick};
-use chatty_core::vector::Vector;
+use chatty_protocol::features::Nick;
+use chatty_protocol::features::account::gateway::StartGateway;
+use chatty_protocol::features::members::profile::{REAL_NAME_BYTES_MAX, USER_NAME_BYTES_MAX};
+use chatty_protocol::id::RequestId;
+use chatty_protocol::session::{
+    Attach, CLIENT_MINOR, Direct, Item, Request, Welcome, Why, check_nick,
+};
+use chatty_protocol::vector::Vector;
 
 use super::accounts::{Credentials, needs_second_factor};
 use super::need_more_params;

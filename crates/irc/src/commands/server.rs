@@ -1,11 +1,11 @@
 //! What the server says about itself: the greeting, its limits, help and `PING`.
 
-use chatty_core::chat::features::members::activity::WATCHED_NICKS_MAX;
-use chatty_core::chat::features::members::away::AWAY_BYTES_MAX;
-use chatty_core::chat::features::members::lookup::{CountUsers, UserCounts};
-use chatty_core::chat::features::members::profile::REAL_NAME_BYTES_MAX;
-use chatty_core::chat::features::room::modes::{KEY_BYTES_MAX, MASKS_MAX};
-use chatty_core::session::{NICK_CHARS_MAX, Plain, ROOM_CHARS_MAX, ROOMS_OPEN_MAX, Request};
+use chatty_protocol::features::members::activity::WATCHED_NICKS_MAX;
+use chatty_protocol::features::members::away::AWAY_BYTES_MAX;
+use chatty_protocol::features::members::lookup::{CountUsers, UserCounts};
+use chatty_protocol::features::members::profile::REAL_NAME_BYTES_MAX;
+use chatty_protocol::features::room::modes::{KEY_BYTES_MAX, MASKS_MAX};
+use chatty_protocol::session::{NICK_CHARS_MAX, Plain, ROOM_CHARS_MAX, ROOMS_OPEN_MAX, Request};
 
 use super::modes::MODES_PER_LINE_MAX;
 use super::{COMMANDS, find};

@@ -1,13 +1,11 @@
 //! NickServ and ChanServ, which IRC users address by habit. Messages to them are never stored.
 
-use chatty_core::chat::features::account::certificate::{
-    AddCertificate, DEVICE_PREFIX, Fingerprint,
-};
-use chatty_core::chat::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
-use chatty_core::chat::features::account::password::ChangePassword;
-use chatty_core::chat::features::members::lookup::FindUsers;
-use chatty_core::chat::features::room::modes::{RoomMode, SetRoomMode};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::features::account::certificate::{AddCertificate, DEVICE_PREFIX, Fingerprint};
+use chatty_protocol::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
+use chatty_protocol::features::account::password::ChangePassword;
+use chatty_protocol::features::members::lookup::FindUsers;
+use chatty_protocol::features::room::modes::{RoomMode, SetRoomMode};
+use chatty_protocol::types::secret::Secret;
 
 use crate::client::timestamp;
 use crate::connection::Connection;

@@ -1,10 +1,10 @@
 //! A user's own status and profile, and looking up single users.
 
-use chatty_core::chat::features::members::away::{AWAY_BYTES_MAX, SetAway};
-use chatty_core::chat::features::members::lookup::{FindUsers, FoundUser, User, UserList};
-use chatty_core::chat::features::members::profile::{Profile, SetProfile};
-use chatty_core::session::Why;
-use chatty_core::types::mask;
+use chatty_protocol::features::members::away::{AWAY_BYTES_MAX, SetAway};
+use chatty_protocol::features::members::lookup::{FindUsers, FoundUser, User, UserList};
+use chatty_protocol::features::members::profile::{Profile, SetProfile};
+use chatty_protocol::session::Why;
+use chatty_protocol::types::mask;
 
 use crate::client::{Client, away_text, user_name};
 use crate::connection::Connection;

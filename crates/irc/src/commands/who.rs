@@ -1,7 +1,7 @@
 //! `WHO`, and its extension WHOX.
 
-use chatty_core::chat::features::members::lookup::{FindUsers, FoundUser};
-use chatty_core::types::mask;
+use chatty_protocol::features::members::lookup::{FindUsers, FoundUser};
+use chatty_protocol::types::mask;
 
 use crate::client::{Client, away_text, user_name};
 use crate::connection::Connection;

@@ -1,10 +1,10 @@
 //! `TAGMSG`, which carries reactions and typing indicators, and `REDACT`.
 
-use chatty_core::chat::features::timeline::annotations::{DeleteMessage, React};
-use chatty_core::chat::features::timeline::signals::Signal;
-use chatty_core::chat::features::timeline::typing::StartTyping;
-use chatty_core::session::Why;
-use chatty_core::types::annotation::check_emoji;
+use chatty_protocol::features::timeline::annotations::{DeleteMessage, React};
+use chatty_protocol::features::timeline::signals::Signal;
+use chatty_protocol::features::timeline::typing::StartTyping;
+use chatty_protocol::session::Why;
+use chatty_protocol::types::annotation::check_emoji;
 
 use super::msgid;
 use super::outbox::cannot_send;

@@ -2,13 +2,13 @@
 
 use std::ops::RangeInclusive;
 
-use chatty_core::chat::features::History;
-use chatty_core::chat::features::timeline::latest::ReadLatest;
-use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
-use chatty_core::id::{Origin, RoomId};
-use chatty_core::session::{self, Item, PAGE_LINES_MAX, Why};
-use chatty_core::time::{Hlc, Key};
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::features::History;
+use chatty_protocol::features::timeline::latest::ReadLatest;
+use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
+use chatty_protocol::id::{Origin, RoomId};
+use chatty_protocol::session::{self, Item, PAGE_LINES_MAX, Why};
+use chatty_protocol::time::{Hlc, Key};
+use chatty_protocol::types::message::MessageRef;
 
 use super::post::Post;
 use super::{Conversation, msgid};

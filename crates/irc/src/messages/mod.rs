@@ -21,8 +21,8 @@ mod render;
 mod replay;
 mod send;
 
-use chatty_core::id::RoomId;
-use chatty_core::session::Target;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::Target;
 
 pub(crate) use history::HISTORY_LIMIT;
 pub(crate) use post::Post;

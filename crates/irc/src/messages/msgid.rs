@@ -2,8 +2,8 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
-use chatty_core::id::{AccountId, Mid};
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::id::{AccountId, Mid};
+use chatty_protocol::types::message::MessageRef;
 
 pub(super) fn format(message: MessageRef) -> String {
     BASE64_URL_SAFE_NO_PAD.encode([message.mid.to_bytes(), message.author.to_bytes()].concat())

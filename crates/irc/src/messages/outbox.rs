@@ -6,8 +6,8 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use chatty_core::id::RequestId;
-use chatty_core::session::{Refused, Request, Sent, Why};
+use chatty_protocol::id::RequestId;
+use chatty_protocol::session::{Refused, Request, Sent, Why};
 
 use crate::client::away_text;
 use crate::connection::Connection;

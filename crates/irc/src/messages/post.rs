@@ -1,15 +1,15 @@
 //! What an item shows in a conversation, whichever client gets it.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::members::lookup::User;
-use chatty_core::chat::features::timeline::signals::{Signal, SignalReceived};
-use chatty_core::chat::features::timeline::typing::Typing;
-use chatty_core::event::{Body, Identity};
-use chatty_core::id::{AccountId, Mid, RoomId};
-use chatty_core::session::{Fact, Item, Line};
-use chatty_core::time::Key;
-use chatty_core::types::message::{MessageAction, MessageRef, MessageUpdate};
-use chatty_core::types::message_style::Manner;
+use chatty_protocol::event::{Body, Identity};
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::members::lookup::User;
+use chatty_protocol::features::timeline::signals::{Signal, SignalReceived};
+use chatty_protocol::features::timeline::typing::Typing;
+use chatty_protocol::id::{AccountId, Mid, RoomId};
+use chatty_protocol::session::{Fact, Item, Line};
+use chatty_protocol::time::Key;
+use chatty_protocol::types::message::{MessageAction, MessageRef, MessageUpdate};
+use chatty_protocol::types::message_style::Manner;
 
 use super::render::Cache;
 use super::{formatting, msgid};

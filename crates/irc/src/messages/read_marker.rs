@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use chatty_core::chat::features::Mark;
-use chatty_core::chat::features::account::positions::{ReadTime, ReadTimeChanged, ReadTimes};
-use chatty_core::id::RoomId;
+use chatty_protocol::features::Mark;
+use chatty_protocol::features::account::positions::{ReadTime, ReadTimeChanged, ReadTimes};
+use chatty_protocol::id::RoomId;
 
 use super::history::{parse_timestamp, position_at};
 use crate::capabilities::Cap;

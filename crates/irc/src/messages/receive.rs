@@ -1,11 +1,11 @@
 //! Decides which posts a client gets, and under which target.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::positions::{Cursor, ReadTimeChanged, ReplayEnd};
-use chatty_core::chat::features::account::settings::{Setting, Settings};
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::{Fact, Item};
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::account::positions::{Cursor, ReadTimeChanged, ReplayEnd};
+use chatty_protocol::features::account::settings::{Setting, Settings};
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::{Fact, Item};
+use chatty_protocol::types::message::MessageRef;
 
 use super::post::{Content, Post};
 use crate::capabilities::Cap;

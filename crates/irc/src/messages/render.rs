@@ -2,9 +2,9 @@
 
 use std::sync::OnceLock;
 
-use chatty_core::event::Identity;
-use chatty_core::types::message::MessageRef;
-use chatty_core::types::message_style::Manner;
+use chatty_protocol::event::Identity;
+use chatty_protocol::types::message::MessageRef;
+use chatty_protocol::types::message_style::Manner;
 
 use super::formatting::CONCAT;
 use super::msgid;

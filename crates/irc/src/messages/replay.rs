@@ -6,11 +6,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use chatty_core::chat::features::account::positions::{GetCursor, SaveCursor};
-use chatty_core::id::RoomId;
-use chatty_core::session::{Gap, Target};
-use chatty_core::time::Key;
-use chatty_core::vector::Vector;
+use chatty_protocol::features::account::positions::{GetCursor, SaveCursor};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::{Gap, Target};
+use chatty_protocol::time::Key;
+use chatty_protocol::vector::Vector;
 
 use super::history::HISTORY_LIMIT;
 use super::{Conversation, Post};
@@ -221,8 +221,8 @@ impl<H: Host> Connection<H> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::Origin;
-    use chatty_core::time::Hlc;
+    use chatty_protocol::id::Origin;
+    use chatty_protocol::time::Hlc;
 
     use super::*;
 

@@ -1,11 +1,11 @@
 //! `PRIVMSG` and `NOTICE`, including actions and other CTCP messages.
 
-use chatty_core::chat::features::timeline::signals::{SendSignal, Signal};
-use chatty_core::chat::features::timeline::tagged::SendTagged;
-use chatty_core::id::RequestId;
-use chatty_core::session::{Level, Request, Send, Target, by_id};
-use chatty_core::types::message::Reply;
-use chatty_core::types::message_style::Manner;
+use chatty_protocol::features::timeline::signals::{SendSignal, Signal};
+use chatty_protocol::features::timeline::tagged::SendTagged;
+use chatty_protocol::id::RequestId;
+use chatty_protocol::session::{Level, Request, Send, Target, by_id};
+use chatty_protocol::types::message::Reply;
+use chatty_protocol::types::message_style::Manner;
 
 use super::outbox::cannot_send;
 use super::post::{ORIGINAL_TAG, REPLY_TAGS};

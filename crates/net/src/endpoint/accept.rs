@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
-use chatty_core::id::ClusterId;
+use chatty_protocol::id::ClusterId;
 use quinn::crypto::rustls::HandshakeData;
 use quinn::{Connecting, Connection, ConnectionError, Incoming, TransportErrorCode};
 use rustls::pki_types::CertificateDer;

@@ -4,7 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use chatty_core::id::ServerId;
+use chatty_protocol::id::ServerId;
 use quinn::{ConnectError, ConnectionError, TransportErrorCode, VarInt};
 
 use crate::tls::CredentialsError;

@@ -4,7 +4,7 @@ mod certificates;
 mod dialling;
 mod streams;
 
-use chatty_core::id::{ClusterId, ServerId, Slot};
+use chatty_protocol::id::{ClusterId, ServerId, Slot};
 
 use super::*;
 use crate::pki::{Authority, Fingerprint, SERVER_VALIDITY};

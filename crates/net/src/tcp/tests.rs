@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use bytes::{BufMut as _, Bytes};
-use chatty_core::id::{ClusterId, ServerId, Slot};
+use chatty_protocol::id::{ClusterId, ServerId, Slot};
 use socket2::{Domain, Socket, Type};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use chatty_core::id::RoomId;
-use chatty_core::types::secret::Secret;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::types::secret::Secret;
 use chatty_view::{
     AccountAction, AccountState, Action, ConversationId, EntryId, Notification, PeopleState,
     Snapshot, Viewport,

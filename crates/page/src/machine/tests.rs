@@ -1,14 +1,14 @@
 //! Drives the state machine as the web app does, against minimal fake servers.
 
-use chatty_core::chat::features::refusal_detail::RefusalDetail;
-use chatty_core::chat::features::{Open, Tell as _};
-use chatty_core::client::Note;
-use chatty_core::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, Slot};
-use chatty_core::kit;
-use chatty_core::session::{
+use chatty_protocol::client::Note;
+use chatty_protocol::features::refusal_detail::RefusalDetail;
+use chatty_protocol::features::{Open, Tell as _};
+use chatty_protocol::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, Slot};
+use chatty_protocol::kit;
+use chatty_protocol::session::{
     Level, OpenedRoom, Plain, Pong, Refused, RoomOpened, Send, ServerAddr, Target, Welcome,
 };
-use chatty_core::time::Hlc;
+use chatty_protocol::time::Hlc;
 
 use super::*;
 use std::collections::BTreeMap;
@@ -197,7 +197,7 @@ fn welcome(clock_ms: u64) -> Welcome {
     };
     Welcome {
         // It finds rooms by their names alone.
-        minor: chatty_core::session::FEATURES_SINCE,
+        minor: chatty_protocol::session::FEATURES_SINCE,
         cluster: ClusterId::new(1),
         server: Slot::new("s1").unwrap(),
         origin: Origin::new(9),

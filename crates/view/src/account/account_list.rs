@@ -1,9 +1,9 @@
 //! Loads the administrators' list of accounts, page by page.
 
-use chatty_core::chat::features::admin::account_list::{AccountFilter, AccountPage, ListAccounts};
-use chatty_core::chat::features::admin::census::GetCensus;
-use chatty_core::client::Ticket;
-use chatty_core::id::AccountId;
+use chatty_protocol::client::Ticket;
+use chatty_protocol::features::admin::account_list::{AccountFilter, AccountPage, ListAccounts};
+use chatty_protocol::features::admin::census::GetCensus;
+use chatty_protocol::id::AccountId;
 
 use crate::account::{LoadResult, NO_CONVERSATION};
 use crate::model::{AccountList, AccountState, ChatRole, ManagedUser, RequestStatus, UserSummary};

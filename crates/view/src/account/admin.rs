@@ -1,17 +1,17 @@
 //! Cluster administration commands: claiming ownership, invitations, listing users and suspending
 //! them.
 
-use chatty_core::chat::features::account::reset::split_link;
-use chatty_core::chat::features::admin::appoint::Appoint;
-use chatty_core::chat::features::admin::census::GetCensus;
-use chatty_core::chat::features::admin::owner::ClaimOwnership;
-use chatty_core::chat::features::admin::suspend::{Suspend, Term};
-use chatty_core::client::Ask;
-use chatty_core::event::Rank;
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::Participant;
-use chatty_core::types::secret::Secret;
-use chatty_core::types::secret_link::{LinkPurpose, parts};
+use chatty_protocol::client::Ask;
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::account::reset::split_link;
+use chatty_protocol::features::admin::appoint::Appoint;
+use chatty_protocol::features::admin::census::GetCensus;
+use chatty_protocol::features::admin::owner::ClaimOwnership;
+use chatty_protocol::features::admin::suspend::{Suspend, Term};
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::Participant;
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::secret_link::{LinkPurpose, parts};
 
 use crate::account::Account;
 use crate::account::claim::{CONFIRMATION, accept};
@@ -211,7 +211,7 @@ fn describe_user(user: &UserSummary) -> String {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::chat::features::admin::census::{Kind as Account, Resident, Seen};
+    use chatty_protocol::features::admin::census::{Kind as Account, Resident, Seen};
 
     use super::*;
 

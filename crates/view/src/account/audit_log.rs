@@ -1,7 +1,7 @@
 //! Loads the audit log, page by page.
 
-use chatty_core::chat::features::admin::audit::{AuditPage, ReadAuditLog};
-use chatty_core::client::Ticket;
+use chatty_protocol::client::Ticket;
+use chatty_protocol::features::admin::audit::{AuditPage, ReadAuditLog};
 
 use crate::account::{LoadResult, NO_CONVERSATION};
 use crate::model::{AuditItem, AuditLog, RequestStatus};

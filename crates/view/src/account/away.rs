@@ -1,7 +1,7 @@
 //! The user's away status, which each new server must be sent again.
 
-use chatty_core::chat::features::members::away::SetAway;
-use chatty_core::chat::features::members::member_list::{MembersUpdate, State};
+use chatty_protocol::features::members::away::SetAway;
+use chatty_protocol::features::members::member_list::{MembersUpdate, State};
 
 use crate::account::Account;
 use crate::model::ConversationId;

@@ -1,7 +1,7 @@
 //! Accepting an invitation, and confirming the identity that a personal one offers.
 
-use chatty_core::chat::features::invite::{ClaimIdentity, IdentityOffer, UseInvitation};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::features::invite::{ClaimIdentity, IdentityOffer, UseInvitation};
+use chatty_protocol::types::secret::Secret;
 
 use crate::model::{ConversationId, OfferedIdentity};
 use crate::requests::RequestPurpose;

@@ -2,13 +2,13 @@
 //! that has none, and deleting an abandoned one. The owner may know a room only from this list, so
 //! names are resolved against it.
 
-use chatty_core::chat::features::admin::appoint::Appoint;
-use chatty_core::chat::features::admin::census::{GetCensus, LIST_ENTRIES_MAX};
-use chatty_core::chat::features::room::naming::DeleteRoom;
-use chatty_core::event::Rank;
-use chatty_core::id::RoomId;
-use chatty_core::session::Participant;
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::admin::appoint::Appoint;
+use chatty_protocol::features::admin::census::{GetCensus, LIST_ENTRIES_MAX};
+use chatty_protocol::features::room::naming::DeleteRoom;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::Participant;
+use chatty_protocol::types::strings::name::fold;
 
 use crate::account::Account;
 use crate::commands::format::listed;

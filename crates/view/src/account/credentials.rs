@@ -1,15 +1,15 @@
 //! Creating, listing and revoking webhooks and API tokens. A request with a room is about its webhooks, and one without
 //! is about the user's tokens.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::api_tokens::{
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::account::api_tokens::{
     ApiToken, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens, RevokeApiToken,
 };
-use chatty_core::chat::features::room::webhooks::{
+use chatty_protocol::features::room::webhooks::{
     CreateWebhook, CreatedWebhook, ListWebhooks, RevokeWebhook, WebhookInfo, WebhookList,
 };
-use chatty_core::id::RoomId;
-use chatty_core::session::Fact;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::Fact;
 
 use crate::account::{Account, NO_CONVERSATION, Refresh};
 use crate::model::{AccountState, CredentialList, CredentialSummary, NewCredential, RequestStatus};

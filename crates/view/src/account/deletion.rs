@@ -1,7 +1,7 @@
 //! `/delete-account`: deletes the user's own account, or as the owner someone else's.
 
-use chatty_core::chat::features::account::delete::DeleteAccount;
-use chatty_core::id::AccountId;
+use chatty_protocol::features::account::delete::DeleteAccount;
+use chatty_protocol::id::AccountId;
 
 use crate::commands::grammar::required_nick;
 use crate::conversations::Conversations;

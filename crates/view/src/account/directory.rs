@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use chatty_core::chat::features::room::directory::{DirectoryMarks, ListAllRooms};
-use chatty_core::chat::features::room::group::CreateGroup;
-use chatty_core::chat::features::room::naming::MakeRoom;
-use chatty_core::client::Failure;
-use chatty_core::id::RoomId;
-use chatty_core::session::{RoomInfo, Why, validate_room};
-use chatty_core::types::strings::name::composed;
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::room::directory::{DirectoryMarks, ListAllRooms};
+use chatty_protocol::features::room::group::CreateGroup;
+use chatty_protocol::features::room::naming::MakeRoom;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::{RoomInfo, Why, validate_room};
+use chatty_protocol::types::strings::name::composed;
 
 use crate::account::{Account, NO_CONVERSATION};
 use crate::composer::Composer;

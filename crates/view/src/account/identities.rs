@@ -1,10 +1,10 @@
 //! The owner's list of imported identities.
 
-use chatty_core::chat::features::admin::census::LIST_ENTRIES_MAX;
-use chatty_core::chat::features::admin::identities::{
+use chatty_protocol::features::admin::census::LIST_ENTRIES_MAX;
+use chatty_protocol::features::admin::identities::{
     IdentityList, IdentityProfile, ImportedIdentity, ListIdentities,
 };
-use chatty_core::id::AccountId;
+use chatty_protocol::id::AccountId;
 
 use crate::account::{Account, NO_CONVERSATION};
 use crate::model::IdentitySummary;

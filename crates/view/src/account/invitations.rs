@@ -1,14 +1,14 @@
 //! Creating, listing and revoking invitations, and the chat's name.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::admin::chat_name::SetChatName;
-use chatty_core::chat::features::invite::{
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::admin::chat_name::SetChatName;
+use chatty_protocol::features::invite::{
     CreatedInvitation, InvitationInfo, InvitationList, Invite, LISTED_MAX, ListInvitations,
     RevokeInvitations,
 };
-use chatty_core::id::RoomId;
-use chatty_core::session::Fact;
-use chatty_core::types::secret::Secret;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::Fact;
+use chatty_protocol::types::secret::Secret;
 
 use crate::account::Account;
 use crate::commands::format::listed;

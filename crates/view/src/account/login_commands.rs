@@ -1,10 +1,10 @@
 //! The login commands that take two steps: `/login` and then `/verify CODE`, and `/approve CODE` and then `/approve yes`.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::approval::{ApproveDevice, FindApproval, WaitingDevice};
-use chatty_core::chat::features::account::login::{Login, LoginWithCode};
-use chatty_core::session::{Fact, Why};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::account::approval::{ApproveDevice, FindApproval, WaitingDevice};
+use chatty_protocol::features::account::login::{Login, LoginWithCode};
+use chatty_protocol::session::{Fact, Why};
+use chatty_protocol::types::secret::Secret;
 
 use crate::account::user_commands::AccountCommand;
 use crate::commands::grammar::ParsedInput;

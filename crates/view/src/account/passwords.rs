@@ -1,11 +1,11 @@
 //! Password resets, and noticing when a guest should be offered a password.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::reset::{PasswordResets, ResetLink};
-use chatty_core::client::ClientEvent;
-use chatty_core::session::Fact;
-use chatty_core::token::Token;
-use chatty_core::types::secret::Secret;
+use chatty_protocol::client::ClientEvent;
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::account::reset::{PasswordResets, ResetLink};
+use chatty_protocol::session::Fact;
+use chatty_protocol::token::Token;
+use chatty_protocol::types::secret::Secret;
 
 use crate::account::Account;
 use crate::conversations::Conversations;

@@ -1,17 +1,17 @@
 //! The forms for second factors, single sign-on, approvals and app passwords.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::app_passwords::{AppPassword, CreateAppPassword};
-use chatty_core::chat::features::account::approval::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::account::app_passwords::{AppPassword, CreateAppPassword};
+use chatty_protocol::features::account::approval::{
     ApproveDevice, AwaitApproval, FindApproval, WaitingDevice,
 };
-use chatty_core::chat::features::account::login::{Login, LoginChange, LoginStatus, LoginWithCode};
-use chatty_core::chat::features::account::provider::{AccountChoice, ProviderLogin};
-use chatty_core::chat::features::account::second_factor::FactorSetup;
-use chatty_core::client::Failure;
-use chatty_core::session::{Code, Fact, Why};
-use chatty_core::types::secret::Secret;
-use chatty_core::types::strings::hex;
+use chatty_protocol::features::account::login::{Login, LoginChange, LoginStatus, LoginWithCode};
+use chatty_protocol::features::account::provider::{AccountChoice, ProviderLogin};
+use chatty_protocol::features::account::second_factor::FactorSetup;
+use chatty_protocol::session::{Code, Fact, Why};
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::strings::hex;
 
 use crate::account::{Account, Refresh};
 use crate::composer::Composer;

@@ -1,20 +1,20 @@
 //! Commands about users and accounts, in every front end: devices, password changes, whois, and the
 //! owner's commands. Most take two requests: a lookup of the user, then the action.
 
-use chatty_core::chat::features::account::devices::{ListDevices, RevokeDevice};
-use chatty_core::chat::features::account::login::Login;
-use chatty_core::chat::features::account::password::ChangePassword;
-use chatty_core::chat::features::account::register::RegisterAccount;
-use chatty_core::chat::features::account::reset::MakeResetLink;
-use chatty_core::chat::features::admin::free_name::FreeName;
-use chatty_core::chat::features::admin::suspend::{Suspend, Term};
-use chatty_core::chat::features::members::authors::FindAuthors;
-use chatty_core::client::{Answer, Ask};
-use chatty_core::event::Rank;
-use chatty_core::id::DeviceId;
-use chatty_core::session::Participant;
-use chatty_core::types::secret::Secret;
-use chatty_core::types::translatable::Arg;
+use chatty_protocol::client::{Answer, Ask};
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::account::devices::{ListDevices, RevokeDevice};
+use chatty_protocol::features::account::login::Login;
+use chatty_protocol::features::account::password::ChangePassword;
+use chatty_protocol::features::account::register::RegisterAccount;
+use chatty_protocol::features::account::reset::MakeResetLink;
+use chatty_protocol::features::admin::free_name::FreeName;
+use chatty_protocol::features::admin::suspend::{Suspend, Term};
+use chatty_protocol::features::members::authors::FindAuthors;
+use chatty_protocol::id::DeviceId;
+use chatty_protocol::session::Participant;
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::translatable::Arg;
 
 use crate::account::Account;
 use crate::account::admin::set_cluster_role;

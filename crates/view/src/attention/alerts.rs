@@ -1,7 +1,7 @@
 //! Notifies the user of a message once, whether the server's alert or the message itself arrives first.
 
-use chatty_core::chat::features::account::notifications::Alert;
-use chatty_core::event::Identity;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::account::notifications::Alert;
 
 use crate::conversations::{Conversations, entry_text};
 use crate::markup;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::timeline::activity::MarkedUnread;
-use chatty_core::chat::features::timeline::flags::{CHANGES_MAX, FlagChange, SetFlags};
-use chatty_core::client::{Failure, Ticket};
-use chatty_core::id::RoomId;
-use chatty_core::time::Time;
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::features::timeline::activity::MarkedUnread;
+use chatty_protocol::features::timeline::flags::{CHANGES_MAX, FlagChange, SetFlags};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::time::Time;
 
 use crate::attention::AttentionRequest;
 use crate::attention::throttle::Throttle;

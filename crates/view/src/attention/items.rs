@@ -1,15 +1,15 @@
 //! Each conversation's unread items, saved messages and "marked as unread", as the server reports them and the user
 //! has changed them since.
 
-use chatty_core::chat::features::timeline::activity::{
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::timeline::activity::{
     ActivityKind, ActivityUpdate, ITEMS_MAX, MarkedUnread, RoomActivity, UnreadItem, WatchActivity,
 };
-use chatty_core::chat::features::timeline::conversations::UNREAD_COUNT_MAX;
-use chatty_core::chat::features::timeline::flags::FlagChange;
-use chatty_core::client::Failure;
-use chatty_core::id::RoomId;
-use chatty_core::time::Key;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::features::timeline::conversations::UNREAD_COUNT_MAX;
+use chatty_protocol::features::timeline::flags::FlagChange;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::time::Key;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::attention::AttentionRequest;
 use crate::attention::flags::Flags;

@@ -1,9 +1,9 @@
 //! `@channel` and `@here`: who can use them, the question before they are sent, and their highlighting.
 
-use chatty_core::chat::features::room::room_mentions::RoomMentionRule;
-use chatty_core::event::Rank;
-use chatty_core::id::RoomId;
-use chatty_core::types::attention::RoomMention;
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::room::room_mentions::RoomMentionRule;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::types::attention::RoomMention;
 
 use crate::commands::attention::AttentionCommand;
 use crate::commands::grammar::ParsedInput;

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::timeline::activity::{
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::activity::{
     self, ActivityPage, ActivityUpdate, ITEMS_MAX, ListActivity,
 };
-use chatty_core::chat::features::timeline::flags::FlagChange;
-use chatty_core::client::{Failure, Ticket};
-use chatty_core::event::Identity;
-use chatty_core::id::RoomId;
-use chatty_core::time::{Key, Time};
+use chatty_protocol::features::timeline::flags::FlagChange;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::time::{Key, Time};
 
 use crate::attention::AttentionRequest;
 use crate::attention::items::Items;

@@ -1,8 +1,8 @@
 //! The entries that are on screen, and what the user has thereby seen.
 
-use chatty_core::chat::features::timeline::activity::ActivityKind;
-use chatty_core::chat::features::timeline::flags::FlagChange;
-use chatty_core::id::{AccountId, RoomId};
+use chatty_protocol::features::timeline::activity::ActivityKind;
+use chatty_protocol::features::timeline::flags::FlagChange;
+use chatty_protocol::id::{AccountId, RoomId};
 
 use crate::attention::items::Items;
 use crate::conversations::state::Conversation;

@@ -1,7 +1,7 @@
 //! Whether a new message stays in its thread, and whether it is urgent.
 
-use chatty_core::types::file::Attachment;
-use chatty_core::types::message::{Extras, Reply};
+use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::message::{Extras, Reply};
 
 use crate::conversations::Conversations;
 use crate::conversations::timeline::RawEntry;

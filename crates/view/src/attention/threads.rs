@@ -1,11 +1,11 @@
 //! The summaries of the threads on screen, and where the open thread starts.
 
-use chatty_core::chat::features::timeline::activity::{GetThreads, ITEMS_MAX, ThreadSummary};
-use chatty_core::client::Failure;
-use chatty_core::event::Identity;
-use chatty_core::id::RoomId;
-use chatty_core::time::{Key, Time};
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::client::Failure;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::activity::{GetThreads, ITEMS_MAX, ThreadSummary};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::time::{Key, Time};
+use chatty_protocol::types::message::MessageRef;
 
 use crate::attention::AttentionRequest;
 use crate::attention::items::Items;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use chatty_core::time::Time;
+use chatty_protocol::time::Time;
 
 /// How long the first of several changes waits for the others.
 const DELAY: Duration = Duration::from_millis(100);

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::timeline::urgent::{GetMissingSites, MissingSites};
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::time::{Key, Time};
-use chatty_core::types::attention::ACKNOWLEDGEMENT;
+use chatty_protocol::features::timeline::urgent::{GetMissingSites, MissingSites};
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::time::{Key, Time};
+use chatty_protocol::types::attention::ACKNOWLEDGEMENT;
 
 use crate::attention::AttentionRequest;
 use crate::conversations::timeline::RawEntry;

@@ -1,7 +1,7 @@
 //! Tab completion.
 
-use chatty_core::types::pattern::Pattern;
-use chatty_core::types::strings::invisible::is_invisible;
+use chatty_protocol::types::pattern::Pattern;
+use chatty_protocol::types::strings::invisible::is_invisible;
 
 use crate::commands::grammar::{password_at, takes_room};
 use crate::text::folded;
@@ -54,7 +54,7 @@ fn with_prefix<'a>(names: impl Iterator<Item = &'a str>, mark: &str, word: &str)
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::event::Rank;
+    use chatty_protocol::event::Rank;
 
     use super::*;
     use crate::commands::grammar::commands;

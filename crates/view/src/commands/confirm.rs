@@ -3,8 +3,8 @@
 //! The question appears in the timeline and the draft stays in the composer, so every front end gets it. Submitting the
 //! same draft again confirms; changing it cancels.
 
-use chatty_core::chat::features::room::policy::Door;
-use chatty_core::event::Rank;
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::room::policy::Door;
 
 use crate::account::user_commands::AccountCommand;
 use crate::commands::grammar::{ParsedInput, parse};

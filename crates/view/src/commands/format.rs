@@ -2,9 +2,9 @@
 
 use std::cmp::Reverse;
 
-use chatty_core::event::Rank;
-use chatty_core::id::Slot;
-use chatty_core::session::{Participant, RoomInfo, Status};
+use chatty_protocol::event::Rank;
+use chatty_protocol::id::Slot;
+use chatty_protocol::session::{Participant, RoomInfo, Status};
 
 use crate::conversations::timeline::RawEntry;
 use crate::tr;
@@ -150,7 +150,7 @@ pub(crate) fn pinned(entries: &[&RawEntry]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::AccountId;
+    use chatty_protocol::id::AccountId;
 
     use super::*;
 

@@ -3,11 +3,11 @@
 
 mod table;
 
-use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::event::Rank;
-use chatty_core::types::message_style::Manner;
-use chatty_core::types::secret::Secret;
-use chatty_core::types::strings::invisible::is_invisible;
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::types::message_style::Manner;
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::strings::invisible::is_invisible;
 
 use crate::account::user_commands::{self, AccountCommand};
 use crate::commands::attention::{self, AttentionCommand};

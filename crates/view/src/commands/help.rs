@@ -1,9 +1,9 @@
 //! Help: for the commands available in the active conversation, for one heading, or for one
 //! command.
 
-use chatty_core::event::Rank;
-use chatty_core::types::strings::invisible::is_invisible;
-use chatty_core::types::translatable::Text;
+use chatty_protocol::event::Rank;
+use chatty_protocol::types::strings::invisible::is_invisible;
+use chatty_protocol::types::translatable::Text;
 
 use crate::commands::grammar::{
     ALSO, COMMANDS, Command, MESSAGES, OPS, OWNER, commands, rows_of, unknown_command,

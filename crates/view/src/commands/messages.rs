@@ -1,6 +1,6 @@
 //! The commands about messages, for front ends without a pointer. Like `/pin`, they choose a message by its text.
 
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::commands::grammar::{optional_target, split};
 use crate::conversations::Conversations;

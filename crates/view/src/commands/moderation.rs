@@ -1,16 +1,16 @@
 //! Commands for moderating a room or creating a private one, and the requests that they send.
 
-use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
-use chatty_core::chat::features::moderation::quiet::SetReadOnly;
-use chatty_core::chat::features::moderation::transfer::TransferRoom;
-use chatty_core::chat::features::room::archive::SetArchived;
-use chatty_core::chat::features::room::group::CreateGroup;
-use chatty_core::chat::features::room::modes::RoomMode;
-use chatty_core::chat::features::room::policy::{
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::moderation::ban::{Ban, BanAction};
+use chatty_protocol::features::moderation::quiet::SetReadOnly;
+use chatty_protocol::features::moderation::transfer::TransferRoom;
+use chatty_protocol::features::room::archive::SetArchived;
+use chatty_protocol::features::room::group::CreateGroup;
+use chatty_protocol::features::room::modes::RoomMode;
+use chatty_protocol::features::room::policy::{
     Door, Listing, RoomDetails, RoomRelation, RoomRules, SetRoom, Writers,
 };
-use chatty_core::chat::features::user_ref::UserRef;
+use chatty_protocol::features::user_ref::UserRef;
 
 use crate::commands::grammar::{incomplete, required_nick, split};
 use crate::commands::restrictions;

@@ -1,8 +1,8 @@
 //! Showing and changing a room's [restrictions](crate::model::RoomRestrictions), and joining a room with a key.
 
-use chatty_core::chat::features::room::modes::{GetRoomModes, MaskList, RoomMode, SetRoomMode};
-use chatty_core::chat::features::room::naming::FindRoom;
-use chatty_core::id::RoomId;
+use chatty_protocol::features::room::modes::{GetRoomModes, MaskList, RoomMode, SetRoomMode};
+use chatty_protocol::features::room::naming::FindRoom;
+use chatty_protocol::id::RoomId;
 
 use crate::account::Account;
 use crate::commands::grammar::{required_nick, split};

@@ -3,10 +3,10 @@
 //! Only the servers know which room a name refers to. Until they respond, a conversation opened by
 //! name has an ID guessed from that name, which is usually right. It then moves to the real ID.
 
-use chatty_core::chat::features::room::naming::{MakeRoom, RenameRoom};
-use chatty_core::id::RoomId;
-use chatty_core::session::validate_room;
-use chatty_core::types::strings::name::composed;
+use chatty_protocol::features::room::naming::{MakeRoom, RenameRoom};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::validate_room;
+use chatty_protocol::types::strings::name::composed;
 
 use crate::composer::Composer;
 use crate::conversations::Conversations;

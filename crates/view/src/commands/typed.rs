@@ -1,8 +1,8 @@
 //! Converts typed [`Request`]s into the commands that the grammar produces, so that both are executed alike.
 
-use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::room::policy::{Door, Listing, Writers};
-use chatty_core::event::Rank;
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::room::policy::{Door, Listing, Writers};
 
 use crate::commands::grammar::{ParsedInput, required_nick, room, without_spaces};
 use crate::commands::messages::MessageCommand;

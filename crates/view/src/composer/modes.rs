@@ -1,6 +1,6 @@
 //! The composer's modes, in which the draft is an edit or a reply.
 
-use chatty_core::types::message::{MessageRef, Reply};
+use chatty_protocol::types::message::{MessageRef, Reply};
 
 use crate::composer::Composer;
 use crate::conversations::state::Conversation;

@@ -1,6 +1,6 @@
 //! The drafts of threads, for front ends that give a thread a composer of its own.
 
-use chatty_core::types::message::{MessageRef, Reply};
+use chatty_protocol::types::message::{MessageRef, Reply};
 use serde::{Deserialize, Serialize};
 
 /// The most drafts in the threads of one conversation. The least recently changed one goes first.

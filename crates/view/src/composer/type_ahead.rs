@@ -3,8 +3,8 @@
 //!
 //! Text typed during a login is sent by the previous account or not at all.
 
-use chatty_core::chat::features::Feature;
-use chatty_core::client::{Ask, Failure, Ticket};
+use chatty_protocol::client::{Ask, Failure, Ticket};
+use chatty_protocol::features::Feature;
 
 use crate::commands::grammar::password_at;
 use crate::composer::Composer;

@@ -4,8 +4,8 @@
 //! unread, they send the account's read position, and the unread messages start after it. The
 //! divider is found once all entries from there on are loaded.
 
-use chatty_core::chat::features::timeline::conversations::ReadUpto;
-use chatty_core::time::Key;
+use chatty_protocol::features::timeline::conversations::ReadUpto;
+use chatty_protocol::time::Key;
 
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::{EntryLocation, RawEntry};

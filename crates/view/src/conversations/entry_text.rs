@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use chatty_core::event::{Body, Direct, Join, Leave, Msg, Rank, Retention};
-use chatty_core::id::AccountId;
-use chatty_core::session::Line;
-use chatty_core::types::file::Attachment;
-use chatty_core::types::message::{Annotations, MessageRef};
-use chatty_core::types::message_style::Manner;
-use chatty_core::types::translatable::Arg;
+use chatty_protocol::event::{Body, Direct, Join, Leave, Msg, Rank, Retention};
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::Line;
+use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::message::{Annotations, MessageRef};
+use chatty_protocol::types::message_style::Manner;
+use chatty_protocol::types::translatable::Arg;
 
 use crate::attention::sending::SendOptions;
 use crate::conversations::timeline::RawEntry;
@@ -278,9 +278,9 @@ pub(crate) fn describe_retention(keep: Retention) -> String {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::event::{Besides, Event};
-    use chatty_core::id::{Mid, Origin, RoomId};
-    use chatty_core::time::Hlc;
+    use chatty_protocol::event::{Besides, Event};
+    use chatty_protocol::id::{Mid, Origin, RoomId};
+    use chatty_protocol::time::Hlc;
 
     use super::*;
 

@@ -1,12 +1,12 @@
 //! Finds conversations by name or room, and answers questions about them.
 
-use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::room::policy::Door;
-use chatty_core::event::{Body, Identity, Rank};
-use chatty_core::id::{AccountId, Mid, RoomId};
-use chatty_core::session::Line;
-use chatty_core::types::message::{MessageRef, Reply};
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::event::{Body, Identity, Rank};
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::room::policy::Door;
+use chatty_protocol::id::{AccountId, Mid, RoomId};
+use chatty_protocol::session::Line;
+use chatty_protocol::types::message::{MessageRef, Reply};
+use chatty_protocol::types::strings::name::fold;
 
 use crate::conversations::Conversations;
 use crate::conversations::state::{Conversation, ConversationStatus, room_of};

@@ -16,7 +16,7 @@ pub(crate) mod topic;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_core::id::{AccountId, RoomId};
+use chatty_protocol::id::{AccountId, RoomId};
 
 use crate::composer::modes;
 use crate::conversations::outbox::Outbox;

@@ -1,6 +1,6 @@
 //! Local notes: responses and errors that appear in a timeline.
 
-use chatty_core::event::Body;
+use chatty_protocol::event::Body;
 
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::conversations::timeline::RawEntry;
@@ -93,7 +93,11 @@ impl Conversations {
     }
 
     /// Shows a nickname change where that user is visible.
-    pub(crate) fn on_nick_changed(&mut self, line: &chatty_core::session::Line, entry: RawEntry) {
+    pub(crate) fn on_nick_changed(
+        &mut self,
+        line: &chatty_protocol::session::Line,
+        entry: RawEntry,
+    ) {
         let account = line.event.actor;
         // If the servers list the conversation, use their name for it: this event may be late and
         // carry an older one.

@@ -1,7 +1,7 @@
 //! Opens conversations for live events, and closes and trims those that are idle.
 
-use chatty_core::client::Ask;
-use chatty_core::session::CloseMode;
+use chatty_protocol::client::Ask;
+use chatty_protocol::session::CloseMode;
 
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, INACTIVE_ENTRIES_MAX, KeepEnd};

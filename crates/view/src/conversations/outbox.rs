@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use chatty_core::client::{Failure, MessageState, Ticket};
-use chatty_core::session::Level;
+use chatty_protocol::client::{Failure, MessageState, Ticket};
+use chatty_protocol::session::Level;
 
 use crate::conversations::entry_text;
 use crate::conversations::state::Conversation;

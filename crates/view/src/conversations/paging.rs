@@ -1,10 +1,10 @@
 //! Loads a conversation's history: the newest page when it opens, and older ones as the user
 //! scrolls up.
 
-use chatty_core::chat::features::timeline::read_messages::Selection;
-use chatty_core::client::{Ask, Failure};
-use chatty_core::session::Target;
-use chatty_core::time::Key;
+use chatty_protocol::client::{Ask, Failure};
+use chatty_protocol::features::timeline::read_messages::Selection;
+use chatty_protocol::session::Target;
+use chatty_protocol::time::Key;
 
 use crate::conversations::Conversations;
 use crate::conversations::state::ConversationStatus;

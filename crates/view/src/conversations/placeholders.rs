@@ -1,7 +1,7 @@
 //! Placeholders, which keep a thread reachable when its first message is deleted, expired or not here yet.
 
-use chatty_core::time::Key;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::time::Key;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::conversations::Conversations;
 use crate::conversations::state::Conversation;

@@ -1,10 +1,10 @@
 //! Tells the user why a room was closed for them, and how to get back in if they can.
 
-use chatty_core::chat::features::moderation::removed::Rejoin;
-use chatty_core::chat::features::room::naming::DELETED_REASON;
-use chatty_core::chat::features::room::policy::Door;
-use chatty_core::event::Rank;
-use chatty_core::session::{ClosedWhy, RoomClosed, Why};
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::moderation::removed::Rejoin;
+use chatty_protocol::features::room::naming::DELETED_REASON;
+use chatty_protocol::features::room::policy::Door;
+use chatty_protocol::session::{ClosedWhy, RoomClosed, Why};
 
 use crate::conversations::Conversations;
 use crate::conversations::state::{Conversation, ConversationStatus};

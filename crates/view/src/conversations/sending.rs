@@ -1,10 +1,10 @@
 //! Outgoing messages: splitting a long text, and showing their delivery in the timeline.
 
-use chatty_core::client::{Failure, MessageState, Ticket};
-use chatty_core::event::TEXT_BYTES_MAX;
-use chatty_core::session::Level;
-use chatty_core::types::message::MessageRef;
-use chatty_core::types::message_style::Manner;
+use chatty_protocol::client::{Failure, MessageState, Ticket};
+use chatty_protocol::event::TEXT_BYTES_MAX;
+use chatty_protocol::session::Level;
+use chatty_protocol::types::message::MessageRef;
+use chatty_protocol::types::message_style::Manner;
 
 use crate::conversations::Conversations;
 use crate::files::Files;

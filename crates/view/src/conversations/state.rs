@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_core::chat::features::room::policy::{Door, RoomRules};
-use chatty_core::chat::features::timeline::conversations::{ReadUpto, UNREAD_COUNT_MAX};
-use chatty_core::client::{Ticket, named};
-use chatty_core::event::Rank;
-use chatty_core::id::{AccountId, Log, RoomId};
-use chatty_core::session::{Mode, by_id};
-use chatty_core::time::{Key, Time};
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::client::{Ticket, named};
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::room::policy::{Door, RoomRules};
+use chatty_protocol::features::timeline::conversations::{ReadUpto, UNREAD_COUNT_MAX};
+use chatty_protocol::id::{AccountId, Log, RoomId};
+use chatty_protocol::session::{Mode, by_id};
+use chatty_protocol::time::{Key, Time};
+use chatty_protocol::types::message::MessageRef;
 
 use crate::composer::modes;
 use crate::composer::thread_drafts::ThreadDrafts;

@@ -9,13 +9,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
 
-use chatty_core::client::Ticket;
-use chatty_core::event::Identity;
-use chatty_core::id::{AccountId, Mid};
-use chatty_core::time::Key;
-use chatty_core::types::attention::Attention;
-use chatty_core::types::file::Attachment;
-use chatty_core::types::message::{MessageRef, Reaction, Reply};
+use chatty_protocol::client::Ticket;
+use chatty_protocol::event::Identity;
+use chatty_protocol::id::{AccountId, Mid};
+use chatty_protocol::time::Key;
+use chatty_protocol::types::attention::Attention;
+use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::message::{MessageRef, Reaction, Reply};
 
 use crate::markup::Markup;
 use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState, MembershipChange};

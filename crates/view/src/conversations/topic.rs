@@ -1,9 +1,9 @@
 //! A room's topic. Topic events arrive in any order, and the latest wins.
 
-use chatty_core::chat::features::TopicLine;
-use chatty_core::event::Body;
-use chatty_core::session::{Line, Page};
-use chatty_core::time::Key;
+use chatty_protocol::event::Body;
+use chatty_protocol::features::TopicLine;
+use chatty_protocol::session::{Line, Page};
+use chatty_protocol::time::Key;
 
 use crate::conversations::Conversations;
 use crate::model::ConversationId;

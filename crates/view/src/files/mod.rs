@@ -3,7 +3,7 @@
 mod tickets;
 mod uploads;
 
-use chatty_core::event::Identity;
+use chatty_protocol::event::Identity;
 
 use crate::conversations::timeline::RawEntry;
 use crate::files::tickets::Tickets;

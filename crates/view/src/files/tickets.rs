@@ -5,11 +5,11 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::timeline::files::{FileTickets, GetFileTickets};
-use chatty_core::chat::features::timeline::read_messages::SELECTED_MAX;
-use chatty_core::event::Identity;
-use chatty_core::time::Time;
-use chatty_core::types::file::FileState;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::files::{FileTickets, GetFileTickets};
+use chatty_protocol::features::timeline::read_messages::SELECTED_MAX;
+use chatty_protocol::time::Time;
+use chatty_protocol::types::file::FileState;
 
 use crate::conversations::Conversations;
 use crate::conversations::timeline::Timeline;

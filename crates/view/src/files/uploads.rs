@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use chatty_core::chat::features::timeline::files::CheckUpload;
-use chatty_core::client::{Failure, Ticket};
-use chatty_core::event::Identity;
-use chatty_core::session::Code;
-use chatty_core::types::file::Attachment;
-use chatty_core::types::strings::hex;
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::files::CheckUpload;
+use chatty_protocol::session::Code;
+use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::strings::hex;
 
 use crate::attention::sending::SendOptions;
 use crate::conversations::Conversations;

@@ -3,12 +3,12 @@
 //! A change is shown when the server's update arrives, so the screen never shows a state that no server has. Only a front
 //! end that works offline shows it earlier, as pending: see [`crate::offline::changes`].
 
-use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
-use chatty_core::chat::features::timeline::pins::{Pin, Place};
-use chatty_core::event::{Identity, Rank, TEXT_BYTES_MAX};
-use chatty_core::id::Mid;
-use chatty_core::types::annotation::check_reaction;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::event::{Identity, Rank, TEXT_BYTES_MAX};
+use chatty_protocol::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use chatty_protocol::features::timeline::pins::{Pin, Place};
+use chatty_protocol::id::Mid;
+use chatty_protocol::types::annotation::check_reaction;
+use chatty_protocol::types::message::MessageRef;
 use serde::{Deserialize, Serialize};
 
 use crate::conversations::{Conversations, entry_text};

@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use chatty_core::event::Identity;
-use chatty_core::id::AccountId;
-use chatty_core::session::Line;
-use chatty_core::time::Key;
-use chatty_core::types::message::{Annotations, MessageRef, MessageUpdate};
+use chatty_protocol::event::Identity;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::Line;
+use chatty_protocol::time::Key;
+use chatty_protocol::types::message::{Annotations, MessageRef, MessageUpdate};
 
 use crate::composer::modes::Mode;
 use crate::conversations::state::Conversation;

@@ -2,7 +2,7 @@
 //!
 //! A link holds only IDs, so it survives renames, and reveals no names to those who can't read the message.
 
-use chatty_core::event::Identity;
+use chatty_protocol::event::Identity;
 
 const PREFIX: &str = "message/";
 
@@ -25,7 +25,7 @@ pub(crate) fn parse(link: &str) -> Option<Identity> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::{AccountId, Mid, RoomId};
+    use chatty_protocol::id::{AccountId, Mid, RoomId};
 
     use super::*;
 

@@ -9,10 +9,10 @@ pub(crate) mod link;
 pub(crate) mod refresh;
 pub(crate) mod thread;
 
-use chatty_core::chat::features::timeline::read_messages::Selection;
-use chatty_core::id::AccountId;
-use chatty_core::time::Key;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::features::timeline::read_messages::Selection;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::time::Key;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::messages::copies::Deleted;
 use crate::messages::refresh::Refresher;

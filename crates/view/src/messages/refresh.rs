@@ -5,12 +5,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use chatty_core::chat::features::timeline::annotations::MessagesStale;
-use chatty_core::chat::features::timeline::read_messages::{SELECTED_MAX, Selection};
-use chatty_core::client::Failure;
-use chatty_core::session::{Code, Page};
-use chatty_core::time::Time;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::timeline::annotations::MessagesStale;
+use chatty_protocol::features::timeline::read_messages::{SELECTED_MAX, Selection};
+use chatty_protocol::session::{Code, Page};
+use chatty_protocol::time::Time;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::composer::modes::Mode;
 use crate::conversations::Conversations;

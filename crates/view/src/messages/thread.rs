@@ -1,8 +1,8 @@
 //! The open thread: a second timeline, which holds only the replies that follow from one message.
 
-use chatty_core::chat::features::timeline::read_messages::Selection;
-use chatty_core::time::Key;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::features::timeline::read_messages::Selection;
+use chatty_protocol::time::Key;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::attention::threads::ThreadPosition;
 use crate::conversations::Conversations;

@@ -1,12 +1,12 @@
 //! Account and cluster administration: what a front end shows outside the conversations.
 
-use chatty_core::chat::features::account::app_passwords::APP_PASSWORD_PREFIX;
-use chatty_core::chat::features::account::devices::{Device, Whose};
-use chatty_core::chat::features::account::reset::PasswordReset;
-use chatty_core::chat::features::admin::census::{Kind, Place, Resident, Seen};
-use chatty_core::chat::features::invite::InvitationInfo;
-use chatty_core::id::{AccountId, DeviceId, RoomId};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::features::account::app_passwords::APP_PASSWORD_PREFIX;
+use chatty_protocol::features::account::devices::{Device, Whose};
+use chatty_protocol::features::account::reset::PasswordReset;
+use chatty_protocol::features::admin::census::{Kind, Place, Resident, Seen};
+use chatty_protocol::features::invite::InvitationInfo;
+use chatty_protocol::id::{AccountId, DeviceId, RoomId};
+use chatty_protocol::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
 use super::{

@@ -1,6 +1,6 @@
 //! What a front end sends to the view.
 
-use chatty_core::types::secret::Secret;
+use chatty_protocol::types::secret::Secret;
 use serde::Deserialize;
 
 use super::{

@@ -1,8 +1,8 @@
 //! The lists that only the owner and administrators can load.
 
-use chatty_core::chat::features::admin::account_list::{self, AccountInfo, LoginMethod};
-use chatty_core::chat::features::admin::audit::{AuditCategory, AuditEntry};
-use chatty_core::id::AccountId;
+use chatty_protocol::features::admin::account_list::{self, AccountInfo, LoginMethod};
+use chatty_protocol::features::admin::audit::{AuditCategory, AuditEntry};
+use chatty_protocol::id::AccountId;
 use serde::{Deserialize, Serialize};
 
 use super::account::presence_of;

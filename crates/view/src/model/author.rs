@@ -1,7 +1,7 @@
 //! Who wrote a message, and how webhooks and imported users are told apart from real users.
 
-use chatty_core::chat::features::room::webhooks::NAME_SUFFIX;
-use chatty_core::id::AccountId;
+use chatty_protocol::features::room::webhooks::NAME_SUFFIX;
+use chatty_protocol::id::AccountId;
 use serde::Serialize;
 
 use crate::tr;

@@ -1,8 +1,8 @@
 //! Conversations and their members.
 
-use chatty_core::chat::features::members::member_list::{Person, State};
-use chatty_core::event::Rank;
-use chatty_core::id::{AccountId, RoomId};
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::members::member_list::{Person, State};
+use chatty_protocol::id::{AccountId, RoomId};
 use serde::{Deserialize, Serialize};
 
 use super::{Author, ComposerMode, EntryId, Focus, Profile, RoomPanel, Thread, TimelineEntry};

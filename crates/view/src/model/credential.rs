@@ -1,7 +1,7 @@
 //! Credentials for programs: a room's webhooks, and the user's API tokens.
 
-use chatty_core::id::RoomId;
-use chatty_core::types::secret::Secret;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::types::secret::Secret;
 use serde::Serialize;
 
 /// A room's webhooks, or the user's API tokens.

@@ -1,7 +1,7 @@
 //! The room directory: the rooms that the user can see, joined or not.
 
-use chatty_core::id::RoomId;
-use chatty_core::session::RoomInfo;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::RoomInfo;
 use serde::Serialize;
 
 use super::RequestStatus;

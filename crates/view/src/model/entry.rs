@@ -1,7 +1,7 @@
 //! The entries of a conversation's timeline.
 
-use chatty_core::id::Mid;
-use chatty_core::types::text::{Span, url_of};
+use chatty_protocol::id::Mid;
+use chatty_protocol::types::text::{Span, url_of};
 use serde::{Deserialize, Serialize};
 
 use super::{

@@ -4,10 +4,10 @@
 
 use std::sync::Arc;
 
-use chatty_core::types::file::{
+use chatty_protocol::types::file::{
     Attachment, Dimensions, PieceHashes, SNIFF_BYTES, Thumbnail, format_size,
 };
-use chatty_core::types::strings::hex;
+use chatty_protocol::types::strings::hex;
 use serde::{Deserialize, Serialize};
 
 use super::{ConversationId, RequestStatus};

@@ -1,6 +1,6 @@
 //! The users of imported chats.
 
-use chatty_core::id::AccountId;
+use chatty_protocol::id::AccountId;
 use serde::Serialize;
 
 /// An imported identity, as the cluster's owner sees it.

@@ -1,7 +1,7 @@
 //! Invitations, and the chat that they lead to.
 
-use chatty_core::chat::features::admin::chat_name::ChatInfo;
-use chatty_core::chat::features::invite::InvitationInfo;
+use chatty_protocol::features::admin::chat_name::ChatInfo;
+use chatty_protocol::features::invite::InvitationInfo;
 use serde::Serialize;
 
 /// The chat as a whole, and the user's role in it.

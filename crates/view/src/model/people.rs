@@ -1,6 +1,6 @@
 //! Profiles, the directory of people, and custom emoji.
 
-use chatty_core::id::AccountId;
+use chatty_protocol::id::AccountId;
 use serde::{Deserialize, Serialize};
 
 use super::RequestStatus;

@@ -1,6 +1,6 @@
 //! Web Push, as far as a front end needs to know about it.
 
-use chatty_core::id::AccountId;
+use chatty_protocol::id::AccountId;
 use serde::Serialize;
 
 use super::RequestStatus;

@@ -1,6 +1,6 @@
 //! What dialogs and menus request, where the composer would take a slash command.
 
-use chatty_core::types::secret::Secret;
+use chatty_protocol::types::secret::Secret;
 use serde::Deserialize;
 
 /// A command whose arguments are values, so that no text is taken for a flag or for another argument. It concerns the

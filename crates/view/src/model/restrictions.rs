@@ -1,8 +1,8 @@
 //! What restricts a room besides its visibility and writers.
 
-use chatty_core::chat::features::room::modes::{MaskList, RoomMode, RoomModes};
-use chatty_core::chat::features::room::policy::RoomRules;
-use chatty_core::id::RoomId;
+use chatty_protocol::features::room::modes::{MaskList, RoomMode, RoomModes};
+use chatty_protocol::features::room::policy::RoomRules;
+use chatty_protocol::id::RoomId;
 use serde::{Deserialize, Serialize};
 
 /// One of the [`RoomRestrictions`].

@@ -1,6 +1,6 @@
 //! Organising rooms: adding people, favourites, archiving, default rooms, and the panel of pins and files.
 
-use chatty_core::id::RoomId;
+use chatty_protocol::id::RoomId;
 use serde::{Deserialize, Serialize};
 
 use super::{ConversationId, RequestStatus, TimelineEntry};

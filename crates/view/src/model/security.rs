@@ -1,6 +1,6 @@
 //! Logins beyond the password: second factors, single sign-on, approvals and app passwords.
 
-use chatty_core::types::secret::Secret;
+use chatty_protocol::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
 /// A request from a form. A seed is 32 bytes from a secure random source, in hexadecimal.

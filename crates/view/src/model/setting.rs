@@ -1,7 +1,7 @@
 //! The settings that the owner and administrators can change.
 
-use chatty_core::chat::features::admin::cluster_settings::SettingInfo;
-use chatty_core::node::setting_table::Setting;
+use chatty_protocol::features::admin::cluster_settings::SettingInfo;
+use chatty_protocol::types::setting_table::Setting;
 use serde::Serialize;
 
 use crate::translation::translate;

@@ -1,7 +1,7 @@
 //! What the view gives to a front end.
 
-use chatty_core::id::Slot;
-use chatty_core::types::problem::Problem;
+use chatty_protocol::id::Slot;
+use chatty_protocol::types::problem::Problem;
 use serde::Serialize;
 
 use super::{

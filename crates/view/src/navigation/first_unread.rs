@@ -3,11 +3,11 @@
 //! A read marker covers everything before it. So the read position stands still from the opening or the jump until the
 //! screen has no unread messages above it, or the user goes to the newest ones.
 
-use chatty_core::chat::features::timeline::conversations::ReadUpto;
-use chatty_core::chat::features::timeline::read_messages::Selection;
-use chatty_core::client::{Failure, Ticket};
-use chatty_core::time::Key;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::features::timeline::conversations::ReadUpto;
+use chatty_protocol::features::timeline::read_messages::Selection;
+use chatty_protocol::time::Key;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::attention::AttentionRequest;
 use crate::attention::items::Items;

@@ -3,11 +3,11 @@
 //! The message is read first, so that a bad link changes nothing. Then its conversation opens. If the message is not
 //! among the loaded entries, the pages around it replace them, and the user pages forward or returns to the newest.
 
-use chatty_core::chat::features::timeline::read_messages::Selection;
-use chatty_core::client::{Failure, Ticket};
-use chatty_core::event::Identity;
-use chatty_core::session::{Line, Page};
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::read_messages::Selection;
+use chatty_protocol::session::{Line, Page};
+use chatty_protocol::types::message::MessageRef;
 
 use crate::conversations::Conversations;
 use crate::conversations::entry_text;

@@ -5,10 +5,10 @@
 
 use std::borrow::Cow;
 
-use chatty_core::client::{Failure, Ticket};
-use chatty_core::event::Identity;
-use chatty_core::id::{AccountId, Mid};
-use chatty_core::types::message::Reaction;
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::event::Identity;
+use chatty_protocol::id::{AccountId, Mid};
+use chatty_protocol::types::message::Reaction;
 use serde::{Deserialize, Serialize};
 
 use crate::conversations::timeline::RawEntry;
@@ -60,7 +60,7 @@ impl ChangeQueue {
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
-        chatty_core::types::to_bytes(&(VERSION, &self.queued))
+        chatty_protocol::types::to_bytes(&(VERSION, &self.queued))
     }
 
     pub(crate) const fn version(&self) -> u64 {

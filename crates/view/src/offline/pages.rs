@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::chat::features::timeline::read_messages::Selection;
-use chatty_core::client::{Answer, Ask, Failure, Ticket};
-use chatty_core::id::AccountId;
-use chatty_core::session::{Line, Target};
-use chatty_core::time::{Key, Time};
-use chatty_core::types::message::MessageUpdate;
+use chatty_protocol::client::{Answer, Ask, Failure, Ticket};
+use chatty_protocol::features::timeline::read_messages::Selection;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::{Line, Target};
+use chatty_protocol::time::{Key, Time};
+use chatty_protocol::types::message::MessageUpdate;
 
 use crate::conversations::Conversations;
 use crate::messages::refresh::is_temporary;

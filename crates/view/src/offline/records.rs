@@ -1,10 +1,10 @@
 //! The stored form of the cache: one record for the conversation list, one for full names, and two for each conversation.
 
-use chatty_core::chat::features::room::policy::Door;
-use chatty_core::event::Rank;
-use chatty_core::id::AccountId;
-use chatty_core::session::{Fact, Line};
-use chatty_core::time::Key;
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::room::policy::Door;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::{Fact, Line};
+use chatty_protocol::time::Key;
 use serde::{Deserialize, Serialize};
 
 use crate::attention::items::Items;
@@ -84,7 +84,7 @@ impl Record {
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
-        chatty_core::types::to_bytes(&(VERSION, self))
+        chatty_protocol::types::to_bytes(&(VERSION, self))
     }
 
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {

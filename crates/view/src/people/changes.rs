@@ -1,11 +1,11 @@
 //! Sends a [`PeopleChange`], and holds its result for the form that made it.
 
-use chatty_core::chat::features::account::settings::{ChangeSetting, Setting, Switch};
-use chatty_core::chat::features::profiles::{
+use chatty_protocol::client::{Answer, Ask, Failure, Ticket};
+use chatty_protocol::features::account::settings::{ChangeSetting, Setting, Switch};
+use chatty_protocol::features::profiles::{
     AddEmoji, RemoveEmoji, SetPhoto, UpdateProfile, UserStatus,
 };
-use chatty_core::client::{Answer, Ask, Failure, Ticket};
-use chatty_core::session::{Named, Why};
+use chatty_protocol::session::{Named, Why};
 
 use super::PeopleRequest::Change;
 use super::send;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::profiles::{
+use chatty_protocol::features::profiles::{
     DirectoryPosition, PeoplePage, SearchPeople, UserProfile,
 };
-use chatty_core::time::Time;
+use chatty_protocol::time::Time;
 
 use super::profiles::Profiles;
 use super::{PeopleRequest, render_profile, send};

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::profiles::{
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::profiles::{
     self, EmojiList, GetImageTicket, ImageTicket, WatchEmoji,
 };
-use chatty_core::session::Fact;
-use chatty_core::time::Time;
+use chatty_protocol::session::Fact;
+use chatty_protocol::time::Time;
 
 use super::{PeopleRequest, RETRY_DELAY, TIMER_MAX, send};
 use crate::model::CustomEmoji;

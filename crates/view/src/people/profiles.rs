@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::profiles::{GetProfiles, PROFILES_MAX, UserProfile, WATCHED_MAX};
-use chatty_core::id::AccountId;
-use chatty_core::time::Time;
+use chatty_protocol::features::profiles::{GetProfiles, PROFILES_MAX, UserProfile, WATCHED_MAX};
+use chatty_protocol::id::AccountId;
+use chatty_protocol::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::{PeopleRequest, send};

@@ -1,11 +1,11 @@
 //! Notification settings, shared by all of a user's devices: muted conversations, rooms in which every
 //! message notifies, ignored users and highlight words.
 
-use chatty_core::chat::features::account::push::SetNotifyAll;
-use chatty_core::chat::features::account::settings::{ChangeSetting, Setting, Switch};
-use chatty_core::chat::features::members::authors::FindAuthors;
-use chatty_core::id::AccountId;
-use chatty_core::session::Participant;
+use chatty_protocol::features::account::push::SetNotifyAll;
+use chatty_protocol::features::account::settings::{ChangeSetting, Setting, Switch};
+use chatty_protocol::features::members::authors::FindAuthors;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::Participant;
 
 use crate::commands::rooms::unlisted;
 use crate::conversations::Conversations;

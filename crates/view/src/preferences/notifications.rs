@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::account::notifications::{
+use chatty_protocol::client::Ticket;
+use chatty_protocol::features::account::notifications::{
     DAY_MINUTES, NotificationPreferences, OFFSETS_MAX, SetNotificationPreferences, TimeZone,
 };
-use chatty_core::client::Ticket;
-use chatty_core::time::Time;
+use chatty_protocol::time::Time;
 
 use crate::attention::AttentionRequest;
 use crate::model::{ConversationId, DoNotDisturb, NotificationSettings};

@@ -2,8 +2,8 @@
 //!
 //! When the model gains a variant, map it to the closest released one here. New fields are left out.
 
-use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::members::member_list::{self, Person};
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::members::member_list::{self, Person};
 
 use super::{
     Act, Affair, Call, Crowd, Entry, Front, Kind, Line, Look, Older, Screen, Sees, ServerSeen,

@@ -1,15 +1,13 @@
 //! Adding people to a room, and the offer to add those whom the user has mentioned.
 
-use chatty_core::chat::features::Tell;
-use chatty_core::chat::features::moderation::admit::AdmitUser;
-use chatty_core::chat::features::room::add::{
-    AddMember, FindMentionedOutsiders, MentionedOutsiders,
-};
-use chatty_core::chat::features::room::policy::Door;
-use chatty_core::chat::features::user_ref::UserRef;
-use chatty_core::event::Rank;
-use chatty_core::id::RoomId;
-use chatty_core::session::{ACTIVITY_SINCE, Fact};
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::Tell;
+use chatty_protocol::features::moderation::admit::AdmitUser;
+use chatty_protocol::features::room::add::{AddMember, FindMentionedOutsiders, MentionedOutsiders};
+use chatty_protocol::features::room::policy::Door;
+use chatty_protocol::features::user_ref::UserRef;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::{ACTIVITY_SINCE, Fact};
 
 use crate::conversations::Conversations;
 use crate::model::{Author, ConversationId, RequestStatus};

@@ -5,12 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use chatty_core::chat::features::Tell;
-use chatty_core::chat::features::timeline::file_list::{FileList, ListFiles};
-use chatty_core::chat::features::timeline::pins::{ListPins, PinnedMessages};
-use chatty_core::client::{Answer, Failure, Ticket};
-use chatty_core::session::{Fact, Line};
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::client::{Answer, Failure, Ticket};
+use chatty_protocol::features::Tell;
+use chatty_protocol::features::timeline::file_list::{FileList, ListFiles};
+use chatty_protocol::features::timeline::pins::{ListPins, PinnedMessages};
+use chatty_protocol::session::{Fact, Line};
+use chatty_protocol::types::message::MessageRef;
 
 use crate::conversations::Conversations;
 use crate::conversations::state::{ConversationStatus, room_of};

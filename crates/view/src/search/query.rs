@@ -1,7 +1,7 @@
 //! Separates the filters of a search from its words and phrases.
 
-use chatty_core::chat::features::timeline::search::{QUERY_BYTES_MAX, Search};
-use chatty_core::session::Target;
+use chatty_protocol::features::timeline::search::{QUERY_BYTES_MAX, Search};
+use chatty_protocol::session::Target;
 
 use crate::tr;
 

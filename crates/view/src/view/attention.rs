@@ -2,20 +2,20 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::account::notifications::{Alert, NotificationPreferences};
-use chatty_core::chat::features::account::settings::Settings;
-use chatty_core::chat::features::room::room_mentions::RoomMentionRule;
-use chatty_core::chat::features::timeline::activity::{
+use chatty_protocol::client::{Answer, Failure, Ticket};
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::account::notifications::{Alert, NotificationPreferences};
+use chatty_protocol::features::account::settings::Settings;
+use chatty_protocol::features::room::room_mentions::RoomMentionRule;
+use chatty_protocol::features::timeline::activity::{
     ActivityPage, ActivityUpdate, ThreadSummaries,
 };
-use chatty_core::chat::features::timeline::annotations::MessagesStale;
-use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
-use chatty_core::chat::features::timeline::flags::FlagChange;
-use chatty_core::chat::features::timeline::urgent::MissingSites;
-use chatty_core::client::{Answer, Failure, Ticket};
-use chatty_core::session::{Fact, Line};
-use chatty_core::types::message::{MessageRef, MessageUpdate};
+use chatty_protocol::features::timeline::annotations::MessagesStale;
+use chatty_protocol::features::timeline::conversations::ConversationsUpdate;
+use chatty_protocol::features::timeline::flags::FlagChange;
+use chatty_protocol::features::timeline::urgent::MissingSites;
+use chatty_protocol::session::{Fact, Line};
+use chatty_protocol::types::message::{MessageRef, MessageUpdate};
 
 use crate::attention::AttentionRequest;
 use crate::attention::panel::Panel;

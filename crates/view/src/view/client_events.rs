@@ -1,23 +1,23 @@
 //! Handles what the servers send: client events, timeline entries and feature updates.
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::admin::identities::OwnIdentities;
-use chatty_core::chat::features::admin::server_list::ServersUpdate;
-use chatty_core::chat::features::durability::{ChangeStatus, STORED_WARNING};
-use chatty_core::chat::features::members::member_list::MembersUpdate;
-use chatty_core::chat::features::room::directory::DirectoryMarks;
-use chatty_core::chat::features::room::imported_direct::ImportedDirect;
-use chatty_core::chat::features::room::policy::RoomDetails;
-use chatty_core::chat::features::timeline::annotations::MessagesStale;
-use chatty_core::chat::features::timeline::conversations::{ConversationsUpdate, LastMessage};
-use chatty_core::chat::features::timeline::files::FileTickets;
-use chatty_core::chat::features::timeline::pins::PinCount;
-use chatty_core::chat::features::timeline::search::SearchResults;
-use chatty_core::chat::features::timeline::typing::Typing;
-use chatty_core::client::ClientEvent;
-use chatty_core::event::Body;
-use chatty_core::session::{Fact, Level};
-use chatty_core::types::message::MessageUpdate;
+use chatty_protocol::client::ClientEvent;
+use chatty_protocol::event::Body;
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::admin::identities::OwnIdentities;
+use chatty_protocol::features::admin::server_list::ServersUpdate;
+use chatty_protocol::features::durability::{ChangeStatus, STORED_WARNING};
+use chatty_protocol::features::members::member_list::MembersUpdate;
+use chatty_protocol::features::room::directory::DirectoryMarks;
+use chatty_protocol::features::room::imported_direct::ImportedDirect;
+use chatty_protocol::features::room::policy::RoomDetails;
+use chatty_protocol::features::timeline::annotations::MessagesStale;
+use chatty_protocol::features::timeline::conversations::{ConversationsUpdate, LastMessage};
+use chatty_protocol::features::timeline::files::FileTickets;
+use chatty_protocol::features::timeline::pins::PinCount;
+use chatty_protocol::features::timeline::search::SearchResults;
+use chatty_protocol::features::timeline::typing::Typing;
+use chatty_protocol::session::{Fact, Level};
+use chatty_protocol::types::message::MessageUpdate;
 
 use crate::commands::format;
 use crate::commands::moderation::on_room_details;
@@ -167,7 +167,7 @@ impl View {
         self.changed = true;
     }
 
-    fn on_entry(&mut self, line: &chatty_core::session::Line) {
+    fn on_entry(&mut self, line: &chatty_protocol::session::Line) {
         let me = self.session.me();
         let conv = self.session.conversation_of(line);
         let Some(mut entry) = self.messages.entry_of(
@@ -193,7 +193,7 @@ impl View {
             .then(|| self.session.client().ticket_of(line.event.mid))
             .flatten();
         #[cfg(chatty_bugs)]
-        let own = match chatty_core::bugs::is_on(chatty_core::bugs::Bug::OwnByText) {
+        let own = match chatty_protocol::bugs::is_on(chatty_protocol::bugs::Bug::OwnByText) {
             true if line.event.actor == me => self.own_by_text(conv, &entry.text),
             _ => own,
         };
@@ -279,11 +279,15 @@ impl View {
     }
 
     /// The ticket of an outgoing message with the same text.
-    /// A deliberately injected bug: see `chatty_core::bugs`.
+    /// A deliberately injected bug: see `chatty_protocol::bugs`.
     #[cfg(chatty_bugs)]
-    fn own_by_text(&self, conv: ConversationId, text: &str) -> Option<chatty_core::client::Ticket> {
+    fn own_by_text(
+        &self,
+        conv: ConversationId,
+        text: &str,
+    ) -> Option<chatty_protocol::client::Ticket> {
         let timeline = &self.conversations.get(&conv)?.timeline;
-        let has_text = |ticket: &chatty_core::client::Ticket| {
+        let has_text = |ticket: &chatty_protocol::client::Ticket| {
             timeline.clone().take_outgoing(*ticket).is_some_and(|entry| entry.text == text)
         };
         self.conversations.outbox.iter().map(|(ticket, _)| ticket).find(has_text)
@@ -323,7 +327,7 @@ impl View {
 }
 
 /// The recipient's nickname in one of the user's own direct messages.
-fn other_nick(line: &chatty_core::session::Line) -> String {
+fn other_nick(line: &chatty_protocol::session::Line) -> String {
     match line.event.body() {
         Some(Body::Direct(direct)) => direct.to_nick,
         _ => String::new(),

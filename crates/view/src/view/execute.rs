@@ -4,12 +4,12 @@ mod attention;
 mod irc_compat;
 mod messages;
 
-use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::members::authors::FindAuthors;
-use chatty_core::chat::features::timeline::pins::{ListPins, Pin, Place};
-use chatty_core::client::{Ask, Command, Input};
-use chatty_core::id::RoomId;
-use chatty_core::types::message_style::Manner;
+use chatty_protocol::client::{Ask, Command, Input};
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::members::authors::FindAuthors;
+use chatty_protocol::features::timeline::pins::{ListPins, Pin, Place};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::types::message_style::Manner;
 
 use crate::account::invitations::run_invitations;
 use crate::account::user_commands::AccountCommand;

@@ -1,7 +1,7 @@
 //! Gives direct conversations their imported history, and takes it away again.
 
-use chatty_core::chat::features::room::imported_direct::DirectState;
-use chatty_core::id::RoomId;
+use chatty_protocol::features::room::imported_direct::DirectState;
+use chatty_protocol::id::RoomId;
 
 use crate::conversations::state::{Conversation, ConversationStatus, join_drafts};
 use crate::imported::is_member;

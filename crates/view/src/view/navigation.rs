@@ -1,8 +1,8 @@
 //! Navigation: the initial conversation, switching to another, and what follows leaving one.
 
-use chatty_core::chat::features::room::entry::JoinRoom;
-use chatty_core::client::Ask;
-use chatty_core::session::{CloseMode, Line, Mode, validate_room};
+use chatty_protocol::client::Ask;
+use chatty_protocol::features::room::entry::JoinRoom;
+use chatty_protocol::session::{CloseMode, Line, Mode, validate_room};
 
 #[cfg(chatty_bugs)]
 use crate::composer::take_draft_along;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use chatty_core::client::{Failure, Ticket};
-use chatty_core::session::Line;
-use chatty_core::time::{Key, Time};
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::session::Line;
+use chatty_protocol::time::{Key, Time};
 
 use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::{OlderEntries, RawEntry, Timeline};

@@ -1,9 +1,9 @@
 //! Handles pages of history and of replies.
 
-use chatty_core::client::{Failure, Ticket};
-use chatty_core::session::{Mode, Page, RoomOpened};
-use chatty_core::time::Key;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::session::{Mode, Page, RoomOpened};
+use chatty_protocol::time::Key;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, KeepEnd, NewerEntries, OlderEntries};

@@ -7,10 +7,10 @@ mod panel;
 
 use std::cmp::Reverse;
 
-use chatty_core::chat::access::archived_reason;
-use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules, Writers};
-use chatty_core::chat::features::timeline::conversations::UNREAD_COUNT_MAX;
-use chatty_core::event::Rank;
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::room::archive::archived_reason;
+use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
+use chatty_protocol::features::timeline::conversations::UNREAD_COUNT_MAX;
 
 use crate::conversations::divider::first_unread_in;
 use crate::conversations::state::Conversation;

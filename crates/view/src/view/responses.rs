@@ -1,9 +1,9 @@
 //! Routes each response to the part that is waiting for it.
 
-use chatty_core::chat::features::TopicLine;
-use chatty_core::client::{Answer, Ask, Failure, Ticket};
-use chatty_core::session::{Page, Participant, TopicIs, Why};
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::client::{Answer, Ask, Failure, Ticket};
+use chatty_protocol::features::TopicLine;
+use chatty_protocol::session::{Page, Participant, TopicIs, Why};
+use chatty_protocol::types::message::MessageRef;
 
 use crate::account::admin::suspend;
 use crate::account::cluster_rooms::ClusterRoomAction;

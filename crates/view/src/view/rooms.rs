@@ -1,10 +1,10 @@
 //! Executes [`RoomAction`]s, and handles their responses.
 
-use chatty_core::chat::features::room::archive::SetArchived;
-use chatty_core::chat::features::timeline::conversations::{ConversationKind, ConversationsUpdate};
-use chatty_core::chat::features::timeline::pins::{Pin, Place};
-use chatty_core::client::{Answer, Failure, Ticket};
-use chatty_core::session::Why;
+use chatty_protocol::client::{Answer, Failure, Ticket};
+use chatty_protocol::features::room::archive::SetArchived;
+use chatty_protocol::features::timeline::conversations::{ConversationKind, ConversationsUpdate};
+use chatty_protocol::features::timeline::pins::{Pin, Place};
+use chatty_protocol::session::Why;
 
 use crate::messages::link;
 use crate::model::{ConversationId, EntryKind, RoomAction};

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use chatty_core::client::Ticket;
-use chatty_core::event::TEXT_BYTES_MAX;
-use chatty_core::session::{Target, id_and_name};
-use chatty_core::types::file::Attachment;
-use chatty_core::types::message::{Extras, Reply};
-use chatty_core::types::message_style::Manner;
+use chatty_protocol::client::Ticket;
+use chatty_protocol::event::TEXT_BYTES_MAX;
+use chatty_protocol::session::{Target, id_and_name};
+use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::message::{Extras, Reply};
+use chatty_protocol::types::message_style::Manner;
 
 use crate::attention::sending::{SendOptions, needs_recipients};
 use crate::commands::grammar::ParsedInput;

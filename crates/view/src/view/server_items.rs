@@ -6,8 +6,8 @@
 //! - A page from a lagging server lacks entries that the client has reported before. That server sends them when it
 //!   catches up.
 
-use chatty_core::client;
-use chatty_core::session::{Item, Line};
+use chatty_protocol::client;
+use chatty_protocol::session::{Item, Line};
 
 use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::Timeline;

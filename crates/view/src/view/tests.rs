@@ -24,36 +24,36 @@ mod typed_requests;
 
 use std::sync::Arc;
 
-use chatty_core::chat::features::account::login::{LoggedIn, Login};
-use chatty_core::chat::features::account::settings::{Setting, Settings};
-use chatty_core::chat::features::admin::account_list::ListAccounts;
-use chatty_core::chat::features::admin::audit::ReadAuditLog;
-use chatty_core::chat::features::admin::census::{CensusPage, GetCensus, Place};
-use chatty_core::chat::features::profiles::UserProfile;
-use chatty_core::chat::features::refusal_detail::RefusalDetail;
-use chatty_core::chat::features::room::group::CreateGroup;
-use chatty_core::chat::features::room::imported_direct::ReadDirectHistory;
-use chatty_core::chat::features::room::naming::DeleteRoom;
-use chatty_core::chat::features::room::policy::Door;
-use chatty_core::chat::features::timeline::conversations::{
+use chatty_protocol::client::{Config as ClientConfig, Conn, Input as Net, Output as NetOutput};
+use chatty_protocol::event::{Body, Direct, Event, Msg, Rank};
+use chatty_protocol::features::account::login::{LoggedIn, Login};
+use chatty_protocol::features::account::settings::{Setting, Settings};
+use chatty_protocol::features::admin::account_list::ListAccounts;
+use chatty_protocol::features::admin::audit::ReadAuditLog;
+use chatty_protocol::features::admin::census::{CensusPage, GetCensus, Place};
+use chatty_protocol::features::profiles::UserProfile;
+use chatty_protocol::features::refusal_detail::RefusalDetail;
+use chatty_protocol::features::room::group::CreateGroup;
+use chatty_protocol::features::room::imported_direct::ReadDirectHistory;
+use chatty_protocol::features::room::naming::DeleteRoom;
+use chatty_protocol::features::room::policy::Door;
+use chatty_protocol::features::timeline::conversations::{
     Conversation as Listing, ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
 };
-use chatty_core::chat::features::timeline::files::{CheckUpload, SendFile};
-use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
-use chatty_core::chat::features::timeline::replies::SendReply;
-use chatty_core::chat::features::{
+use chatty_protocol::features::timeline::files::{CheckUpload, SendFile};
+use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
+use chatty_protocol::features::timeline::replies::SendReply;
+use chatty_protocol::features::{
     Close, Feature, History, Kick, LegacyRequest, Mark, Nick, Open, Tell, Topic, TopicLine, Who,
 };
-use chatty_core::client::{Config as ClientConfig, Conn, Input as Net, Output as NetOutput};
-use chatty_core::event::{Body, Direct, Event, Msg, Rank};
-use chatty_core::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, Slot};
-use chatty_core::kit;
-use chatty_core::session::{
+use chatty_protocol::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, Slot};
+use chatty_protocol::kit;
+use chatty_protocol::session::{
     ClosedWhy, Code, FEATURES_SINCE, Item, Level, Line as Sent, Mode, Named, OpenedRoom, Page,
     Participant, Participants, Plain, Refused, Request, RoomClosed, RoomOpened, Send, ServerAddr,
     Shown, Target, TopicIs, Welcome, Why, id_and_name,
 };
-use chatty_core::time::{Hlc, Key, Time};
+use chatty_protocol::time::{Hlc, Key, Time};
 
 use super::*;
 use crate::model::{DeliveryState, Snapshot, TimelineEntry, Viewport};
@@ -152,7 +152,7 @@ impl TestFrontEnd {
         let servers = vec![ServerAddr { name: slot, addr: "s1:1".into() }];
         let client = ClientConfig {
             servers,
-            direct: chatty_core::session::Direct::Take,
+            direct: chatty_protocol::session::Direct::Take,
             ..Default::default()
         };
         let config = Config { client, seed: 1, landing: "lobby".into(), kept: saved };

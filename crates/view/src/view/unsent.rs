@@ -1,9 +1,9 @@
 //! Edits and deletes messages that were written offline and have not left the outbox. No server knows them, so they are
 //! changed in place.
 
-use chatty_core::client::Ticket;
-use chatty_core::event::TEXT_BYTES_MAX;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::client::Ticket;
+use chatty_protocol::event::TEXT_BYTES_MAX;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::composer::modes::Mode;
 use crate::conversations::entry_text;

@@ -1,7 +1,7 @@
 //! Converts an entry of a day's file. Its ID, its author's ID and its time must stay as every release
 //! has read them, or importing again would duplicate it.
 
-use chatty_core::types::message::EMOJI_PER_MESSAGE_MAX;
+use chatty_protocol::types::message::EMOJI_PER_MESSAGE_MAX;
 use serde_json::Value;
 
 use super::{Workspace, folder_of, strings};

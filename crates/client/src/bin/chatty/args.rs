@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chatty_client::{Cluster, Direct, IdentityAt, Level, Options, OutboxAt, Start, identity};
-use chatty_core::event::Rank;
-use chatty_core::id::{DeviceId, Mid};
-use chatty_core::session::check_room;
-use chatty_core::time::Key;
+use chatty_protocol::event::Rank;
+use chatty_protocol::id::{DeviceId, Mid};
+use chatty_protocol::session::check_room;
+use chatty_protocol::time::Key;
 use clap::{Parser, Subcommand, ValueEnum};
 
 use crate::commands::messages::AuthorArg;
@@ -564,7 +564,7 @@ impl Args {
 
     pub fn options(&self, answers: Answers, timeout: Duration) -> Result<Options, Trouble> {
         if let Some(nick) = &self.nick {
-            chatty_core::session::check_nick(nick).map_err(Trouble::Usage)?;
+            chatty_protocol::session::check_nick(nick).map_err(Trouble::Usage)?;
         }
         let start = match (&self.server, answers) {
             (None, _) => Start::Anywhere,

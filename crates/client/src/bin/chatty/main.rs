@@ -13,8 +13,8 @@ mod transfers;
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
-use chatty_core::event::Rank;
-use chatty_core::types::secret::Secret;
+use chatty_protocol::event::Rank;
+use chatty_protocol::types::secret::Secret;
 use clap::Parser as _;
 
 use args::{Args, Command, InRoom};

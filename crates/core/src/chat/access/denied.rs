@@ -1,12 +1,13 @@
 //! Messages for denied requests. They reveal no more about a room than the user is allowed to know.
 
+use chatty_protocol::features::room::archive::archived_reason;
+use chatty_protocol::features::room::policy::{Door, Writers};
+
 use super::{AccessLevel, Permission};
 use crate::chat::rooms::Refusal;
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::rules::{Door, Writers};
 use crate::text;
 use crate::types::id::{RoomId, Slot};
-use crate::types::translatable::Text;
 use crate::types::translatable::{Arg, ToArg};
 use crate::wire::session::Why;
 
@@ -84,11 +85,6 @@ pub(crate) enum Denied {
     SteppedDown,
     /// The room is archived.
     Archived,
-}
-
-/// Why nobody can post in an archived room.
-pub fn archived_reason() -> Text {
-    text!("rooms-archived", "this room is archived; a moderator can unarchive it")
 }
 
 /// The refusal for a room that does not exist.

@@ -14,9 +14,10 @@ use std::sync::Arc;
 
 use super::Chat;
 use super::features::Refusal;
-use super::features::account::settings::{Setting, Settings};
+use super::features::account::settings::Setting;
 use super::register_kinds::ACTIVITY_USED;
 use super::sessions::request::write::Author;
+use crate::chat::features::account::settings::settings_of;
 use crate::node::Node;
 use crate::store::Query;
 use crate::store::activity::{ActivityKind, ActivityQuery, Detail, FoundActivity, Membership};
@@ -90,7 +91,7 @@ fn query(
             .collect(),
     };
     let blocked =
-        Settings::of(rooms, account).settings.into_iter().filter_map(|setting| match setting {
+        settings_of(rooms, account).settings.into_iter().filter_map(|setting| match setting {
             Setting::Ignored(other) => Some(other),
             Setting::Muted(_) | Setting::Word(_) => None,
         });

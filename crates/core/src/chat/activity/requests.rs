@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use chatty_protocol::features::timeline::activity::{ActivityPageFields, ThreadSummaryFields};
+
 use super::{NewFlag, all_read, begin_using, query, thread_read, unmark, write_flags};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::timeline::activity::{
-    ActivityItem, ActivityPage, GetThreads, ITEMS_MAX, ListActivity, REPLIERS_NAMED,
-    ThreadSummaries, ThreadSummary,
+    ActivityItem, GetThreads, ITEMS_MAX, ListActivity, REPLIERS_NAMED, ThreadSummaries,
 };
 use crate::chat::features::timeline::flags::{CHANGES_MAX, FlagChange, MarkAllRead, SetFlags};
 use crate::chat::features::{Refusal, RequestContext, Tell as _};
@@ -114,7 +115,7 @@ pub(crate) fn mark_all_read(
 ) -> Result<(), Refusal> {
     let room = match scope {
         MarkAllRead::Conversation(room) => Some(room),
-        MarkAllRead::Activity | MarkAllRead::Everything => None,
+        _ => None,
     };
     room.map_or(Ok(()), |room| context.authorize_conversation(room, Permission::Read))?;
     read(context, room, Detail::Clearing, Step::MarkAllRead(scope));
@@ -185,7 +186,8 @@ fn respond_with_page(
 ) {
     let is_complete =
         was_complete && !found.is_indexing && context.chat.is_complete(context.node, context.now);
-    let mut page = ActivityPage { id, items: Vec::new(), next: found.next, is_complete };
+    let mut page =
+        ActivityPageFields { id, items: Vec::new(), next: found.next, is_complete }.build();
     let (mut bytes, mut last_key) = (0, None);
     for (item, entry) in found.items.into_iter().zip(found.lines) {
         let Some(entry) = can_show(context, entry) else { continue };
@@ -195,12 +197,11 @@ fn respond_with_page(
             break;
         }
         last_key = Some(item.key);
-        page.items.push(ActivityItem {
-            room_name: context.rooms().name(item.message.room).map(str::to_owned),
-            is_unread: item.is_unread,
-            new_replies: u8::try_from(item.new_replies).unwrap_or(u8::MAX),
-            ..ActivityItem::new(item.kind, item.message, entry)
-        });
+        let mut listed = ActivityItem::new(item.kind, item.message, entry);
+        listed.room_name = context.rooms().name(item.message.room).map(str::to_owned);
+        listed.is_unread = item.is_unread;
+        listed.new_replies = u8::try_from(item.new_replies).unwrap_or(u8::MAX);
+        page.items.push(listed);
     }
     let entries = Vec::from_iter(page.items.iter().map(|item| item.line.clone()));
     context.chat.cover_with_token(context.node, context.id, &entries);
@@ -228,14 +229,17 @@ fn respond_with_threads(
                 .filter_map(|reply| can_show(context, reply))
                 .take(REPLIERS_NAMED),
         );
-        summaries.threads.push(ThreadSummary {
-            root: thread.root,
-            replies: thread.replies,
-            repliers: latest.iter().filter_map(replier).collect(),
-            last_reply_ms: latest.first().map_or(0, |reply| reply.event.wall_ms),
-            is_following: thread.is_following,
-            first_unread: thread.first_unread,
-        });
+        summaries.threads.push(
+            ThreadSummaryFields {
+                root: thread.root,
+                replies: thread.replies,
+                repliers: latest.iter().filter_map(replier).collect(),
+                last_reply_ms: latest.first().map_or(0, |reply| reply.event.wall_ms),
+                is_following: thread.is_following,
+                first_unread: thread.first_unread,
+            }
+            .build(),
+        );
     }
     context.answer(Item::Fact(summaries.to_fact()));
     context.done();
@@ -287,6 +291,7 @@ fn apply_changes(
                 flags.push((message.in_room(room), Flag::Unread(mid, true)));
             }
             FlagChange::ClearUnread => flags.extend(unmark(found, mid)),
+            _ => {}
         }
     }
     // The greatest ID wins, so one in the future would block later changes.

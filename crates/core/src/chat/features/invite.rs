@@ -14,35 +14,37 @@
 //! - `preview.rs`: what a link shows before it is used
 //! - `personal.rs`, `claim.rs`: invitations that carry an imported identity
 
-mod claim;
-mod list;
-mod personal;
-mod preview;
-mod revoke;
-mod validity;
+pub(crate) mod claim;
+pub(crate) mod list;
+pub(crate) mod personal;
+pub(crate) mod preview;
+pub(crate) mod revoke;
+pub(crate) mod validity;
 
+pub use chatty_protocol::features::invite::{
+    CreatedInvitation, InvitationIs, Invite, PEOPLE_MAX, UseInvitation, VALIDITY_MS_MAX,
+};
+use chatty_protocol::features::invite::{CreatedInvitationFields, SECRET_BYTES};
 use serde::{Deserialize, Serialize};
 
 use super::admin::owner::can_invite;
 use super::moderation::admit::{admit_user, was_admitted};
-use super::{
-    CommitContext, Effect, Feature, FeatureHandler, Numbered, Refusal, RequestContext, Tell,
-    TextField, cost,
-};
+use super::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::bugs::bug;
 use crate::chat::access::Permission;
+use crate::chat::features::invite::list::invitation_info;
 use crate::chat::register_kinds::{INVITATION, USED};
 use crate::chat::rooms::Rooms;
 use crate::store::register::{Membership, RegisterKey};
 use crate::text;
 use crate::types::event::Merge;
-use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
+use crate::types::id::{AccountId, RoomId, Slot};
 use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, SECRET_BYTES_MAX};
 use crate::types::time::Key;
 use crate::types::token::TokenKey;
 use crate::types::translatable::Text;
-use crate::wire::session::{Asked, Fact, Item, Request, Why};
+use crate::wire::session::{Item, Why};
 
 pub use claim::{ClaimIdentity, GetIdentityOffer, IdentityOffer};
 pub use list::{InvitationId, InvitationInfo, InvitationList, LISTED_MAX, ListInvitations};
@@ -54,11 +56,6 @@ pub(crate) use validity::{StoredInvitation, Validator};
 
 /// The feature number of the registers that record uses.
 pub(crate) const USES: u16 = USED;
-
-/// The maximum number of users per invitation.
-pub const PEOPLE_MAX: u32 = 10_000;
-/// The maximum validity: a year by the requester's clock, which may be a day ahead.
-pub const VALIDITY_MS_MAX: u64 = 367 * 86_400_000;
 /// The maximum number of active invitations per account.
 const ACTIVE_PER_ACCOUNT_MAX: usize = 1000;
 /// The maximum number of invitations per account, including recent ones that have ended.
@@ -66,88 +63,8 @@ const STORED_PER_ACCOUNT_MAX: usize = 10_000;
 /// Once this many invitations exist, moderators cannot create more for their rooms. The cluster's
 /// owner still can.
 const ROOM_INVITATIONS_MAX: usize = 100_000;
-/// The length of a secret in bytes, before text encoding.
-const SECRET_BYTES: usize = 16;
 /// The context string for the keyed hash that is stored in place of the secret.
 const SECRET_HASH_CONTEXT: &str = "chatty 1 invitations";
-
-/// Creates an invitation. Answered by [`InvitationIs`], then `Done`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Invite {
-    /// The room, or `None` for the cluster only.
-    pub room: Option<RoomId>,
-    /// The expiry, in Unix milliseconds.
-    pub until_ms: u64,
-    /// For how many people, up to [`PEOPLE_MAX`].
-    pub people: u32,
-}
-
-/// Redeems an invitation. The response opens its room, or is `Done` for a cluster invitation. Where
-/// guests are not allowed, a user without an account sends it before the attach: see
-/// [`UseInvitation::before_attach`]. An owner's link also admits users there until it is redeemed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UseInvitation {
-    /// The link's secret.
-    pub secret: Secret,
-}
-
-/// A newly created invitation.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct InvitationIs {
-    /// Its secret.
-    pub secret: Secret,
-    /// The links that contain it: for native clients, and for each web app.
-    pub links: Vec<Secret>,
-}
-
-/// The same update as [`InvitationIs`], with the fields that servers append from version 4 on.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct CreatedInvitation {
-    /// Its secret.
-    pub secret: Secret,
-    /// The link for programs, then the one for browsers if any server has a web app.
-    pub links: Vec<Secret>,
-    /// Its entry in the list of invitations. Older servers send none.
-    pub info: Option<InvitationInfo>,
-    /// The link to the answering server's own web app, if that is not in `links`.
-    pub local_link: Option<Secret>,
-}
-
-impl Numbered for CreatedInvitation {
-    const WIRE_NUMBER: u16 = InvitationIs::WIRE_NUMBER;
-}
-
-impl Tell for CreatedInvitation {
-    fn read(update: &Fact) -> Option<Self> {
-        let InvitationIs { secret, links } = InvitationIs::read(update)?;
-        let from_older_server = Self { secret, links, info: None, local_link: None };
-        Some(postcard::from_bytes(&update.what).unwrap_or(from_older_server))
-    }
-}
-
-impl Feature for Invite {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Feature for UseInvitation {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Tell for InvitationIs {}
-
-impl UseInvitation {
-    /// The request as sent before the attach, where it gets no response.
-    pub fn before_attach(&self, request: RequestId) -> Request {
-        let payload = crate::types::to_bytes(self);
-        Request::Feature(Asked {
-            request,
-            mid: Mid::default(),
-            number: Self::NUMBER,
-            what: payload,
-        })
-    }
-}
 
 /// An invitation as stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -238,49 +155,46 @@ pub(crate) const fn invitation_of_use(about: u128, account: AccountId) -> u128 {
     about ^ account.bits()
 }
 
-impl Invite {
-    fn check(&self, now_ms: u64) -> Result<(), Refusal> {
-        let reason = if !(1..=PEOPLE_MAX).contains(&self.people) {
-            text!(
-                "invitation-people-range",
-                "an invitation is for 1 to {max} people",
-                max = PEOPLE_MAX
-            )
-        } else if self.until_ms <= now_ms {
-            text!(
-                "invitation-expiry-past",
-                "by the servers' clock this invitation has already expired; check your computer's \
-             clock, or choose a later expiry"
-            )
-        } else if self.until_ms - now_ms > VALIDITY_MS_MAX {
-            text!(
-                "invitation-expiry-far",
-                "an invitation can be valid for at most a year, by the servers' clock"
-            )
-        } else {
-            return Ok(());
-        };
-        Err((Why::Invalid, reason))
-    }
+fn check_terms(request: &Invite, now_ms: u64) -> Result<(), Refusal> {
+    let reason = if !(1..=PEOPLE_MAX).contains(&request.people) {
+        text!("invitation-people-range", "an invitation is for 1 to {max} people", max = PEOPLE_MAX)
+    } else if request.until_ms <= now_ms {
+        text!(
+            "invitation-expiry-past",
+            "by the servers' clock this invitation has already expired; check your computer's \
+         clock, or choose a later expiry"
+        )
+    } else if request.until_ms - now_ms > VALIDITY_MS_MAX {
+        text!(
+            "invitation-expiry-far",
+            "an invitation can be valid for at most a year, by the servers' clock"
+        )
+    } else {
+        return Ok(());
+    };
+    Err((Why::Invalid, reason))
+}
 
-    /// Determines the audience. Only the owner, administrators and inviters can invite users
-    /// without an account. Only a room's moderators can invite to it.
-    fn audience(&self, context: &RequestContext<'_>) -> Result<InvitationAudience, Refusal> {
-        let invites_all = can_invite(context.rooms(), context.account());
-        match self.room {
-            Some(room) => context.authorize(room, Permission::LetIn)?,
-            None if invites_all => {}
-            None => {
-                let reason = text!(
-                    "inviters-only",
-                    "only the owner and inviters can invite people to the cluster; \
-                           moderators can invite people to their rooms"
-                );
-                return Err((Why::Forbidden, reason));
-            }
+/// Determines the audience. Only the owner, administrators and inviters can invite users
+/// without an account. Only a room's moderators can invite to it.
+fn audience_of(
+    request: &Invite,
+    context: &RequestContext<'_>,
+) -> Result<InvitationAudience, Refusal> {
+    let invites_all = can_invite(context.rooms(), context.account());
+    match request.room {
+        Some(room) => context.authorize(room, Permission::LetIn)?,
+        None if invites_all => {}
+        None => {
+            let reason = text!(
+                "inviters-only",
+                "only the owner and inviters can invite people to the cluster; \
+                       moderators can invite people to their rooms"
+            );
+            return Err((Why::Forbidden, reason));
         }
-        Ok(if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts })
     }
+    Ok(if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts })
 }
 
 /// Checks that the limits allow another invitation.
@@ -335,8 +249,8 @@ impl FeatureHandler for Invite {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.check(context.clock_ms())?;
-        let audience = self.audience(context)?;
+        check_terms(self, context.clock_ms())?;
+        let audience = audience_of(self, context)?;
         if !list::pay_scan(context) {
             return Ok(());
         }
@@ -373,12 +287,14 @@ impl FeatureHandler for Invite {
 
 fn answer_with_links(context: &mut RequestContext<'_>, stored: Option<StoredInvitation>) {
     let validator = Validator::new(context.rooms(), context.clock_ms());
-    let info = stored.map(|stored| InvitationInfo::of(context, &validator, &stored));
+    let info = stored.map(|stored| invitation_info(context, &validator, &stored));
     let secret = context.new_secret();
     let links = context.links(LinkPurpose::Join, &secret);
     let local_link =
         context.local_link(LinkPurpose::Join, &secret).filter(|link| !links.contains(link));
-    context.answer(Item::Fact(CreatedInvitation { secret, links, info, local_link }.to_fact()));
+    context.answer(Item::Fact(
+        CreatedInvitationFields { secret, links, info, local_link }.build().to_fact(),
+    ));
     context.done();
 }
 
@@ -504,7 +420,8 @@ mod tests {
     fn invitation_is_limited_to_a_year_and_ten_thousand_users() {
         let now_ms = 1000;
         let is_good = |good_ms: u64, users| {
-            Invite { room: None, until_ms: now_ms + good_ms, people: users }.check(now_ms).is_ok()
+            check_terms(&Invite { room: None, until_ms: now_ms + good_ms, people: users }, now_ms)
+                .is_ok()
         };
         // 366 days, plus one by which the client's clock may be ahead.
         let max_ms = 31_708_800_000;
@@ -519,7 +436,7 @@ mod tests {
         let over = Invite { room: None, until_ms: 1000, people: 1 };
         let reason = "by the servers' clock this invitation has already expired; check your \
                    computer's clock, or choose a later expiry";
-        let (why, text) = over.check(1000).unwrap_err();
+        let (why, text) = check_terms(&over, 1000).unwrap_err();
         assert_eq!((why, &*text), (Why::Invalid, reason));
     }
 

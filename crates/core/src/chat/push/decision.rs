@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
+use chatty_protocol::types::push::PushFields;
+
 use super::reminders::round_at;
 use super::rules::{Medium, Message, Reason};
 use super::{PendingMessage, RECHECK_DELAY, Task, rank_delay};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::account::push::subscriptions;
-use crate::chat::features::profiles::UserProfile;
+use crate::chat::features::profiles::profile::user_profile;
 use crate::node::Node;
 use crate::types::event::Body;
 use crate::types::message_style::Manner;
@@ -49,24 +51,27 @@ fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push
     let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
     let author = match event.body() {
         Some(Body::Msg(message)) if event.actor.is_webhook() => message.nick,
-        _ => UserProfile::of(chat, now_ms, event.actor).label(),
+        _ => user_profile(chat, now_ms, event.actor).label(),
     };
     let (text, manner) = (event.text()?, event.besides().manner);
     let text = match (manner, manner.unmarked(text).unwrap_or(text)) {
         (Manner::Done, action) => format!("{author} {action}"),
         (Manner::Said | Manner::Notice, text) => text.to_owned(),
     };
-    Some(Push {
-        id,
-        subscription,
-        message: task.message,
-        room: chat.rooms.name(event.room).map(str::to_owned),
-        author,
-        text,
-        file: event.details().file,
-        time_ms: event.wall_ms,
-        urgency: reason.urgency(),
-        urgent_round,
-        is_test: false,
-    })
+    Some(
+        PushFields {
+            id,
+            subscription,
+            message: task.message,
+            room: chat.rooms.name(event.room).map(str::to_owned),
+            author,
+            text,
+            file: event.details().file,
+            time_ms: event.wall_ms,
+            urgency: reason.urgency(),
+            urgent_round,
+            is_test: false,
+        }
+        .build(),
+    )
 }

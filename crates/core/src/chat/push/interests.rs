@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::rules::Message;
-use crate::chat::features::account::push::NotifyAllRooms;
-use crate::chat::features::account::settings::{Setting, Settings};
+use crate::chat::features::account::push::notify_all_rooms;
+use crate::chat::features::account::settings::{Setting, settings_of};
 use crate::chat::register_kinds::PUSH_SUBSCRIPTION;
 use crate::chat::rooms::Rooms;
 use crate::store::LoadedState;
@@ -53,14 +53,14 @@ impl Interests {
         if !self.subscribers.contains(&account) {
             return;
         }
-        for setting in Settings::of(rooms, account).settings {
+        for setting in settings_of(rooms, account).settings {
             let Setting::Word(word) = setting else { continue };
             self.words.insert(&word);
             if let Some(number) = self.words.number(&word) {
                 self.by_word.entry(number).or_default().insert(account);
             }
         }
-        for room in NotifyAllRooms::of(rooms, account).unwrap_or_default().rooms {
+        for room in notify_all_rooms(rooms, account).unwrap_or_default().rooms {
             self.by_room.entry(room).or_default().insert(account);
         }
     }

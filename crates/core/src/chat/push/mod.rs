@@ -25,8 +25,11 @@ mod rules;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use chatty_protocol::types::push::PushFields;
+
 use super::Chat;
 use super::features::account::push::{end_subscription, subscriptions};
+use super::rooms::Rooms;
 use super::sessions::request::refuse::refusal;
 use crate::bugs::bug;
 use crate::io::Severity;
@@ -41,7 +44,6 @@ use crate::types::push::{
 use crate::types::time::{Key, Now, Time};
 use crate::wire::session::{Item, Line, Plain, ServerState, Why};
 
-use super::rooms::Rooms;
 use alerts::Alerts;
 use decision::Decision;
 use interests::Interests;
@@ -157,19 +159,22 @@ impl Pushes {
         let (id, message) =
             (PushId(self.last_id), Identity::of_change(AccountId::new(0), Mid::default()));
         let (author, text) = ("chatty".into(), "This is a test notification.".into());
-        self.outbox.push_back(Push {
-            id,
-            subscription,
-            message,
-            room: None,
-            author,
-            text,
-            file: None,
-            time_ms,
-            urgency: Urgency::High,
-            urgent_round: None,
-            is_test: true,
-        });
+        self.outbox.push_back(
+            PushFields {
+                id,
+                subscription,
+                message,
+                room: None,
+                author,
+                text,
+                file: None,
+                time_ms,
+                urgency: Urgency::High,
+                urgent_round: None,
+                is_test: true,
+            }
+            .build(),
+        );
         self.tests.insert(id, (session, request));
         true
     }
@@ -394,7 +399,7 @@ pub(crate) fn on_sent(
                     "the server can't reach the push service; ask the operator to read its log"
                 )
             }
-            PushOutcome::Rejected => {
+            _ => {
                 text!(
                     "push-rejected",
                     "the push service rejected it; ask the operator to read the server's log"
@@ -433,7 +438,7 @@ pub(crate) fn on_sent(
         PushOutcome::Gone if !bug!(PushToGone) => {
             end_subscription(chat, node, now, account, subscription);
         }
-        PushOutcome::Rejected | PushOutcome::Failed | PushOutcome::Gone => {}
+        _ => {}
     }
     match retry.filter(|delay| delay.as_millis() <= AGE_MAX_MS.into()) {
         Some(delay) => {

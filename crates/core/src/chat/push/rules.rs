@@ -5,9 +5,9 @@ use super::{AGE_MAX_MS, alerts};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
-use crate::chat::features::account::notifications::NotificationPreferences;
+use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::features::account::push::notifies_all;
-use crate::chat::features::account::settings::{Setting, Settings};
+use crate::chat::features::account::settings::{Setting, Settings, settings_of};
 use crate::chat::features::admin::suspend::suspension;
 use crate::store::is_retained;
 use crate::types::attention::RoomMention;
@@ -122,20 +122,20 @@ impl<'a> Message<'a> {
         recipient: Recipient,
     ) -> Option<Reason> {
         let (event, account) = (&*self.line.event, recipient.account);
-        let Settings { settings } = Settings::of(&chat.rooms, account);
+        let Settings { settings } = settings_of(&chat.rooms, account);
         let is_own = event.actor == account && !bug!(PushOwn);
         let is_blocked = settings.contains(&Setting::Ignored(event.actor)) && !bug!(PushBlocked);
         if is_own || is_blocked {
             return None;
         }
-        let preferences = NotificationPreferences::of(&chat.rooms, account);
+        let preferences = preferences_of(&chat.rooms, account);
         let is_quiet = preferences.is_quiet(now_ms) && !bug!(PushQuiet);
         let is_muted = settings.contains(&Setting::Muted(event.room)) && !bug!(PushMuted);
         let attention = &self.details.attention;
         let mentions_room = match attention.room_mention {
             Some(RoomMention::Channel) => true,
             Some(RoomMention::Here) => medium == Medium::Alert,
-            None => false,
+            _ => false,
         };
         if recipient.round.is_some() && !(preferences.silences_urgent && (is_quiet || is_muted)) {
             let is_open = self.details.awaits_acknowledgement(account) || bug!(ReminderAfterAck);

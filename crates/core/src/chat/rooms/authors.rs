@@ -1,12 +1,10 @@
 //! The authors of messages who hold no nickname.
 
+use chatty_protocol::features::room::webhooks::NAME_SUFFIX;
+
 use super::Rooms;
 use crate::chat::register_kinds::{DELETED_ACCOUNT, WEBHOOK};
 use crate::types::id::{AccountId, RoomId};
-
-/// What follows a webhook's name in its messages. No nickname ends this way, so not even a client
-/// or script that knows nothing of webhooks can mistake one for a user.
-pub const NAME_SUFFIX: &str = "~hook";
 
 impl Rooms {
     /// The name in the messages of a webhook or an imported user.

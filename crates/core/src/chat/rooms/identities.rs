@@ -2,23 +2,13 @@
 
 use std::iter::once;
 
-use serde::{Deserialize, Serialize};
+use chatty_protocol::features::admin::identities::IdentityContact;
 
 use super::{Rooms, rules};
 use crate::chat::register_kinds::{ASSIGNMENT, IDENTITY_CONTACT};
 use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
-
-/// What only the owner sees of an identity. It is personal data, stored in the identity's own room.
-#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct IdentityContact {
-    /// The email address; empty if unknown.
-    pub email: String,
-    /// Whether the account was deactivated in the other chat.
-    pub is_deactivated: bool,
-}
 
 impl Rooms {
     /// An identity's contact details.

@@ -12,7 +12,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use serde::{Deserialize, Serialize};
+use chatty_protocol::features::admin::identities::IdentityProfile;
 
 use super::{Rooms, rules};
 use crate::bugs::bug;
@@ -20,20 +20,6 @@ use crate::chat::register_kinds::{ASSIGNMENT, IMPORTED_MEMBERS, IMPORTED_ROOM, I
 use crate::store::register::{FeatureKey, Register, RegisterKey};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
-
-/// Who an identity was in the other chat. It is personal data, stored in the identity's own room.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct IdentityProfile {
-    /// The user's name there.
-    pub name: String,
-    /// The chat that it was imported from.
-    pub source: String,
-    /// The user's ID there.
-    pub source_id: String,
-    /// Whether it was a program.
-    pub is_bot: bool,
-}
 
 /// What is stored about an imported room, as the subkey of its register.
 #[derive(Clone, Copy, Debug)]

@@ -5,8 +5,9 @@
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::room::policy::{Door, RoomRules};
+
 use super::Rooms;
-use super::rules::{Door, RoomRules};
 use crate::chat::register_kinds::IMPORTED_DIRECT;
 use crate::store::register::{FeatureKey, Register, RegisterKey};
 use crate::types::id::{AccountId, RoomId};

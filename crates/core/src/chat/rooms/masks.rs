@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use chatty_protocol::features::room::modes::MaskList;
 use serde::{Deserialize, Serialize};
 
 use super::Rooms;
@@ -10,17 +11,6 @@ use crate::chat::register_kinds::ROOM_MASKS;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::{first_sixteen, mask, to_bytes};
-
-/// A list of `nick!user@host` patterns.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum MaskList {
-    /// Users who can't join or post.
-    Bans,
-    /// Users to whom the ban masks don't apply.
-    BanExceptions,
-    /// Users who can join although the room is private.
-    Invited,
-}
 
 /// The value of a `ROOM_MASKS` register.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

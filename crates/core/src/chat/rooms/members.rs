@@ -1,20 +1,11 @@
 //! What moderators have decided about a user in a room: admitted to a private room, or made read-only.
 
-use serde::{Deserialize, Serialize};
+use chatty_protocol::features::account::settings::Switch;
 
 use super::Rooms;
 use crate::chat::register_kinds::{INVITED, QUIET};
 use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId};
-
-/// On or off.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Switch {
-    /// Enabled.
-    On,
-    /// Disabled.
-    Off,
-}
 
 /// Whether a user was ever admitted.
 pub(crate) fn was_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {

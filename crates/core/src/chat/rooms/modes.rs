@@ -3,11 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::members::lookup::Privileges;
+use chatty_protocol::features::room::modes::TopicDetails;
+use chatty_protocol::features::room::policy::Writers;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::Rooms;
-use super::rules::{FOUNDER, WRITERS, Writers, read};
+use super::rules::{FOUNDER, WRITERS, read};
 use crate::chat::register_kinds::{ROOM, ROOM_MODES, VOICED};
 use crate::store::register::RegisterKey;
 use crate::types::event::Rank;
@@ -24,26 +27,6 @@ pub(crate) enum ModeRegister {
     TopicLocked = 3,
     /// An `Option<AccountId>`: the founder, if they have stopped moderating.
     SteppedDown = 4,
-}
-
-/// A member's privileges in a room.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub struct Privileges {
-    /// Whether they are the founder or a moderator.
-    pub moderator: bool,
-    /// Whether they can post while only moderators can.
-    pub voiced: bool,
-}
-
-/// A topic, and who set it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TopicDetails {
-    /// The text.
-    pub text: String,
-    /// The name of the user who set it, if known.
-    pub by: Option<String>,
-    /// When, in Unix milliseconds.
-    pub at_ms: u64,
 }
 
 /// The restrictions on posting, as independent switches. They are stored after the strictest one's

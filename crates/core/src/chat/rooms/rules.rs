@@ -1,7 +1,7 @@
 //! The registers that describe a room itself: its join policy, visibility, writers, names and founder.
 
+use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, RoomRulesSource, Writers};
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 
 use super::Rooms;
 use crate::bugs::bug;
@@ -23,69 +23,18 @@ pub(crate) const DELETED: u128 = 5;
 const NAME: u128 = 4;
 const NAME_BITS: u128 = 0xffff_ffff;
 
-/// Who can join a room.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub enum Door {
-    /// Anyone: a public room.
-    #[default]
-    Open,
-    /// Only admitted users: a private room. Others learn nothing about it.
-    Invited,
-}
-
-/// Who can discover a room.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Listing {
-    /// Everyone, in the room directory. For a private room, only the name is shown.
-    Listed,
-    /// Its members and, if the room is public, anyone who knows its name.
-    Hidden,
-}
-
-/// Who can post in a room, among those with access to it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub enum Writers {
-    /// Everybody.
-    #[default]
-    All,
-    /// Members.
-    Members,
-    /// Users with a registered name, and moderators.
-    Registered,
-    /// The founder and moderators.
-    Ops,
-}
-
-/// A room's settings.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct RoomRules {
-    /// Who can join.
-    pub door: Door,
-    /// Who can discover the room. By default a public room is listed and a private one is hidden.
-    pub listing: Listing,
-    /// Who can post.
-    pub writers: Writers,
-}
-
-impl Default for RoomRules {
-    fn default() -> Self {
-        let (join_policy, writers) = (Door::default(), Writers::default());
-        Self { door: join_policy, listing: Listing::Listed, writers }
-    }
-}
-
-impl RoomRules {
+impl RoomRulesSource for Rooms {
     /// Reads a room's settings. A value that this version cannot decode counts as the strictest
     /// one.
     ///
     /// A group ID makes the room private by default, so it stays private even if its server crashes
     /// after replicating only the room's creation. An imported room is public if it was imported so.
-    pub fn of(rooms: &Rooms, room: RoomId) -> Self {
+    fn room_rules(&self, room: RoomId) -> RoomRules {
         let is_private =
-            room.is_group() && !rooms.was_imported_public(room) && !bug!(GroupsBeginOpen);
+            room.is_group() && !self.was_imported_public(room) && !bug!(GroupsBeginOpen);
         let mut join_policy = if is_private { Door::Invited } else { Door::Open };
         let (mut listing, mut writers) = (None, Writers::All);
-        for (about, value, _) in rooms.features(ROOM, room) {
+        for (about, value, _) in self.features(ROOM, room) {
             match about {
                 JOIN_POLICY => join_policy = read(value).unwrap_or(Door::Invited),
                 LISTING => listing = Some(read(value).unwrap_or(Listing::Hidden)),
@@ -95,7 +44,7 @@ impl RoomRules {
         }
         let default_listing =
             if join_policy == Door::Open { Listing::Listed } else { Listing::Hidden };
-        Self { door: join_policy, listing: listing.unwrap_or(default_listing), writers }
+        RoomRules { door: join_policy, listing: listing.unwrap_or(default_listing), writers }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Authentication by certificate, including renewal and rotation of the authority.
 
-use chatty_core::id::ServerId;
+use chatty_protocol::id::ServerId;
 
 use super::*;
 use crate::pki::SERVER_VALIDITY;

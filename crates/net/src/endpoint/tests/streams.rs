@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use bytes::{BufMut as _, Bytes};
-use chatty_core::wire::frame::Class;
+use chatty_protocol::wire::frame::Class;
 use tokio::net::UdpSocket;
 
 use super::*;

@@ -1,6 +1,6 @@
 //! The table of all commands, with their help texts.
 
-use chatty_core::event::Rank;
+use chatty_protocol::event::Rank;
 
 use crate::commands::nearest::nearest;
 use crate::tr;

@@ -1,6 +1,6 @@
 //! Entries from the offline cache, which stand in for the newest page until a server sends it.
 
-use chatty_core::time::Key;
+use chatty_protocol::time::Key;
 
 use super::{EntryPosition, OlderEntries, RawEntry, Timeline};
 

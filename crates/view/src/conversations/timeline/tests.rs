@@ -1,7 +1,7 @@
 //! Tests of a conversation's timeline.
 
-use chatty_core::id::Origin;
-use chatty_core::time::Hlc;
+use chatty_protocol::id::Origin;
+use chatty_protocol::time::Hlc;
 
 use super::*;
 

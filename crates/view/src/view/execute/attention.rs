@@ -1,11 +1,11 @@
 //! Executes the actions and commands about Activity, unread messages, threads, urgent messages and notifications.
 
-use chatty_core::chat::features::account::notifications::{DAY_MINUTES, NotificationPreferences};
-use chatty_core::chat::features::room::room_mentions::{RoomMentionRule, SetRoomMentions};
-use chatty_core::chat::features::timeline::activity::MarkedUnread;
-use chatty_core::chat::features::timeline::flags::{FlagChange, MarkAllRead};
-use chatty_core::types::attention::ACKNOWLEDGEMENT;
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::features::account::notifications::{DAY_MINUTES, NotificationPreferences};
+use chatty_protocol::features::room::room_mentions::{RoomMentionRule, SetRoomMentions};
+use chatty_protocol::features::timeline::activity::MarkedUnread;
+use chatty_protocol::features::timeline::flags::{FlagChange, MarkAllRead};
+use chatty_protocol::types::attention::ACKNOWLEDGEMENT;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::attention::items::capped;
 use crate::attention::panel::Panel;

@@ -1,7 +1,7 @@
 //! Conveniences for irssi and WeeChat users: switching conversations by number, clearing the
 //! screen, and naming a target user or room before the text.
 
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::types::strings::name::fold;
 
 use crate::commands::grammar::split;
 use crate::conversations::state::join_drafts;

@@ -1,7 +1,7 @@
 //! Executes the commands about messages.
 
-use chatty_core::chat::features::timeline::annotations::ClearReaction;
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::features::timeline::annotations::ClearReaction;
+use chatty_protocol::types::strings::name::fold;
 
 use crate::commands::messages::{MessageCommand, choose, message_to_delete, no_match};
 use crate::messages::actions::{delete_entry, react, show_link};

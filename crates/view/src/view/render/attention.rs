@@ -1,6 +1,6 @@
 //! Builds the parts of a snapshot about Activity, threads and urgent messages.
 
-use chatty_core::types::attention::RoomMention;
+use chatty_protocol::types::attention::RoomMention;
 
 use crate::attention::mentions::{retain_highlights, room_names};
 use crate::conversations::state::{Conversation, room_of};

@@ -1,7 +1,7 @@
 //! Builds the parts of a snapshot that surround messages: quotes, reactions, the thread and the composer's mode.
 
-use chatty_core::id::AccountId;
-use chatty_core::types::message::{MessageRef, Reaction};
+use chatty_protocol::id::AccountId;
+use chatty_protocol::types::message::{MessageRef, Reaction};
 
 use crate::commands::grammar::password_at;
 use crate::composer::modes::Mode;

@@ -1,6 +1,6 @@
 //! Builds the panel of pins or files.
 
-use chatty_core::types::message::MessageRef;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::model::{ConversationId, MessageStatus, RequestStatus, RoomPanel};

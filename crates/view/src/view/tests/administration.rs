@@ -1,14 +1,12 @@
 //! Administrators, their list of accounts, and the audit log.
 
-use chatty_core::chat::features::admin::account_list::{AccountInfo, AccountPage, ListAccounts};
-use chatty_core::chat::features::admin::administrators::{AdministratorStatus, SetAdministrator};
-use chatty_core::chat::features::admin::audit::{
-    AuditCategory, AuditEntry, AuditPage, ReadAuditLog,
-};
-use chatty_core::chat::features::admin::census::{Kind, Resident, Seen};
-use chatty_core::chat::features::admin::chat_name::ChatInfo;
-use chatty_core::chat::features::profiles::DirectoryPosition;
-use chatty_core::time::Key;
+use chatty_protocol::features::admin::account_list::{AccountInfo, AccountPage, ListAccounts};
+use chatty_protocol::features::admin::administrators::{AdministratorStatus, SetAdministrator};
+use chatty_protocol::features::admin::audit::{AuditCategory, AuditEntry, AuditPage, ReadAuditLog};
+use chatty_protocol::features::admin::census::{Kind, Resident, Seen};
+use chatty_protocol::features::admin::chat_name::ChatInfo;
+use chatty_protocol::features::profiles::DirectoryPosition;
+use chatty_protocol::time::Key;
 
 use super::*;
 use crate::model::{AccountAction, AccountFilter, RequestStatus};
@@ -33,7 +31,7 @@ impl TestFrontEnd {
     }
 
     /// Answers the oldest pending request.
-    fn answer_list(&mut self, page: &impl chatty_core::chat::features::Tell) {
+    fn answer_list(&mut self, page: &impl chatty_protocol::features::Tell) {
         let request = self.reads.remove(0);
         self.item(Item::Fact(page.to_fact()));
         self.item(Item::Done(Plain { request }));

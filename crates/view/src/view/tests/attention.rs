@@ -7,13 +7,13 @@ mod unread;
 
 use std::time::Duration;
 
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::timeline::urgent::MissingSites;
-use chatty_core::client::{self, Conn};
-use chatty_core::id::SessionId;
 use chatty_core::io;
 use chatty_core::kit::{self, Disk, Servers};
-use chatty_core::session::{Direct, Item, ServerAddr};
+use chatty_protocol::client::{self, Conn};
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::timeline::urgent::MissingSites;
+use chatty_protocol::id::SessionId;
+use chatty_protocol::session::{Direct, Item, ServerAddr};
 
 use crate::model::AttentionAction::{self, *};
 use crate::model::{

@@ -1,6 +1,6 @@
 //! Webhooks and imported users, whose names may be those of real users.
 
-use chatty_core::chat::features::account::settings::{Setting, Settings};
+use chatty_protocol::features::account::settings::{Setting, Settings};
 
 use super::*;
 

@@ -1,19 +1,19 @@
 //! Commands about users, rooms and the account.
 
-use chatty_core::chat::features::account::devices::{Device, DeviceList, RevokeDevice, Whose};
-use chatty_core::chat::features::account::password::ChangePassword;
-use chatty_core::chat::features::account::register::RegisterAccount;
-use chatty_core::chat::features::account::reset::MakeResetLink;
-use chatty_core::chat::features::account::settings::Settings;
-use chatty_core::chat::features::admin::appoint::Appoint;
-use chatty_core::chat::features::admin::census::{Kind as Account, Resident, Seen as Met};
-use chatty_core::chat::features::admin::free_name::FreeName;
-use chatty_core::chat::features::admin::suspend::{Suspend, Term};
-use chatty_core::chat::features::invite::Invite;
-use chatty_core::chat::features::moderation::admit::AdmitUser;
-use chatty_core::chat::features::timeline::pins::{Pin, Place as Stands};
-use chatty_core::chat::features::user_ref::UserRef;
-use chatty_core::id::DeviceId;
+use chatty_protocol::features::account::devices::{Device, DeviceList, RevokeDevice, Whose};
+use chatty_protocol::features::account::password::ChangePassword;
+use chatty_protocol::features::account::register::RegisterAccount;
+use chatty_protocol::features::account::reset::MakeResetLink;
+use chatty_protocol::features::account::settings::Settings;
+use chatty_protocol::features::admin::appoint::Appoint;
+use chatty_protocol::features::admin::census::{Kind as Account, Resident, Seen as Met};
+use chatty_protocol::features::admin::free_name::FreeName;
+use chatty_protocol::features::admin::suspend::{Suspend, Term};
+use chatty_protocol::features::invite::Invite;
+use chatty_protocol::features::moderation::admit::AdmitUser;
+use chatty_protocol::features::timeline::pins::{Pin, Place as Stands};
+use chatty_protocol::features::user_ref::UserRef;
+use chatty_protocol::id::DeviceId;
 
 use super::*;
 use crate::model::{AccountAction, RequestStatus};

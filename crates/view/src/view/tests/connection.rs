@@ -1,7 +1,7 @@
 //! The server status shown while none responds.
 
-use chatty_core::chat::features::admin::server_list::{ServerReachability, ServersUpdate};
-use chatty_core::session::Moving;
+use chatty_protocol::features::admin::server_list::{ServerReachability, ServersUpdate};
+use chatty_protocol::session::Moving;
 
 use super::*;
 use crate::model::ConnectionState;

@@ -1,6 +1,6 @@
 //! The conversation list as the servers report it, and the initial conversation.
 
-use chatty_core::chat::features::account::settings::Settings;
+use chatty_protocol::features::account::settings::Settings;
 
 use super::*;
 
@@ -250,7 +250,8 @@ fn late_nick_change_does_not_override_current_name() {
     let with = ConversationKind::Person { account: COOK, nick: "cook".into() };
     let cook = Listing { room: RoomId::direct(ME, COOK), with, ..listed("cook", 0, 0) };
     let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![cook], vec![]);
-    let body: Body = chatty_core::event::Nick { nick: "mate".into(), before: "boy".into() }.into();
+    let body: Body =
+        chatty_protocol::event::Nick { nick: "mate".into(), before: "boy".into() }.into();
     let event = Event {
         room: RoomId::new(0),
         kind: body.kind(),

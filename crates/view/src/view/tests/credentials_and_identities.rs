@@ -1,15 +1,15 @@
 //! Webhooks, API tokens and imported identities.
 
-use chatty_core::chat::features::account::api_tokens::{
+use chatty_protocol::features::account::api_tokens::{
     ApiToken, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens, RevokeApiToken,
 };
-use chatty_core::chat::features::admin::census::LIST_ENTRIES_MAX;
-use chatty_core::chat::features::admin::identities::{
+use chatty_protocol::features::admin::census::LIST_ENTRIES_MAX;
+use chatty_protocol::features::admin::identities::{
     AssignIdentity, IdentityList, ImportedIdentity, ListIdentities,
 };
-use chatty_core::chat::features::invite::{ClaimIdentity, IdentityOffer};
-use chatty_core::chat::features::room::webhooks::{CreatedWebhook, ListWebhooks};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::features::invite::{ClaimIdentity, IdentityOffer};
+use chatty_protocol::features::room::webhooks::{CreatedWebhook, ListWebhooks};
+use chatty_protocol::types::secret::Secret;
 
 use super::*;
 use crate::model::{AccountAction, RequestStatus};

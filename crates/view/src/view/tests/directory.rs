@@ -1,6 +1,6 @@
 //! Creating rooms from a form, new groups, and returning to a room.
 
-use chatty_core::chat::features::room::naming::MakeRoom;
+use chatty_protocol::features::room::naming::MakeRoom;
 
 use super::*;
 use crate::conversations::timeline::INACTIVE_ENTRIES_MAX;

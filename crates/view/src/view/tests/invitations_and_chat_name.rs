@@ -1,11 +1,11 @@
 //! Listing and revoking invitations, and the chat's name.
 
-use chatty_core::chat::features::admin::chat_name::{ChatInfo, SetChatName};
-use chatty_core::chat::features::admin::health::HealthReport;
-use chatty_core::chat::features::invite::{
+use chatty_protocol::features::admin::chat_name::{ChatInfo, SetChatName};
+use chatty_protocol::features::admin::health::HealthReport;
+use chatty_protocol::features::invite::{
     InvitationInfo, InvitationList, ListInvitations, RevokeInvitations,
 };
-use chatty_core::types::problem::Problem;
+use chatty_protocol::types::problem::Problem;
 
 use super::*;
 use crate::model::{AccountAction, RequestStatus};

@@ -1,7 +1,7 @@
 //! Commands that users of other chat programs type out of habit.
 
-use chatty_core::chat::features::members::away::SetAway;
-use chatty_core::chat::features::members::member_list::{MembersUpdate, Person, State as Where};
+use chatty_protocol::features::members::away::SetAway;
+use chatty_protocol::features::members::member_list::{MembersUpdate, Person, State as Where};
 
 use super::*;
 

@@ -7,9 +7,11 @@ mod offline;
 mod rooms;
 mod thread_composer;
 
-use chatty_core::event::{Besides, Identity};
-use chatty_core::session::ANNOTATIONS_SINCE;
-use chatty_core::types::message::{Annotations, MessageDetails, MessageUpdate, Reaction, Reply};
+use chatty_protocol::event::{Besides, Identity};
+use chatty_protocol::session::ANNOTATIONS_SINCE;
+use chatty_protocol::types::message::{
+    Annotations, MessageDetails, MessageUpdate, Reaction, Reply,
+};
 
 use super::*;
 use crate::model::ActiveConversation;
@@ -61,7 +63,7 @@ fn id(entry: &Sent) -> Identity {
 
 fn edited(nth: u128, text: &str) -> Annotations {
     let mut annotations = Annotations::default();
-    let edit = chatty_core::types::to_bytes(&(Mid::new(nth), MS, text));
+    let edit = chatty_protocol::types::to_bytes(&(Mid::new(nth), MS, text));
     annotations.edit = postcard::from_bytes(&edit).ok();
     annotations
 }

@@ -1,8 +1,8 @@
 //! Switching between conversations, and their unread state.
 
-use chatty_core::chat::features::account::settings::Settings;
-use chatty_core::chat::features::members::member_list::WatchMembers;
-use chatty_core::chat::features::room::naming::DELETED_REASON;
+use chatty_protocol::features::account::settings::Settings;
+use chatty_protocol::features::members::member_list::WatchMembers;
+use chatty_protocol::features::room::naming::DELETED_REASON;
 
 use super::*;
 use crate::conversations::state::{Conversation, ConversationStatus};

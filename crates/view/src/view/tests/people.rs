@@ -2,12 +2,12 @@
 
 use std::ops::Range;
 
-use chatty_core::chat::features::profiles::{
+use chatty_protocol::features::profiles::{
     CustomEmoji, DirectoryPosition, EmojiList, GetImageTicket, GetProfiles, ImageId, ImageSubject,
     ImageTicket, PeoplePage, ProfileList, SearchPeople, UpdateProfile, UserProfile, UserStatus,
     WATCHED_MAX, WatchEmoji,
 };
-use chatty_core::session::ACTIVITY_SINCE;
+use chatty_protocol::session::ACTIVITY_SINCE;
 
 use super::*;
 use crate::model::{PeopleAction, PeopleChange, RequestStatus};
@@ -245,7 +245,7 @@ fn image_ticket_is_renewed_halfway_and_only_own_emoji_can_be_removed() {
 
 #[test]
 fn custom_emoji_is_sent_as_a_reaction() {
-    use chatty_core::chat::features::timeline::annotations::React;
+    use chatty_protocol::features::timeline::annotations::React;
     let mut app = connected_to(ACTIVITY_SINCE);
     app.receive_message(room("deck"), COOK, "soup", Mid::new(1));
     let entry = app.screen().active.unwrap().entries.last().unwrap().id;

@@ -1,9 +1,9 @@
 //! Push subscriptions, and rooms in which every message notifies.
 
-use chatty_core::chat::features::account::push::{
+use chatty_protocol::features::account::push::{
     GetPushKey, NotifyAllRooms, PushKey, SetNotifyAll, SubscribePush, UnsubscribePush,
 };
-use chatty_core::chat::features::account::settings::{ChangeSetting, Settings, Switch};
+use chatty_protocol::features::account::settings::{ChangeSetting, Settings, Switch};
 
 use super::*;
 use crate::model::{AccountAction, RequestStatus};

@@ -1,7 +1,7 @@
 //! Reading: loaded entries, unread messages, and the read markers sent to the servers.
 
-use chatty_core::chat::features::account::settings::Settings;
-use chatty_core::chat::features::timeline::conversations::ReadUpto;
+use chatty_protocol::features::account::settings::Settings;
+use chatty_protocol::features::timeline::conversations::ReadUpto;
 
 use super::*;
 use crate::model::HistoryState;
@@ -328,7 +328,7 @@ fn own_message_accepted_long_ago_leaves_no_gap() {
     front_end.pages = vec![vec![], vec![from_cook(10)]];
     front_end.types("/msg cook");
     front_end.types("is there soup?");
-    front_end.item(Item::Sent(chatty_core::session::Sent {
+    front_end.item(Item::Sent(chatty_protocol::session::Sent {
         request: front_end.sent[0].request,
         mid: front_end.sent[0].mid,
         room: RoomId::direct(ME, COOK),

@@ -1,7 +1,7 @@
 //! Logins that take more than a password.
 
-use chatty_core::chat::features::account::login::{LoginStatus, LoginWithCode};
-use chatty_core::chat::features::account::provider::ProviderLogin;
+use chatty_protocol::features::account::login::{LoginStatus, LoginWithCode};
+use chatty_protocol::features::account::provider::ProviderLogin;
 
 use super::*;
 use crate::model::{AccountAction, LoginRefusal, ProviderAccount, RequestStatus, SecurityAction};

@@ -1,9 +1,9 @@
 //! Outgoing messages and drafts.
 
-use chatty_core::chat::features::moderation::removed::{Rejoin, Removed};
-use chatty_core::chat::features::room::naming::DELETED_REASON;
-use chatty_core::client::Note;
-use chatty_core::session::{IDS_SINCE, Moved, by_id};
+use chatty_protocol::client::Note;
+use chatty_protocol::features::moderation::removed::{Rejoin, Removed};
+use chatty_protocol::features::room::naming::DELETED_REASON;
+use chatty_protocol::session::{IDS_SINCE, Moved, by_id};
 
 use super::*;
 
@@ -61,7 +61,7 @@ fn own_message_keeps_position_through_acknowledgements() {
     let key = Key { hlc: Hlc::at_ms(MS + 5), origin: Origin::new(9), seq: 3 };
     let sent = |level| {
         let room = RoomId::public("deck");
-        Item::Sent(chatty_core::session::Sent {
+        Item::Sent(chatty_protocol::session::Sent {
             request,
             mid,
             room,
@@ -73,7 +73,7 @@ fn own_message_keeps_position_through_acknowledgements() {
     };
     front_end.item(sent(Level::Stored));
     assert_eq!(front_end.entries(), [("anchor is out".into(), DeliveryState::Stored)]);
-    front_end.item(Item::Replicated(chatty_core::session::Replicated { mids: vec![(mid, 2)] }));
+    front_end.item(Item::Replicated(chatty_protocol::session::Replicated { mids: vec![(mid, 2)] }));
     let entries = front_end.screen().active.unwrap().entries;
     assert_eq!(
         (entries.len(), entries[0].id, &entries[0].delivery),

@@ -4,7 +4,8 @@ use super::*;
 
 /// The cook sets the topic of a room, `at` milliseconds after the beginning.
 fn sets(room: &str, at: u64, text: &str) -> Sent {
-    let body: Body = chatty_core::event::Topic { nick: "cook".into(), text: text.into() }.into();
+    let body: Body =
+        chatty_protocol::event::Topic { nick: "cook".into(), text: text.into() }.into();
     let event = Event {
         seq: 1,
         hlc: Hlc::at_ms(MS + at),

@@ -1,7 +1,7 @@
 //! What a user of another language is shown.
 
-use chatty_core::chat::features::text_code::TextCode;
-use chatty_core::types::translatable::Arg;
+use chatty_protocol::features::text_code::TextCode;
+use chatty_protocol::types::translatable::Arg;
 
 use super::*;
 use crate::model::ConnectionState;
@@ -34,8 +34,8 @@ fn end_reason(translator: Translator, code: Option<TextCode>) -> ConnectionState
 
 #[test]
 fn refusal_is_translated_with_its_nested_texts() {
-    let inner = chatty_core::text!("inner", "o", count = 2_u8);
-    let code = TextCode::of(&chatty_core::text!("outer", "n{inner}", inner));
+    let inner = chatty_protocol::text!("inner", "o", count = 2_u8);
+    let code = TextCode::of(&chatty_protocol::text!("outer", "n{inner}", inner));
     assert_eq!(
         end_reason(foreign, Some(code)),
         ConnectionState::Closed("<outer inner=<inner count=2>>".into())
@@ -44,7 +44,7 @@ fn refusal_is_translated_with_its_nested_texts() {
 
 #[test]
 fn refusal_without_known_code_gets_general_reason_except_in_english() {
-    for code in [None, Some(TextCode::of(&chatty_core::text!("newer", "no")))] {
+    for code in [None, Some(TextCode::of(&chatty_protocol::text!("newer", "no")))] {
         assert_eq!(
             end_reason(foreign, code.clone()),
             ConnectionState::Closed("<why-forbidden>".into())

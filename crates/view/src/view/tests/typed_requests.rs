@@ -1,7 +1,7 @@
 //! Requests from dialogs and menus.
 
-use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
-use chatty_core::chat::features::room::modes::{RoomMode, SetRoomMode};
+use chatty_protocol::features::moderation::ban::{Ban, BanAction};
+use chatty_protocol::features::room::modes::{RoomMode, SetRoomMode};
 
 use super::*;
 use crate::commands::grammar::{ParsedInput, parse};

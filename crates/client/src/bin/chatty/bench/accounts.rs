@@ -9,10 +9,10 @@ use std::time::{Duration, Instant};
 
 use chatty_client::driver::Driver;
 use chatty_client::{Cluster, Ticket};
-use chatty_core::chat::features::account::login::Login;
-use chatty_core::chat::features::account::register::RegisterAccount;
-use chatty_core::client::{Client, ClientEvent, Command, Config, Roam};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::client::{Client, ClientEvent, Command, Config, Roam};
+use chatty_protocol::features::account::login::Login;
+use chatty_protocol::features::account::register::RegisterAccount;
+use chatty_protocol::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 

@@ -4,9 +4,9 @@
 use std::time::{Duration, Instant};
 
 use chatty_client::{Cluster, Mode, Ticket};
-use chatty_core::chat::features::members::member_list::WatchMembers;
-use chatty_core::chat::features::timeline::conversations::FollowAccount;
-use chatty_core::client::{Answer, Ask, Client, ClientEvent, Command, Roam};
+use chatty_protocol::client::{Answer, Ask, Client, ClientEvent, Command, Roam};
+use chatty_protocol::features::members::member_list::WatchMembers;
+use chatty_protocol::features::timeline::conversations::FollowAccount;
 use serde::Serialize;
 use tokio::time::timeout;
 

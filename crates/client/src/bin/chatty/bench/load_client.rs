@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 use chatty_client::driver::Driver;
 use chatty_client::identity::{Found, IdentityFile, Kept, Minting};
 use chatty_client::{Cluster, Level, Target, Ticket};
-use chatty_core::client::{Answer, Ask, Client, ClientEvent, Command, Config, Failure, Roam};
-use chatty_core::id::RoomId;
-use chatty_core::session::{Line, Mode};
+use chatty_protocol::client::{Answer, Ask, Client, ClientEvent, Command, Config, Failure, Roam};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::{Line, Mode};
 
 use super::Shared;
 use super::histogram::{Histogram, SeenNumbers};

@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use chatty_client::Cluster;
-use chatty_core::client::{ClientEvent, Roam};
+use chatty_protocol::client::{ClientEvent, Roam};
 
 use super::accounts::{Accounts, log_in};
 use super::processes::ServerProcess;

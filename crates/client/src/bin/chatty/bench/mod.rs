@@ -134,7 +134,7 @@ impl Plan {
             () if self.members() == 0 || self.members() > self.clients => {
                 usage("a room has from 1 member to as many as there are clients")
             }
-            () if self.body > chatty_core::event::TEXT_BYTES_MAX => {
+            () if self.body > chatty_protocol::event::TEXT_BYTES_MAX => {
                 usage("a message has at most 16384 bytes")
             }
             () => Ok(()),

@@ -12,10 +12,10 @@ use std::time::{Duration, Instant};
 
 use chatty_client::driver::Sockets;
 use chatty_client::{Cluster, Level, LostWhy, Target, Ticket};
-use chatty_core::chat::features::account::login::Login;
-use chatty_core::client::{Client, ClientEvent, Command, Config, Roam};
-use chatty_core::types::secret::Secret;
 use chatty_net::Trust;
+use chatty_protocol::client::{Client, ClientEvent, Command, Config, Roam};
+use chatty_protocol::features::account::login::Login;
+use chatty_protocol::types::secret::Secret;
 use serde::Serialize;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;

@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 
 use chatty_client::driver::{Driver, Machine, Step};
 use chatty_client::{Cluster, Level, Mode, Target, Ticket};
-use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::members::member_list::{MembersUpdate, WatchMembers};
-use chatty_core::chat::features::timeline::conversations::{ConversationsUpdate, FollowAccount};
-use chatty_core::client::{Answer, Ask, Client, ClientEvent, Command, Input, Output, Roam};
-use chatty_core::id::RoomId;
-use chatty_core::session::Fact;
-use chatty_core::time::Time;
+use chatty_protocol::client::{Answer, Ask, Client, ClientEvent, Command, Input, Output, Roam};
+use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::members::member_list::{MembersUpdate, WatchMembers};
+use chatty_protocol::features::timeline::conversations::{ConversationsUpdate, FollowAccount};
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::Fact;
+use chatty_protocol::time::Time;
 
 use super::processes::ServerProcess;
 use super::storm::{self, Arrival, ArrivalSender, ClientSetup, FailoverReport};

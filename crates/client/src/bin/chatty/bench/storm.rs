@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use chatty_client::driver::Sockets;
 use chatty_client::{Cluster, Mode, Ticket};
-use chatty_core::client::{Ask, Client, ClientEvent, Command, Config, Roam};
 use chatty_net::{Endpoint, Trust};
+use chatty_protocol::client::{Ask, Client, ClientEvent, Command, Config, Roam};
 use serde::Serialize;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::time::timeout_at;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use chatty_client::driver::{Door, Driver, Machine, Sockets};
-use chatty_core::client::Timing;
 use chatty_net::Trust;
+use chatty_protocol::client::Timing;
 use clap::ValueEnum;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use chatty_client::chat::accounts::{Device, PasswordReset, Whose};
 use chatty_client::identity::IdentityFile;
 use chatty_client::{Cluster, IdentityAt, Options, sanitize};
-use chatty_core::id::{AccountId, DeviceId};
+use chatty_protocol::id::{AccountId, DeviceId};
 use serde::Serialize;
 
 use crate::Trouble;

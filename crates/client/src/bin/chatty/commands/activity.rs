@@ -1,7 +1,7 @@
 //! `activity`: lists the user's mentions, followed threads and saved messages.
 
 use chatty_client::{ActivityEntry, ActivityFilter, ActivityKind};
-use chatty_core::time::Key;
+use chatty_protocol::time::Key;
 use serde::Serialize;
 
 use crate::Trouble;

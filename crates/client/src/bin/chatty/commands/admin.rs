@@ -2,9 +2,9 @@
 
 use chatty_client::Chat;
 use chatty_client::sanitize::{self, rfc3339};
-use chatty_core::chat::features::admin::census::{Kind, Place, Resident, Seen};
-use chatty_core::chat::features::admin::suspend::Term;
-use chatty_core::event::Rank;
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::admin::census::{Kind, Place, Resident, Seen};
+use chatty_protocol::features::admin::suspend::Term;
 use serde::Serialize;
 
 use crate::Trouble;

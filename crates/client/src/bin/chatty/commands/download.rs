@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use chatty_client::sanitize::one_line;
 use chatty_client::transfer::TransferFailure;
 use chatty_client::{Attachment, Chat, DetailedMessage};
-use chatty_core::types::file::format_size;
+use chatty_protocol::types::file::format_size;
 use serde::Serialize;
 
 use crate::Trouble;

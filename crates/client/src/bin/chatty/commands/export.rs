@@ -7,12 +7,12 @@ use chatty_archive::{ExportSummary, Writer};
 use chatty_client::sanitize::one_line;
 use chatty_client::transfer::TransferFailure;
 use chatty_client::{Attachment, Chat, Failure};
-use chatty_core::chat::features::room::export_details::ExportDetails;
-use chatty_core::event::Identity;
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::Code;
-use chatty_core::time::Key;
-use chatty_core::types::file::FileState;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::room::export_details::ExportDetails;
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::Code;
+use chatty_protocol::time::Key;
+use chatty_protocol::types::file::FileState;
 use indicatif::{ProgressBar, ProgressFinish};
 use serde::Serialize;
 

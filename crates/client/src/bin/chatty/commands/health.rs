@@ -1,7 +1,7 @@
 //! `health`: lists the problems that a person must act on, from every server that answers.
 
 use chatty_client::{Cluster, query, sanitize};
-use chatty_core::types::problem::Problem;
+use chatty_protocol::types::problem::Problem;
 use serde::Serialize;
 
 use super::status::{TIMEOUT, named_addresses};

@@ -3,9 +3,9 @@
 use std::io::{self, IsTerminal as _};
 
 use chatty_client::sanitize::{one_line, rfc3339};
-use chatty_core::chat::features::admin::census::{Kind, Resident};
-use chatty_core::chat::features::admin::identities::ImportedIdentity;
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::features::admin::census::{Kind, Resident};
+use chatty_protocol::features::admin::identities::ImportedIdentity;
+use chatty_protocol::types::strings::name::fold;
 use clap::Subcommand;
 use serde::Serialize;
 

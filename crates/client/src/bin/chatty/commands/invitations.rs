@@ -2,9 +2,9 @@
 
 use chatty_client::cluster::unbroken;
 use chatty_client::sanitize::{self, rfc3339};
-use chatty_core::chat::features::invite::{InvitationId, InvitationInfo, RevokeInvitations};
-use chatty_core::types::secret::Secret;
-use chatty_core::types::secret_link::{LinkPurpose, link};
+use chatty_protocol::features::invite::{InvitationId, InvitationInfo, RevokeInvitations};
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::secret_link::{LinkPurpose, link};
 use serde::Serialize;
 
 use crate::args::Answers;

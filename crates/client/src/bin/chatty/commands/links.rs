@@ -5,9 +5,9 @@ use std::io::{self, BufRead, IsTerminal as _, Read as _};
 
 use chatty_client::cluster::unbroken;
 use chatty_client::{Cluster, sanitize};
-use chatty_core::chat::features::account::reset::{ResetTarget, split_link};
-use chatty_core::types::secret::Secret;
-use chatty_core::types::secret_link::{LinkPurpose, parts};
+use chatty_protocol::features::account::reset::{ResetTarget, split_link};
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::secret_link::{LinkPurpose, parts};
 
 use crate::Trouble;
 use crate::args::{Answers, Args, Command};
@@ -183,7 +183,7 @@ pub async fn accept(context: &CommandContext, secret: Secret, yes: bool) -> Resu
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::types::secret_link::link;
+    use chatty_protocol::types::secret_link::link;
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! `edit`, `delete-message` and `react`, and how commands name a message.
 
 use chatty_client::{Chat, Code, DetailedMessage, Failure, Target, parse_emoji, sanitize};
-use chatty_core::id::Mid;
+use chatty_protocol::id::Mid;
 use clap::Subcommand;
 use serde::Serialize;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use chatty_client::sanitize;
-use chatty_core::chat::features::account::settings::Switch;
+use chatty_protocol::features::account::settings::Switch;
 use clap::Subcommand;
 
 use crate::Trouble;

@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use chatty_client::{Chat, sanitize};
-use chatty_core::chat::features::account::reset::{ResetTarget, link_to};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::features::account::reset::{ResetTarget, link_to};
+use chatty_protocol::types::secret::Secret;
 use serde::Serialize;
 
 use crate::Trouble;

@@ -6,11 +6,11 @@ use std::io::{self, IsTerminal as _, Write as _};
 use chatty_client::identity::{IdentityFile, nick_in};
 use chatty_client::sanitize::{one_line, rfc3339};
 use chatty_client::{Chat, Cluster, query};
-use chatty_core::chat::features::admin::identities::ImportedIdentity;
-use chatty_core::chat::features::invite::{IdentityOffer, RevokeInvitations};
-use chatty_core::types::secret::Secret;
-use chatty_core::types::secret_link::{LinkPurpose, link};
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::features::admin::identities::ImportedIdentity;
+use chatty_protocol::features::invite::{IdentityOffer, RevokeInvitations};
+use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::secret_link::{LinkPurpose, link};
+use chatty_protocol::types::strings::name::fold;
 use serde::Serialize;
 
 use crate::Trouble;

@@ -1,9 +1,9 @@
 //! `pin`, `unpin` and `pins`: a room's pinned messages, which are shown to everyone who joins.
 
 use chatty_client::{Chat, sanitize};
-use chatty_core::client::Failure;
-use chatty_core::id::Mid;
-use chatty_core::session::Code;
+use chatty_protocol::client::Failure;
+use chatty_protocol::id::Mid;
+use chatty_protocol::session::Code;
 
 use crate::Trouble;
 use crate::args::Answers;

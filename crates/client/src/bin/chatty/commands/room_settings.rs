@@ -1,8 +1,8 @@
 //! `room`: showing and changing a room's settings.
 
 use chatty_client::{Chat, Failure, sanitize};
-use chatty_core::chat::features::account::settings::Switch;
-use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules, Writers};
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 

@@ -3,7 +3,7 @@
 use std::io::IsTerminal as _;
 
 use chatty_client::{Chat, Target, sanitize};
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::types::strings::name::fold;
 use chatty_view::commands::nearest::nearest;
 
 use crate::Trouble;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_client::query::{FullStatus, Route};
-use chatty_core::session::LinkState;
+use chatty_protocol::session::LinkState;
 
 /// The timeout for an answer from another site.
 const RELAYED_TIMEOUT: Duration = Duration::from_secs(45);

@@ -9,12 +9,12 @@ use std::io::IsTerminal as _;
 use chatty_client::{
     Chat, Cluster, ConnectError, DetailedMessage, Event, Events, Target, sanitize,
 };
-use chatty_core::chat::features::durability::STORED_WARNING;
-use chatty_core::chat::features::room::policy::Door;
-use chatty_core::event::{Rank, Retention};
-use chatty_core::id::Mid;
-use chatty_core::session::{Level, RoomOpened};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::event::{Rank, Retention};
+use chatty_protocol::features::durability::STORED_WARNING;
+use chatty_protocol::features::room::policy::Door;
+use chatty_protocol::id::Mid;
+use chatty_protocol::session::{Level, RoomOpened};
+use chatty_protocol::types::secret::Secret;
 use chatty_view::commands::confirm::last_member_warning;
 use chatty_view::commands::nearest::nearest;
 
@@ -220,7 +220,7 @@ pub fn target(room: &str) -> Result<Target, Trouble> {
     match room.strip_prefix('@') {
         Some(nick) => Ok(Target::Nick(nick.to_owned())),
         None => {
-            chatty_core::session::check_room(room).map_err(Trouble::Say)?;
+            chatty_protocol::session::check_room(room).map_err(Trouble::Say)?;
             Ok(Target::Room(room.to_owned()))
         }
     }

@@ -1,7 +1,7 @@
 //! `search`: finds messages in everything that the user may read.
 
 use chatty_client::{Search, Target};
-use chatty_core::time::Key;
+use chatty_protocol::time::Key;
 use jiff::Timestamp;
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;

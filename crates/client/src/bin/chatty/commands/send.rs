@@ -8,9 +8,9 @@ use std::time::Duration;
 use chatty_client::{
     Chat, Event, Events, Extras, Failure, Left, Level, MessageState, Reply, Target, Ticket, Why,
 };
-use chatty_core::client::DRAFTS_MAX;
-use chatty_core::event::TEXT_BYTES_MAX;
-use chatty_core::session::check_text;
+use chatty_protocol::client::DRAFTS_MAX;
+use chatty_protocol::event::TEXT_BYTES_MAX;
+use chatty_protocol::session::check_text;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use chatty_client::query::{FullStatus, Route, full_status};
 use chatty_client::{Cluster, sanitize};
-use chatty_core::chat::features::admin::file_status::FileStatus;
-use chatty_core::chat::features::admin::sites::{LinkDetails, NetworkStatus};
-use chatty_core::io::Standing;
-use chatty_core::session::{LinkReport, ServerReport};
-use chatty_core::types::file::format_size;
-use chatty_core::types::site::MAIN_SITE;
-use chatty_core::types::strings::calendar::utc_minute;
+use chatty_protocol::features::admin::file_status::FileStatus;
+use chatty_protocol::features::admin::sites::{LinkDetails, NetworkStatus};
+use chatty_protocol::session::{LinkReport, ServerReport};
+use chatty_protocol::types::disk_health::Standing;
+use chatty_protocol::types::file::format_size;
+use chatty_protocol::types::site::MAIN_SITE;
+use chatty_protocol::types::strings::calendar::utc_minute;
 use serde::Serialize;
 
 use crate::Trouble;
@@ -297,7 +297,7 @@ fn span(seconds: u64) -> String {
 mod tests {
     use std::collections::BTreeMap;
 
-    use chatty_core::session::{Report, RoomReport};
+    use chatty_protocol::session::{Report, RoomReport};
 
     use super::*;
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chatty_client::{Activity, Chat, Direct, Event, Events, MessageChange};
-use chatty_core::id::RoomId;
-use chatty_core::time::Key;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::time::Key;
 use tokio::time::{Instant, sleep_until};
 
 use crate::Trouble;
@@ -73,7 +73,7 @@ pub async fn run(
     until_idle: Option<Duration>,
 ) -> Result<(), Trouble> {
     for room in rooms {
-        chatty_core::session::check_room(room).map_err(Trouble::Say)?;
+        chatty_protocol::session::check_room(room).map_err(Trouble::Say)?;
     }
     let mut stop = StopSignals::listen()?;
     let (chat, mut events, open) = tokio::select! {

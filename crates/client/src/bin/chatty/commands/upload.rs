@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use chatty_client::sanitize::one_line;
 use chatty_client::transfer::{Source, TransferFailure, Uploaded};
 use chatty_client::{Chat, Extras, MessageId, Target};
-use chatty_core::types::file::format_size;
+use chatty_protocol::types::file::format_size;
 use serde::Serialize;
 use tokio::time::timeout;
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use chatty_client::query::{self, Route};
 use chatty_client::{Cluster, sanitize};
-use chatty_core::chat::features::admin::file_status::FileStatus;
-use chatty_core::session::Status;
+use chatty_protocol::features::admin::file_status::FileStatus;
+use chatty_protocol::session::Status;
 use serde::Serialize;
 
 use crate::Trouble;
@@ -276,10 +276,10 @@ fn first_difference(all: &[Status]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::{Origin, RequestId, ServerId, Slot};
-    use chatty_core::io::Standing;
-    use chatty_core::session::{RoomDigest, ServerState};
-    use chatty_core::vector::Vector;
+    use chatty_protocol::id::{Origin, RequestId, ServerId, Slot};
+    use chatty_protocol::session::{RoomDigest, ServerState};
+    use chatty_protocol::types::disk_health::Standing;
+    use chatty_protocol::vector::Vector;
 
     use super::*;
 

@@ -4,7 +4,7 @@ use std::future::Future;
 use std::time::Duration;
 
 use chatty_client::{Chat, Cluster, ConnectError, Events, Options};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::types::secret::Secret;
 use tokio::time::timeout;
 
 use crate::output::printer;

@@ -1,8 +1,8 @@
 //! The command `webhook`.
 
 use chatty_client::sanitize::{self, rfc3339};
-use chatty_core::chat::features::room::webhooks::{DEFAULT_NAME, WebhookInfo};
-use chatty_core::types::secret::Secret;
+use chatty_protocol::features::room::webhooks::{DEFAULT_NAME, WebhookInfo};
+use chatty_protocol::types::secret::Secret;
 use serde::Serialize;
 
 use crate::Trouble;

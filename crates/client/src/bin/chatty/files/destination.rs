@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use chatty_core::types::file::safe_name;
+use chatty_protocol::types::file::safe_name;
 
 /// How many numbered names are tried, such as `deck (2).jpg`.
 const NUMBERS_MAX: u32 = 10_000;

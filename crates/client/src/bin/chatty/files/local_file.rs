@@ -8,7 +8,7 @@ use std::path::Path;
 use bytes::Bytes;
 use chatty_archive::images::{self, Preview};
 use chatty_client::transfer::Source;
-use chatty_core::types::file::{SNIFF_BYTES, safe_name, sniff};
+use chatty_protocol::types::file::{SNIFF_BYTES, safe_name, sniff};
 
 /// The largest image that is read into memory.
 const IMAGE_BYTES_MAX: u64 = 128 << 20;

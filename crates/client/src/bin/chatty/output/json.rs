@@ -7,9 +7,9 @@ use chatty_client::{
     Attachment, DetailedMessage, Failure, Happening, Left, Level, MessageState, RoomMention,
     Target, What, Why,
 };
-use chatty_core::event::Retention;
-use chatty_core::session::{ClosedWhy, Participant, RoomClosed, RoomInfo};
-use chatty_core::types::strings::hex;
+use chatty_protocol::event::Retention;
+use chatty_protocol::session::{ClosedWhy, Participant, RoomClosed, RoomInfo};
+use chatty_protocol::types::strings::hex;
 use serde::Serialize;
 
 use super::changes::ReactionObject;
@@ -461,10 +461,10 @@ pub struct DoneObject<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use chatty_core::event::{Body, Event, Msg};
-    use chatty_core::id::{AccountId, Mid, Origin, RoomId};
-    use chatty_core::session::Line;
-    use chatty_core::time::Hlc;
+    use chatty_protocol::event::{Body, Event, Msg};
+    use chatty_protocol::id::{AccountId, Mid, Origin, RoomId};
+    use chatty_protocol::session::Line;
+    use chatty_protocol::time::Hlc;
 
     fn message() -> DetailedMessage {
         let body = Body::Msg(Msg { nick: "ann".into(), text: "hi\u{1b}".into() }).encode();

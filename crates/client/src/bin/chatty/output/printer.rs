@@ -4,10 +4,10 @@ use std::io::{ErrorKind, IsTerminal as _, Write as _};
 
 use chatty_client::sanitize;
 use chatty_client::{Attached, DetailedMessage, Event, Happening, LostWhy, Message, Rejoin, What};
-use chatty_core::chat::features::room::naming::DELETED_REASON;
-use chatty_core::event::Retention;
-use chatty_core::id::Slot;
-use chatty_core::session::{ClosedWhy, RoomClosed};
+use chatty_protocol::event::Retention;
+use chatty_protocol::features::room::naming::DELETED_REASON;
+use chatty_protocol::id::Slot;
+use chatty_protocol::session::{ClosedWhy, RoomClosed};
 use chatty_view::author_label;
 
 use crate::Trouble;

@@ -4,9 +4,9 @@
 //! messages for it are rejected and never go elsewhere.
 
 use chatty_client::{Failure, Target, sanitize};
-use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::by_id;
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::by_id;
+use chatty_protocol::types::strings::name::fold;
 
 /// The error for a message while no conversation is active.
 pub const NO_ROOM: &str = "you are in no room; /join ROOM first";

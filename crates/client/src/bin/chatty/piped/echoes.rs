@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use chatty_core::id::RoomId;
+use chatty_protocol::id::RoomId;
 
 /// The most echoes that are awaited.
 const ECHOES_MAX: usize = 1000;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use chatty_client::transfer::{Source, TransferFailure};
 use chatty_client::{Chat, Code, DetailedMessage, Failure, MessageId, Target, sanitize};
-use chatty_core::types::file::format_size;
+use chatty_protocol::types::file::format_size;
 use chatty_view::commands::grammar::split;
 
 use super::format::{Span, info};

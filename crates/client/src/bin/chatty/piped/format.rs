@@ -1,7 +1,7 @@
 //! Formats output lines as coloured spans.
 
 use chatty_client::{Failure, Message, sanitize};
-use chatty_core::session::id_and_name;
+use chatty_protocol::session::id_and_name;
 
 use crate::output::clock::{format_time, now_ms};
 use crate::output::printer::colour_of;

@@ -1,6 +1,6 @@
 //! Batches messages that belong before ones already printed. They are printed in order once no more arrive.
 
-use chatty_core::time::Key;
+use chatty_protocol::time::Key;
 
 use super::format::Span;
 
@@ -40,8 +40,8 @@ impl LateMessages {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use chatty_core::id::Origin;
-    use chatty_core::time::Hlc;
+    use chatty_protocol::id::Origin;
+    use chatty_protocol::time::Hlc;
 
     fn key(ms: u64) -> Key {
         Key { hlc: Hlc::at_ms(ms), origin: Origin::new(1), seq: 1 }

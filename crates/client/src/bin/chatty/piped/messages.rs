@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use chatty_client::{Chat, Code, DetailedMessage, Failure, Level, Search, Target};
-use chatty_core::id::Mid;
+use chatty_protocol::id::Mid;
 
 use super::files;
 use super::format::{RoomLabel, Span, info, message};

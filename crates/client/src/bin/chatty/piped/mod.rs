@@ -19,7 +19,7 @@ mod users;
 use std::time::Duration;
 
 use chatty_client::{Chat, Cluster, Direct, Events};
-use chatty_core::event::TEXT_BYTES_MAX;
+use chatty_protocol::event::TEXT_BYTES_MAX;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::time::Instant;

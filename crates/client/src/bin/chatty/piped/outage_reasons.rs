@@ -53,7 +53,7 @@ impl Outage {
 mod tests {
     use super::*;
     use chatty_client::LostWhy;
-    use chatty_core::id::Slot;
+    use chatty_protocol::id::Slot;
 
     fn failing(servers: &[&str]) -> State {
         let error = |server: &&str| ((*server).to_owned(), LostWhy::Dead);

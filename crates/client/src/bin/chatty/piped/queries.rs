@@ -1,8 +1,8 @@
 //! Commands that query the cluster and return lines to print.
 
 use chatty_client::{Chat, Cluster, Failure, Message, sanitize};
-use chatty_core::event::Rank;
-use chatty_core::session::Code;
+use chatty_protocol::event::Rank;
+use chatty_protocol::session::Code;
 
 use super::format::{DIM, RoomLabel, Span, info, message, name, room_name};
 use crate::output::printer;
@@ -12,7 +12,7 @@ pub async fn rooms(chat: &Chat) -> Result<Vec<Vec<Span>>, Failure> {
     if rooms.is_empty() {
         return Ok(vec![info("there are no rooms yet: /join ROOM makes one")]);
     }
-    let line = |room: chatty_core::session::RoomInfo| {
+    let line = |room: chatty_protocol::session::RoomInfo| {
         let people = printer::count(room.participants.into(), "person", "people");
         let counts = format!("  {people}, {}", printer::messages(room.messages));
         let topic = match room.topic.as_str() {
@@ -30,7 +30,7 @@ pub async fn who(chat: &Chat, room: &str) -> Result<Vec<Vec<Span>>, Failure> {
     if people.is_empty() {
         return Ok(vec![info(format!("nobody is in {}", room_name(room)))]);
     }
-    let line = |person: chatty_core::session::Participant| {
+    let line = |person: chatty_protocol::session::Participant| {
         let servers: Vec<_> = person.servers.iter().map(ToString::to_string).collect();
         let location = if servers.is_empty() { "away".to_owned() } else { servers.join(", ") };
         let rank = match person.rank {

@@ -2,9 +2,9 @@
 //! another room, or be the new name of an open one.
 
 use chatty_client::{Chat, Failure};
-use chatty_core::id::RoomId;
-use chatty_core::session::{by_id, id_and_name};
-use chatty_core::types::strings::name::fold;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::session::{by_id, id_and_name};
+use chatty_protocol::types::strings::name::fold;
 
 /// A room's ID and current name.
 pub type RoomName = (RoomId, String);

@@ -12,10 +12,10 @@ use chatty_client::transfer::Source;
 use chatty_client::{
     Chat, Cluster, Failure, Level, LostWhy, Message, MessageState, Target, Ticket, sanitize,
 };
-use chatty_core::event::Identity;
-use chatty_core::id::AccountId;
-use chatty_core::session::{RoomOpened, id_and_name};
-use chatty_core::time::Key;
+use chatty_protocol::event::Identity;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::{RoomOpened, id_and_name};
+use chatty_protocol::time::Key;
 use tokio::sync::mpsc;
 
 use super::conversations::Conversations;

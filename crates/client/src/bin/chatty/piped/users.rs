@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use chatty_client::{Chat, Code, Failure, Target};
-use chatty_core::event::Body;
-use chatty_core::id::AccountId;
-use chatty_core::session::Line;
-use chatty_core::time::Key;
+use chatty_protocol::event::Body;
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::Line;
+use chatty_protocol::time::Key;
 
 /// The most users that are remembered.
 const USERS_MAX: usize = 2000;
@@ -88,8 +88,8 @@ fn other(message: &Line, me: AccountId) -> Option<AccountId> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use chatty_core::id::Origin;
-    use chatty_core::time::Hlc;
+    use chatty_protocol::id::Origin;
+    use chatty_protocol::time::Hlc;
 
     const BOB: AccountId = AccountId::new(1);
     const CYN: AccountId = AccountId::new(2);

@@ -1,8 +1,8 @@
 //! The types shared by the event loop and the drawing code: the terminal's own state, and the
 //! layout of a frame. Everything else comes from the view.
 
-use chatty_core::chat::features::account::notifications::OFFSETS_MAX;
-use chatty_core::id::AccountId;
+use chatty_protocol::features::account::notifications::OFFSETS_MAX;
+use chatty_protocol::id::AccountId;
 use chatty_view::emoji::NamedEmoji;
 use chatty_view::{Action, ConversationId, EntryId};
 use jiff::Timestamp;

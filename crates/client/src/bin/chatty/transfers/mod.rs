@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use chatty_client::session::ViewSession;
 use chatty_client::transfer::{Source, TransferFailure, Uploaded};
-use chatty_core::types::strings::hex;
+use chatty_protocol::types::strings::hex;
 use chatty_view::commands::messages::MessageCommand;
 use chatty_view::{
     Action, FileStatus, FileSummary, RequestStatus, Upload, UploadId, UploadReport, Viewport,

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt as _;
 use std::path::{Path, PathBuf};
 
-use chatty_core::types::strings::hex;
+use chatty_protocol::types::strings::hex;
 use chatty_view::commands::grammar::{ParsedInput, parse, split};
 use chatty_view::commands::messages::MessageCommand;
 

@@ -6,15 +6,15 @@
 //!
 //! `sessions/connect/api.rs` restricts the sessions that attach with one.
 
-use std::fmt;
-use std::num::ParseIntError;
-use std::str::FromStr;
-
+pub use chatty_protocol::features::account::api_tokens::{
+    ACTIVE_MAX, API_TOKEN_PREFIX, ApiToken, ApiTokenId, ApiTokenList, CreateApiToken,
+    CreatedApiToken, ListApiTokens, NAME_BYTES_MAX, RevokeApiToken,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::register_kinds::API_TOKEN;
 use crate::chat::rooms::Rooms;
@@ -24,41 +24,6 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::token::{LoginClaims, TokenKey};
 use crate::wire::session::{Item, Why};
-
-/// What every API token starts with, so that secret scanners can recognize it.
-pub const API_TOKEN_PREFIX: &str = "chatty_";
-/// The maximum length of a token's name, in bytes.
-pub const NAME_BYTES_MAX: usize = 100;
-/// The maximum number of working tokens per account.
-pub const ACTIVE_MAX: usize = 50;
-
-/// Identifies one of an account's API tokens. It is not secret.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct ApiTokenId(u64);
-
-impl ApiTokenId {
-    pub(crate) fn of_subkey(subkey: u128) -> Self {
-        Self(u64::try_from(subkey >> 64).unwrap_or_default())
-    }
-
-    fn subkey(self) -> u128 {
-        u128::from(self.0) << 64
-    }
-}
-
-impl fmt::Display for ApiTokenId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:016x}", self.0)
-    }
-}
-
-impl FromStr for ApiTokenId {
-    type Err = ParseIntError;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        u64::from_str_radix(text, 16).map(Self)
-    }
-}
 
 /// The value of a token's register, which holds `None` once the token is revoked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,7 +36,7 @@ struct Stored {
 
 impl Stored {
     fn info(self, id: ApiTokenId) -> ApiToken {
-        ApiToken { id, name: self.name, created_ms: self.created_ms }
+        ApiToken::new(id, self.name, self.created_ms)
     }
 }
 
@@ -138,64 +103,6 @@ pub(crate) fn open(key: &TokenKey, token: &[u8]) -> Option<(AccountId, ApiTokenI
     (expected == blake3::hash(token)).then_some((account, id))
 }
 
-/// An API token, without its secret.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ApiToken {
-    /// Its ID.
-    pub id: ApiTokenId,
-    /// The name that its user gave it.
-    pub name: String,
-    /// When it was created, in Unix milliseconds.
-    pub created_ms: u64,
-}
-
-impl ApiToken {
-    /// Creates the entry.
-    pub const fn new(id: ApiTokenId, name: String, created_ms: u64) -> Self {
-        Self { id, name, created_ms }
-    }
-}
-
-/// Creates an API token. Answered by [`CreatedApiToken`], then `Done`, once it works on every
-/// reachable server.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct CreateApiToken {
-    /// What it is for. Several tokens may have the same name.
-    pub name: String,
-}
-
-impl CreateApiToken {
-    /// Creates the request.
-    pub const fn new(name: String) -> Self {
-        Self { name }
-    }
-}
-
-/// A new API token. Its secret can't be requested again.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct CreatedApiToken {
-    /// Its entry in the list.
-    pub info: ApiToken,
-    /// The bearer token.
-    pub secret: Secret,
-}
-
-impl CreatedApiToken {
-    /// Creates the response.
-    pub const fn new(info: ApiToken, secret: Secret) -> Self {
-        Self { info, secret }
-    }
-}
-
-impl Tell for CreatedApiToken {}
-
-impl Feature for CreateApiToken {
-    const EFFECT: Effect = Effect::Changes;
-}
-
 impl FeatureHandler for CreateApiToken {
     fn cost(&self) -> u64 {
         cost::WRITE
@@ -224,7 +131,7 @@ impl FeatureHandler for CreateApiToken {
             };
             let info = stored.ok_or_else(revoked)?.info(id);
             let secret = seal(context.token_key(), account, id);
-            context.answer(Item::Fact(CreatedApiToken { info, secret }.to_fact()));
+            context.answer(Item::Fact(CreatedApiToken::new(info, secret).to_fact()));
             context.done();
             return Ok(());
         }
@@ -246,32 +153,6 @@ impl FeatureHandler for CreateApiToken {
     }
 }
 
-/// Requests the account's API tokens. Answered by [`ApiTokenList`], then `Done`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ListApiTokens {}
-
-/// The account's working API tokens.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ApiTokenList {
-    /// The tokens, newest first.
-    pub tokens: Vec<ApiToken>,
-}
-
-impl ApiTokenList {
-    /// Creates the response.
-    pub const fn new(tokens: Vec<ApiToken>) -> Self {
-        Self { tokens }
-    }
-}
-
-impl Tell for ApiTokenList {}
-
-impl Feature for ListApiTokens {
-    const EFFECT: Effect = Effect::Reads;
-}
-
 impl FeatureHandler for ListApiTokens {
     fn cost(&self) -> u64 {
         cost::READ
@@ -280,29 +161,10 @@ impl FeatureHandler for ListApiTokens {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let mut tokens: Vec<ApiToken> = active(context.rooms(), context.account()).collect();
         tokens.sort_by_key(|token| (std::cmp::Reverse(token.created_ms), token.id));
-        context.answer(Item::Fact(ApiTokenList { tokens }.to_fact()));
+        context.answer(Item::Fact(ApiTokenList::new(tokens).to_fact()));
         context.done();
         Ok(())
     }
-}
-
-/// Revokes an API token permanently. Answered once every reachable server refuses it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct RevokeApiToken {
-    /// The token.
-    pub id: ApiTokenId,
-}
-
-impl RevokeApiToken {
-    /// Creates the request.
-    pub const fn new(id: ApiTokenId) -> Self {
-        Self { id }
-    }
-}
-
-impl Feature for RevokeApiToken {
-    const EFFECT: Effect = Effect::Changes;
 }
 
 impl FeatureHandler for RevokeApiToken {

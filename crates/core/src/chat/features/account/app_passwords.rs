@@ -3,51 +3,19 @@
 //! Like a certificate, each is stored as a device, whose ID is its hash. So it is listed and revoked like any other, and
 //! ends with the login that created it.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::account::app_passwords::{
+    APP_PASSWORD_PREFIX, AppPassword, CreateAppPassword,
+};
 
 use super::register::{check_device, device_text};
 use crate::chat::accounts::DeviceOrigin;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::text;
 use crate::types::id::DeviceId;
 use crate::types::secret::Secret;
 use crate::types::token::LoginClaims;
 use crate::types::{first_sixteen, to_bytes};
 use crate::wire::session::{Item, Why};
-
-/// What the device name of an app password starts with.
-pub const APP_PASSWORD_PREFIX: &str = "App password: ";
-
-/// Creates an app password. Answered by [`AppPassword`], then done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CreateAppPassword {
-    name: String,
-}
-
-/// A new app password. It works in place of the account's password and code.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct AppPassword {
-    /// What it is for.
-    pub name: String,
-    /// The password, which is not stored.
-    pub password: Secret,
-}
-
-impl CreateAppPassword {
-    /// With a name that says what it is for.
-    pub const fn new(name: String) -> Self {
-        Self { name }
-    }
-}
-
-impl Feature for CreateAppPassword {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Tell for AppPassword {}
 
 /// The device that a password would be. It has 128 random bits, so a fast hash is enough.
 pub(crate) fn device_of(password: &Secret) -> DeviceId {
@@ -90,8 +58,7 @@ impl FeatureHandler for CreateAppPassword {
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let password = new_password(context, context.require_full_login()?);
-        context
-            .answer(Item::Fact(AppPassword { name: self.name.trim().into(), password }.to_fact()));
+        context.answer(Item::Fact(AppPassword::new(self.name.trim().into(), password).to_fact()));
         context.done();
         Ok(())
     }

@@ -5,17 +5,18 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use chatty_protocol::features::account::approval::CODE_CHARS;
+pub use chatty_protocol::features::account::approval::{
+    ApproveDevice, AwaitApproval, FindApproval, WaitingDevice,
+};
 
 use super::register::{check_device, device_text};
 use crate::chat::accounts::DeviceOrigin;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::text;
 use crate::types::id::{AccountId, DeviceId, RoomId};
 use crate::types::secret::Secret;
-use crate::types::{first_sixteen, to_bytes};
+use crate::types::to_bytes;
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Item, Why};
 
@@ -25,82 +26,6 @@ pub(crate) const WAITING_EVENT: u16 = 9;
 const VALID_MS: u64 = 600_000;
 /// The maximum number of waiting devices, and of uncollected approvals. The longest silent one is dropped first.
 const WAITING_MAX: usize = 4096;
-/// Five bits each.
-const CODE_CHARS: usize = 12;
-
-/// Asks for the token of a device. Sent before the attach, and answered by [`LoggedIn`](super::login::LoggedIn). Until
-/// the device is approved, it is refused with [`Why::ApprovalPending`], and the client repeats it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct AwaitApproval {
-    secret: Secret,
-    device: String,
-}
-
-/// Asks which device shows a code. Answered by [`WaitingDevice`], then done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FindApproval {
-    code: String,
-}
-
-/// Logs the device that shows a code in to the requester's account. Answered by done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ApproveDevice {
-    code: String,
-}
-
-/// A device that waits for approval.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct WaitingDevice {
-    /// What it calls itself.
-    pub name: String,
-}
-
-impl AwaitApproval {
-    /// From bytes of a cryptographic random number generator, and the device's name.
-    pub fn new(random: [u8; 32], device: String) -> Self {
-        Self { secret: Secret::of(&random), device }
-    }
-
-    /// The code to enter on the other device.
-    pub fn code(&self) -> String {
-        let id = Secret::of(&self.id().bits().to_be_bytes());
-        Secret::new(&id.reveal()[..CODE_CHARS]).in_groups().to_ascii_uppercase()
-    }
-
-    fn id(&self) -> DeviceId {
-        let hash = blake3::derive_key("chatty 1 approved devices", &to_bytes(self));
-        DeviceId::new(first_sixteen(&hash.into()))
-    }
-}
-
-impl FindApproval {
-    /// For a code as it was typed.
-    pub const fn new(code: String) -> Self {
-        Self { code }
-    }
-}
-
-impl ApproveDevice {
-    /// For a code as it was typed.
-    pub const fn new(code: String) -> Self {
-        Self { code }
-    }
-}
-
-impl Feature for AwaitApproval {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Feature for FindApproval {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Feature for ApproveDevice {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Tell for WaitingDevice {}
 
 /// The devices that are being approved, each with the time at which its entry expires.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -196,7 +121,7 @@ impl FeatureHandler for FindApproval {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_full_login()?;
         let (_, name) = waiting_device(context, &self.code)?;
-        context.answer(Item::Fact(WaitingDevice { name }.to_fact()));
+        context.answer(Item::Fact(WaitingDevice::new(name).to_fact()));
         context.done();
         Ok(())
     }

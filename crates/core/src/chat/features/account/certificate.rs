@@ -3,56 +3,21 @@
 //! A certificate is stored as one of the account's devices. It is therefore listed and revoked like
 //! any other, and stops working when the password changes or the device that added it is revoked.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::account::certificate::{
+    AddCertificate, DEVICE_PREFIX, Fingerprint,
+};
 
 use super::login::LoggedIn;
 use crate::chat::accounts::{DeviceAccess, DeviceOrigin};
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::connect::tokens::seal;
 use crate::node::Node;
 use crate::text;
-use crate::types::first_sixteen;
-use crate::types::id::DeviceId;
-use crate::types::strings::hex;
 use crate::wire::session::Why;
-
-/// What the device name of a certificate starts with. Its fingerprint follows.
-pub const DEVICE_PREFIX: &str = "IRC certificate ";
 
 /// The longest chain of certificates that were each added with the previous one.
 const SOURCES_MAX: usize = 16;
-
-/// The SHA-256 hash of a certificate.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Fingerprint(pub [u8; 32]);
-
-impl Fingerprint {
-    /// Reads hex digits, which colons may separate.
-    pub fn parse(text: &str) -> Option<Self> {
-        hex::decode(&text.replace(':', "").to_ascii_lowercase())?.try_into().ok().map(Self)
-    }
-
-    /// The ID of its device. No device name yields the same one.
-    pub fn device(self) -> DeviceId {
-        DeviceId::new(first_sixteen(
-            &blake3::derive_key("chatty certificate device", &self.0).into(),
-        ))
-    }
-
-    /// The name of its device.
-    pub fn device_name(self) -> String {
-        format!("{DEVICE_PREFIX}{}", hex::encode(&self.0))
-    }
-}
-
-/// Lets the holder of a certificate log in to the requester's account. Answered by done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AddCertificate(pub Fingerprint);
-
-impl Feature for AddCertificate {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for AddCertificate {
     fn cost(&self) -> u64 {

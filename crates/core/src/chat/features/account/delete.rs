@@ -8,12 +8,13 @@
 //! [`DELETED_WITH_MESSAGES`] as the reason. For a user who deletes their own account, that is the
 //! response. A retry at another server gets the same one, from the attach if not from the request.
 
-use serde::{Deserialize, Serialize};
-
-use crate::chat::features::admin::owner::{self, owner};
-use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, cost,
+pub use chatty_protocol::features::account::delete::{
+    DELETED, DELETED_WITH_MESSAGES, DeleteAccount, is_deletion,
 };
+
+use crate::chat::features::admin::owner;
+use crate::chat::features::admin::owner::owner;
+use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::register_kinds::{DELETED_ACCOUNT, ERASED_ACCOUNT};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::{granted_by, owners};
@@ -24,45 +25,8 @@ use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
-/// The reason with which a deleted account's sessions end and its tokens are refused.
-pub const DELETED: &str = "this account was deleted";
-/// The same if its messages were deleted too.
-pub const DELETED_WITH_MESSAGES: &str = "this account and its messages were deleted";
-
 /// The maximum number of deleted accounts. Each one leaves a small record permanently.
 const DELETED_MAX: usize = 1_000_000;
-
-/// Deletes the requester's account, or anyone's if they own the cluster. The owner can repeat it
-/// with `messages` for an account that was deleted without them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct DeleteAccount {
-    /// The account.
-    pub account: AccountId,
-    /// Whether to delete all its messages and reactions too.
-    pub messages: bool,
-}
-
-impl DeleteAccount {
-    /// Creates the request.
-    pub const fn new(account: AccountId, messages: bool) -> Self {
-        Self { account, messages }
-    }
-
-    /// Whether the reason with which the account's session ended shows that this request is done.
-    pub(crate) fn is_confirmed_by(self, reason: &str) -> bool {
-        reason == DELETED_WITH_MESSAGES || (reason == DELETED && !self.messages)
-    }
-}
-
-impl Feature for DeleteAccount {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-/// Whether a token was refused for this reason because its account no longer exists.
-pub fn is_deletion(reason: &str) -> bool {
-    [DELETED, DELETED_WITH_MESSAGES].contains(&reason)
-}
 
 /// The refusal for an account's sessions, or `None` if it was not deleted.
 pub(crate) fn deletion(rooms: &Rooms, account: AccountId) -> Option<Refusal> {
@@ -89,7 +53,7 @@ impl FeatureHandler for DeleteAccount {
         let is_unerased = |id: &AccountId| self.messages && !rooms.is_account_erased(*id);
         let identities = Vec::from_iter(rooms.identities_of(self.account).filter(is_unerased));
         if !rooms.is_account_deleted(self.account) {
-            if !self.check_deletable(context)? {
+            if !check_deletable(*self, context)? {
                 return Ok(());
             }
         } else if !is_unerased(&self.account) && identities.is_empty() {
@@ -109,43 +73,42 @@ impl FeatureHandler for DeleteAccount {
     }
 }
 
-impl DeleteAccount {
-    /// Checks that the account can be deleted. `false` means that the request runs again once the
-    /// other servers have answered.
-    fn check_deletable(self, context: &mut RequestContext<'_>) -> Result<bool, Refusal> {
-        let rooms = context.rooms();
-        if !rooms.may_be_author(self.account) {
-            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
-        }
-        if owner(rooms) == Some(self.account) {
-            let reason = text!(
-                "delete-owner",
-                "the owner's account can't be deleted; transfer ownership first"
-            );
-            return Err((Why::Forbidden, reason));
-        }
-        if rooms.deleted_accounts() >= DELETED_MAX {
-            let reason = text!(
-                "limit-deleted-accounts",
-                "this cluster has reached the limit of {max} deleted accounts",
-                max = DELETED_MAX
-            );
-            return Err((Why::Full, reason));
-        }
-        // A server that has not heard of the current owner could still delete their account, and
-        // ownership would then return to a former owner.
-        let grant = granted_by(rooms).filter(|_| owners(rooms).contains(&self.account));
-        let Some(grant) = grant.map(|key| key.event()) else { return Ok(true) };
-        if context.is_everywhere(grant) {
-            return Ok(context.has_heard_peers(grant));
-        }
-        let reason = text!(
-            "delete-former-owner",
-            "a former owner's account can only be deleted once every server knows the new \
-                   owner; try again when all servers are connected"
-        );
-        Err((if context.is_linked_to_all() { Why::Busy } else { Why::Forbidden }, reason))
+/// Checks that the account can be deleted. `false` means that the request runs again once the
+/// other servers have answered.
+fn check_deletable(
+    request: DeleteAccount,
+    context: &mut RequestContext<'_>,
+) -> Result<bool, Refusal> {
+    let rooms = context.rooms();
+    if !rooms.may_be_author(request.account) {
+        return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
     }
+    if owner(rooms) == Some(request.account) {
+        let reason =
+            text!("delete-owner", "the owner's account can't be deleted; transfer ownership first");
+        return Err((Why::Forbidden, reason));
+    }
+    if rooms.deleted_accounts() >= DELETED_MAX {
+        let reason = text!(
+            "limit-deleted-accounts",
+            "this cluster has reached the limit of {max} deleted accounts",
+            max = DELETED_MAX
+        );
+        return Err((Why::Full, reason));
+    }
+    // A server that has not heard of the current owner could still delete their account, and
+    // ownership would then return to a former owner.
+    let grant = granted_by(rooms).filter(|_| owners(rooms).contains(&request.account));
+    let Some(grant) = grant.map(|key| key.event()) else { return Ok(true) };
+    if context.is_everywhere(grant) {
+        return Ok(context.has_heard_peers(grant));
+    }
+    let reason = text!(
+        "delete-former-owner",
+        "a former owner's account can only be deleted once every server knows the new \
+               owner; try again when all servers are connected"
+    );
+    Err((if context.is_linked_to_all() { Why::Busy } else { Why::Forbidden }, reason))
 }
 
 /// Ends the account's sessions, and removes it from everyone's lists.

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
-use super::reset::PasswordResets;
-use crate::bugs::bug;
-use crate::chat::accounts::{self, DeviceAccess};
-use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
+pub use chatty_protocol::features::account::devices::{
+    Device, DeviceList, ListDevices, RevokeDevice, Whose,
 };
+
+use crate::bugs::bug;
+use crate::chat::accounts;
+use crate::chat::accounts::DeviceAccess;
+use crate::chat::features::account::reset::password_resets;
+use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::register_kinds::DEVICE;
 use crate::text;
 use crate::types::event::Merge;
@@ -19,58 +20,6 @@ use crate::wire::session::{Item, Why};
 
 /// The feature number of its registers.
 pub(crate) const FEATURE_ID: u16 = DEVICE;
-
-/// Requests the device list. Answered by [`DeviceList`], by [`PasswordResets`] if there were any,
-/// then `Done`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListDevices {}
-
-/// Revokes a device. Its sessions end as each server receives the change, and it then needs the
-/// password.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RevokeDevice {
-    /// The device.
-    pub device: DeviceId,
-}
-
-/// The devices of the account.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub struct DeviceList {
-    /// The devices with access, newest first.
-    pub devices: Vec<Device>,
-}
-
-/// A device.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Device {
-    /// Its id.
-    pub id: DeviceId,
-    /// The name that its user gave it.
-    pub name: String,
-    /// Since when it has had access, in Unix milliseconds.
-    pub since_ms: u64,
-    /// Whether it is the requesting device.
-    pub whose: Whose,
-}
-
-/// Whether a device is the requesting one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Whose {
-    /// The requesting device.
-    This,
-    /// Another device.
-    Other,
-}
-
-impl Feature for ListDevices {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Feature for RevokeDevice {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Tell for DeviceList {}
 
 impl FeatureHandler for ListDevices {
     fn cost(&self) -> u64 {
@@ -95,7 +44,7 @@ impl FeatureHandler for ListDevices {
         hide_needless_tags(&mut devices);
         devices.sort_by_key(|device| (std::cmp::Reverse(device.since_ms), device.id));
         context.answer(Item::Fact(DeviceList { devices }.to_fact()));
-        if let Some(resets) = PasswordResets::of(context.rooms(), context.account()) {
+        if let Some(resets) = password_resets(context.rooms(), context.account()) {
             context.answer(Item::Fact(resets.to_fact()));
         }
         context.done();

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::account::favourites::{
+    FAVOURITES_MAX, Favourites, SetFavourite,
+};
 
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::register_kinds::FAVOURITE;
 use crate::chat::rooms::Rooms;
 use crate::text;
@@ -12,31 +14,8 @@ use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
-/// The maximum number of favourites per account.
-pub const FAVOURITES_MAX: usize = 1000;
 /// How many are sent. A partition or an import can exceed the limit, but the update has to fit in a frame.
 const SENT_MAX: usize = 4 * FAVOURITES_MAX;
-
-/// Adds or removes a favourite. Any ID is accepted, because a direct conversation exists only from its first message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SetFavourite {
-    /// The room or direct conversation.
-    pub room: RoomId,
-    /// Its new state.
-    pub is_favourite: bool,
-}
-
-impl SetFavourite {
-    /// Creates the request.
-    pub const fn new(room: RoomId, is_favourite: bool) -> Self {
-        Self { room, is_favourite }
-    }
-}
-
-impl Feature for SetFavourite {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for SetFavourite {
     fn cost(&self) -> u64 {
@@ -44,9 +23,9 @@ impl FeatureHandler for SetFavourite {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (Self { room, is_favourite }, account) = (*self, context.account());
+        let (Self { room, is_favourite, .. }, account) = (*self, context.account());
         context.rooms().require_account(account)?;
-        let current = Favourites::of(context.rooms(), account).unwrap_or_default().rooms;
+        let current = favourites_of(context.rooms(), account).unwrap_or_default().rooms;
         let is_change = current.contains(&room) != is_favourite;
         let full = text!(
             "rooms-favourites-limit",
@@ -66,30 +45,13 @@ impl FeatureHandler for SetFavourite {
     }
 }
 
-/// An account's favourites. Once it has had any, this is sent to its followers initially and on each change.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Favourites {
-    /// The conversations, including those that the user has left.
-    pub rooms: Vec<RoomId>,
-}
-
-impl Tell for Favourites {}
-
-impl Favourites {
-    /// Creates the update.
-    pub const fn new(rooms: Vec<RoomId>) -> Self {
-        Self { rooms }
-    }
-
-    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
-        let users = std::iter::once(account).chain(rooms.identities_of(account));
-        let stored = users.flat_map(|user| rooms.features(FAVOURITE, RoomId::own(user)));
-        let stored = BTreeSet::from_iter(stored.map(|(about, ..)| RoomId::new(about)));
-        stored.first()?;
-        let chosen = stored.into_iter().filter(|room| is_favourite(rooms, account, *room));
-        Some(Self::new(chosen.take(SENT_MAX).collect()))
-    }
+pub(crate) fn favourites_of(rooms: &Rooms, account: AccountId) -> Option<Favourites> {
+    let users = std::iter::once(account).chain(rooms.identities_of(account));
+    let stored = users.flat_map(|user| rooms.features(FAVOURITE, RoomId::own(user)));
+    let stored = BTreeSet::from_iter(stored.map(|(about, ..)| RoomId::new(about)));
+    stored.first()?;
+    let chosen = stored.into_iter().filter(|room| is_favourite(rooms, account, *room));
+    Some(Favourites::new(chosen.take(SENT_MAX).collect()))
 }
 
 /// The favourites of a user's imported identities count until the user decides otherwise.

@@ -1,7 +1,7 @@
 //! Changing a nickname. The first claim wins unless the name is registered; see
 //! [`crate::chat::rooms::Rooms::nick`].
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::account::nick::Nick;
 
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
@@ -9,17 +9,7 @@ use crate::chat::features::{
 use crate::chat::sessions::auth::nick_claims::ClaimStatus;
 use crate::chat::sessions::gateway::Progress;
 use crate::types::event;
-use crate::types::id::RequestId;
 use crate::wire::session::{Why, validate_nick};
-
-/// Asks for another name. Answered by [`Named`](crate::wire::session::Named).
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Nick {
-    /// Echoed in the response.
-    pub request: RequestId,
-    /// The name asked for.
-    pub nick: String,
-}
 
 impl FeatureHandler for Nick {
     fn cost(&self) -> u64 {

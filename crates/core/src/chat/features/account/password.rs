@@ -1,30 +1,14 @@
 //! Changing a password. This invalidates the account's other tokens, and ends its other sessions as
 //! each server receives the change.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::account::password::ChangePassword;
 
 use super::register::password_text;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::io::PasswordWork;
 use crate::text;
-use crate::types::secret::Secret;
 use crate::wire::session::Why;
-
-/// Changes the password.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ChangePassword {
-    /// The current password, so that an unattended session is not enough to take over the account.
-    pub old: Secret,
-    /// The new one.
-    pub new: Secret,
-}
-
-impl Feature for ChangePassword {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for ChangePassword {
     fn cost(&self) -> u64 {

@@ -3,89 +3,21 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
-use crate::chat::Chat;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+pub use chatty_protocol::features::account::positions::{
+    Cursor, GetCursor, ReadTime, ReadTimeChanged, ReadTimes, ReplayEnd, SaveCursor,
 };
-use crate::chat::positions::{self, Position, PositionKey};
+
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::positions::{Position, PositionKey};
 use crate::chat::register_kinds::READ_TIME;
 use crate::chat::sessions::gateway::replay;
+use crate::chat::{Chat, positions};
 use crate::node::Node;
 use crate::text;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::RoomId;
 use crate::types::time::{Key, Now};
-use crate::types::vector::Vector;
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Item, Why};
-
-/// Asks what the session has been sent. Answered by [`Cursor`], then done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GetCursor;
-
-/// Every message that this covers precedes it, was reported as a gap, or was received by an earlier
-/// session of the device. It is also sent before a replay.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Cursor(pub Vector);
-
-impl Tell for Cursor {}
-
-/// Precedes a replay. The messages that this covers were stored before the session began, whatever their timestamps say.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReplayEnd(pub Vector);
-
-impl Tell for ReplayEnd {}
-
-/// Advances the cursor from which a device's next gateway session is replayed. Answered by done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SaveCursor {
-    /// The device's name.
-    pub device: String,
-    /// What its client has confirmed.
-    pub cursor: Vector,
-}
-
-/// A request about the times up to which the user has read their conversations.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ReadTime {
-    /// Answered by [`ReadTimes`], then done.
-    List,
-    /// Advances one, in Unix milliseconds. Answered by done.
-    Advance(RoomId, u64),
-}
-
-/// All of a user's read times, in Unix milliseconds.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReadTimes(pub Vec<(RoomId, u64)>);
-
-impl Tell for ReadTimes {}
-
-/// Sent to a user's gateway sessions when a read time advances.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReadTimeChanged {
-    /// The conversation.
-    pub room: RoomId,
-    /// The other user, if it is a direct conversation.
-    pub peer: Option<AccountId>,
-    /// The time, in Unix milliseconds.
-    pub time_ms: u64,
-}
-
-impl Tell for ReadTimeChanged {}
-
-impl Feature for GetCursor {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-// Repeating either changes nothing, so they need no deduplication.
-impl Feature for SaveCursor {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Feature for ReadTime {
-    const EFFECT: Effect = Effect::Reads;
-}
 
 impl FeatureHandler for GetCursor {
     fn cost(&self) -> u64 {

@@ -6,13 +6,14 @@
 pub(crate) mod accounts;
 pub(crate) mod expiry;
 
+pub use chatty_protocol::features::account::provider::{
+    AccountChoice, ProviderLogin, UnlinkProvider,
+};
 use serde::{Deserialize, Serialize};
 
 use self::accounts::{Resolution, check_linkable, confirm, link, resolve};
 use super::register::{check_device, device_text};
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::register_kinds::PROVIDER_LINK;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::logins::{CURRENT, Subject};
@@ -108,91 +109,35 @@ fn proof_ended() -> Refusal {
     (Why::BadLink, text!("provider-proof-ended", "that login is no longer valid; start again"))
 }
 
-/// Exchanges a proof for a token. Sent before the attach, and answered by [`LoggedIn`](super::login::LoggedIn).
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct ProviderLogin {
-    proof: Secret,
-    device: String,
-    choice: AccountChoice,
-}
+fn chosen_account(
+    request: &ProviderLogin,
+    context: &RequestContext<'_>,
+    found: &Resolution,
+) -> Result<AccountId, Refusal> {
+    let rooms = context.rooms();
+    let token = match &request.choice {
+        AccountChoice::Existing if rooms.wanted_nick(found.account).is_none() => {
+            let reason =
+                text!("provider-no-account", "you have no account here yet; create or link one");
+            return Err((Why::NoAccountYet, reason));
+        }
 
-/// Which account a user of the provider gets.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum AccountChoice {
-    /// The one that they have. Without one, the login is refused with [`Why::NoAccountYet`].
-    Existing,
-    /// A new one, unless they have one.
-    Create,
-    /// A guest's. An account with a password is linked by [a login](super::login::LoginChange::LinkProvider).
-    LinkGuest {
-        /// The guest's token. That of an account at an earlier provider works too.
-        #[serde(with = "serde_bytes")]
-        token: Vec<u8>,
-    },
-}
-
-/// Detaches an account from the provider and logs it out, so that a reset link can give it a password. Only the owner
-/// can. Answered by done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct UnlinkProvider {
-    /// The account.
-    pub account: AccountId,
-}
-
-impl ProviderLogin {
-    /// For a proof and this device's name.
-    pub const fn new(proof: Secret, device: String, choice: AccountChoice) -> Self {
-        Self { proof, device, choice }
-    }
-
-    fn account(
-        &self,
-        context: &RequestContext<'_>,
-        found: &Resolution,
-    ) -> Result<AccountId, Refusal> {
-        let rooms = context.rooms();
-        let token = match &self.choice {
-            AccountChoice::Existing if rooms.wanted_nick(found.account).is_none() => {
-                let reason = text!(
-                    "provider-no-account",
-                    "you have no account here yet; create or link one"
-                );
-                return Err((Why::NoAccountYet, reason));
-            }
-            AccountChoice::Existing | AccountChoice::Create => return Ok(found.account),
-            AccountChoice::LinkGuest { token } => token,
-        };
-        let can_link = |token: &Token| {
-            let account = token.account;
-            let is_of_app =
-                token.given.is_some_and(|it| rooms.device_origin(account, it.device).is_for_app());
-            rooms.accepts_token(account, token.given.as_ref()).is_ok()
-                && rooms.wanted_nick(account).is_some()
-                && rooms.password(account).is_none()
-                && !is_of_app
-        };
-        let token = Token::open(token, context.token_key(), context.node.config.me.cluster);
-        let token = token.filter(|it| it.account == found.account || can_link(it));
-        let reason = text!("link-needs-password", "log in with that account's password to link it");
-        token.map(|it| it.account).ok_or((Why::Forbidden, reason))
-    }
-}
-
-impl UnlinkProvider {
-    /// For an account.
-    pub const fn new(account: AccountId) -> Self {
-        Self { account }
-    }
-}
-
-impl Feature for ProviderLogin {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Feature for UnlinkProvider {
-    const EFFECT: Effect = Effect::Changes;
+        AccountChoice::LinkGuest { token } => token,
+        _ => return Ok(found.account),
+    };
+    let can_link = |token: &Token| {
+        let account = token.account;
+        let is_of_app =
+            token.given.is_some_and(|it| rooms.device_origin(account, it.device).is_for_app());
+        rooms.accepts_token(account, token.given.as_ref()).is_ok()
+            && rooms.wanted_nick(account).is_some()
+            && rooms.password(account).is_none()
+            && !is_of_app
+    };
+    let token = Token::open(token, context.token_key(), context.node.config.me.cluster);
+    let token = token.filter(|it| it.account == found.account || can_link(it));
+    let reason = text!("link-needs-password", "log in with that account's password to link it");
+    token.map(|it| it.account).ok_or((Why::Forbidden, reason))
 }
 
 impl FeatureHandler for ProviderLogin {
@@ -213,7 +158,7 @@ impl FeatureHandler for ProviderLogin {
             return Ok(());
         }
         let found = resolve(context, proof.identity.subject);
-        let account = self.account(context, &found)?;
+        let account = chosen_account(self, context, &found)?;
         let rooms = context.rooms();
         proof.check_unrevoked(context, account)?;
         if !found.is_linked_to(rooms, account) {

@@ -2,6 +2,10 @@
 
 use std::collections::BTreeSet;
 
+pub use chatty_protocol::features::account::push::{
+    GetPushKey, NotifyAllRooms, PushKey, SUBSCRIPTIONS_MAX, SetNotifyAll, SubscribePush, TestPush,
+    UnsubscribePush,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
@@ -9,7 +13,7 @@ use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::register_kinds::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::rooms::Rooms;
@@ -26,8 +30,6 @@ use crate::types::time::{Hlc, Now};
 use crate::types::token::LoginClaims;
 use crate::wire::session::{Item, Why};
 
-/// The maximum number of subscriptions per account. One more replaces the oldest.
-pub const SUBSCRIPTIONS_MAX: usize = 16;
 /// The maximum number of rooms for which an account has turned on [`SetNotifyAll`].
 const NOTIFY_ALL_MAX: usize = 10_000;
 
@@ -109,34 +111,6 @@ fn free_subkey(rooms: &Rooms, account: AccountId, endpoint: &str) -> u128 {
     reused.map_or(fresh, |(subkey, _)| subkey)
 }
 
-/// Requests the key that a browser needs to subscribe. Answered by [`PushKey`], or refused with
-/// `Forbidden` if the operator has turned push off.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct GetPushKey {}
-
-/// The response to [`GetPushKey`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct PushKey {
-    /// The cluster's VAPID public key, for `applicationServerKey`. All servers have the same one.
-    #[serde(with = "serde_bytes")]
-    pub key: Vec<u8>,
-}
-
-impl PushKey {
-    /// Creates the response.
-    pub const fn new(key: Vec<u8>) -> Self {
-        Self { key }
-    }
-}
-
-impl Tell for PushKey {}
-
-impl Feature for GetPushKey {
-    const EFFECT: Effect = Effect::Reads;
-}
-
 fn turned_off() -> Refusal {
     (
         Why::Forbidden,
@@ -155,29 +129,6 @@ impl FeatureHandler for GetPushKey {
         context.done();
         Ok(())
     }
-}
-
-/// Subscribes the requesting device to pushes. Repeating it writes nothing.
-///
-/// The subscription ends with the device's login, so a client sends it again after it registers or
-/// changes the password. The endpoint must be an `https://` URL of a browser's push service, or of a
-/// host in `extra_hosts` in the `[push]` section of `server.toml`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SubscribePush {
-    /// The browser's subscription.
-    pub subscription: Subscription,
-}
-
-impl SubscribePush {
-    /// Creates the request.
-    pub const fn new(subscription: Subscription) -> Self {
-        Self { subscription }
-    }
-}
-
-impl Feature for SubscribePush {
-    const EFFECT: Effect = Effect::Changes;
 }
 
 const fn endpoint_text(text: &str) -> TextField<'_> {
@@ -215,25 +166,6 @@ impl FeatureHandler for SubscribePush {
     }
 }
 
-/// Ends one of the account's subscriptions. It succeeds if there is none.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct UnsubscribePush {
-    /// The subscription's endpoint.
-    pub endpoint: String,
-}
-
-impl UnsubscribePush {
-    /// Creates the request.
-    pub const fn new(endpoint: String) -> Self {
-        Self { endpoint }
-    }
-}
-
-impl Feature for UnsubscribePush {
-    const EFFECT: Effect = Effect::Changes;
-}
-
 impl FeatureHandler for UnsubscribePush {
     fn cost(&self) -> u64 {
         cost::WRITE
@@ -257,15 +189,6 @@ impl FeatureHandler for UnsubscribePush {
         context.done();
         Ok(())
     }
-}
-
-/// Sends a test notification to the account's subscription with this endpoint. Answered by `Done` once the
-/// push service has accepted it. Later requests may be answered first.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TestPush(pub String);
-
-impl Feature for TestPush {
-    const EFFECT: Effect = Effect::Reads;
 }
 
 impl FeatureHandler for TestPush {
@@ -294,28 +217,6 @@ impl FeatureHandler for TestPush {
             text!("push-test-running", "another test is in progress; try again"),
         ))
     }
-}
-
-/// Sets whether every message in a room notifies the account, unless the room is muted. Otherwise
-/// only mentions and highlight words do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SetNotifyAll {
-    /// The room.
-    pub room: RoomId,
-    /// Its new state.
-    pub to: Switch,
-}
-
-impl SetNotifyAll {
-    /// Creates the request.
-    pub const fn new(room: RoomId, to: Switch) -> Self {
-        Self { room, to }
-    }
-}
-
-impl Feature for SetNotifyAll {
-    const EFFECT: Effect = Effect::Changes;
 }
 
 impl FeatureHandler for SetNotifyAll {
@@ -373,32 +274,16 @@ pub(crate) fn notifies_all(rooms: &Rooms, account: AccountId, room: RoomId) -> b
     register.map_or_else(|| is_marked(rooms, room), |(value, _)| is_on(value))
 }
 
-/// The rooms in which every message notifies an account. Sent to its followers initially and on
-/// each change, but not before the account has one or has used [`SetNotifyAll`].
-#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct NotifyAllRooms {
-    /// The rooms.
-    pub rooms: Vec<RoomId>,
+pub(crate) fn notify_all_rooms(rooms: &Rooms, account: AccountId) -> Option<NotifyAllRooms> {
+    let chosen = rooms.features(NOTIFY_ALL, RoomId::own(account));
+    let mut all = BTreeSet::from_iter(chosen.map(|(room, ..)| RoomId::new(room)));
+    let imported = rooms.memberships(account).filter(|room| is_marked(rooms, *room));
+    all.extend(imported.take(NOTIFY_ALL_MAX));
+    all.first()?;
+    Some(NotifyAllRooms::new(
+        all.into_iter().filter(|it| notifies_all(rooms, account, *it)).collect(),
+    ))
 }
-
-impl NotifyAllRooms {
-    /// Creates the update.
-    pub const fn new(rooms: Vec<RoomId>) -> Self {
-        Self { rooms }
-    }
-
-    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
-        let chosen = rooms.features(NOTIFY_ALL, RoomId::own(account));
-        let mut all = BTreeSet::from_iter(chosen.map(|(room, ..)| RoomId::new(room)));
-        let imported = rooms.memberships(account).filter(|room| is_marked(rooms, *room));
-        all.extend(imported.take(NOTIFY_ALL_MAX));
-        all.first()?;
-        Some(Self::new(all.into_iter().filter(|it| notifies_all(rooms, account, *it)).collect()))
-    }
-}
-
-impl Tell for NotifyAllRooms {}
 
 /// Sends the new list of rooms to the user's devices.
 pub(crate) fn notify_all_changed(context: &mut CommitContext<'_>) {

@@ -1,11 +1,11 @@
 //! Registration: a guest gets a permanent name and a password. The account, with its rooms and
 //! direct messages, stays the same.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::account::register::{DEVICE_BYTES_MAX, RegisterAccount};
 
-use super::login::LoginStatus;
+use crate::chat::features::account::login::status::login_status_if_in_use;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::chat::sessions::auth::nick_claims::ClaimStatus;
@@ -13,26 +13,6 @@ use crate::io::PasswordWork;
 use crate::text;
 use crate::types::secret::{PASSWORD_BYTES_MAX, Secret};
 use crate::wire::session::{Why, validate_nick};
-
-/// The maximum length of a device name, in bytes.
-pub const DEVICE_BYTES_MAX: usize = 100;
-
-/// Gives the requester's account a permanent name and a password. All other sessions end and older
-/// tokens become invalid. An already registered user gives their current password to register a
-/// different name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RegisterAccount {
-    /// The name, which must be the requester's or free.
-    pub name: String,
-    /// The password.
-    pub password: Secret,
-    /// The name of the requesting device; see `devices.rs`.
-    pub device: String,
-}
-
-impl Feature for RegisterAccount {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for RegisterAccount {
     fn cost(&self) -> u64 {
@@ -99,7 +79,7 @@ pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.changed_everywhere(context.event.actor);
     context.end_old_logins();
-    if LoginStatus::if_in_use(context.rooms(), context.event.actor).is_some() {
+    if login_status_if_in_use(context.rooms(), context.event.actor).is_some() {
         context.changed_for_own_devices();
     }
 }

@@ -12,8 +12,13 @@
 //! A link lets its maker take the account over. So every reset is recorded permanently, and reported both in the
 //! account's device list and to each device that it logs out.
 
-mod list;
+pub(crate) mod list;
 
+use chatty_protocol::features::account::reset::ResetLinkFields;
+pub use chatty_protocol::features::account::reset::{
+    MakeResetLink, PasswordReset, PasswordResets, ResetLink, ResetPassword, ResetTarget, link_to,
+    split_link,
+};
 use serde::{Deserialize, Serialize};
 
 use super::devices::FEATURE_ID as DEVICE;
@@ -23,10 +28,9 @@ use crate::bugs::bug;
 use crate::chat::accounts::{
     ACCOUNT, DeviceAccess, NAME, PASSWORD, StoredDevice, device_name_exhausted,
 };
+use crate::chat::features::admin::owner;
 use crate::chat::features::admin::suspend::suspension;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, admin::owner, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::register_kinds::{RESET_CLAIM, RESET_LINK, RESET_RECORD, SECOND_FACTOR};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::logins::{CURRENT, StoredFactor};
@@ -37,10 +41,9 @@ use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::secret::Secret;
-use crate::types::translatable::{Arg, Text};
-
 use crate::types::time::Hlc;
 use crate::types::token::{LoginClaims, TokenKey};
+use crate::types::translatable::Text;
 use crate::wire::session::{Item, Why};
 
 pub use list::{ListResetLinks, ResetLinkInfo, RevokeResetLink};
@@ -61,140 +64,6 @@ const SECRET_CHARS_MAX: usize = 464;
 /// The key derivation contexts of a secret's stored hash, and of the id of one attempt to use it.
 const DIGESTS: &str = "chatty 1 password reset links";
 const ATTEMPTS: &str = "chatty 1 password reset attempts";
-
-/// Makes a reset link for an account. Only the owner may. Answered by [`ResetLink`], then done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MakeResetLink {
-    /// Whose password the link resets.
-    pub account: AccountId,
-}
-
-/// Sets a new password with a reset link. Like a login, it is sent before the attach and answered by [`LoggedIn`](super::login::LoggedIn). A
-/// retry must use the same change id.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ResetPassword {
-    /// The link's secret.
-    pub secret: Secret,
-    /// The new password.
-    pub password: Secret,
-    /// The name of this device in the account's device list.
-    pub device: String,
-}
-
-/// A new reset link.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ResetLink {
-    /// The name with which the account logs in.
-    pub name: String,
-    /// The secret.
-    pub secret: Secret,
-    /// Complete links: one for programs, and one for each address of the web app.
-    pub links: Vec<Secret>,
-    /// When it expires, in unix milliseconds.
-    pub expires_ms: u64,
-}
-
-/// The latest resets of the account's password, newest first. Sent with its device list, if there are any.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct PasswordResets {
-    /// The resets.
-    pub resets: Vec<PasswordReset>,
-}
-
-/// One completed reset.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct PasswordReset {
-    /// The current name of the owner who made the link, or `None` if it was made on a server.
-    pub by: Option<String>,
-    /// When the link was used, in unix milliseconds.
-    pub at_ms: u64,
-}
-
-impl PasswordReset {
-    /// Who made the link, for use in a sentence.
-    pub fn maker(&self) -> &str {
-        self.by.as_deref().unwrap_or("a server operator")
-    }
-
-    /// A sentence that says who reset the password and when.
-    pub fn describe(&self) -> String {
-        self.to_text().into()
-    }
-
-    /// The translatable form of [`Self::describe`].
-    pub fn to_text(&self) -> Text {
-        let at = Arg::Time(self.at_ms);
-        match &self.by {
-            Some(by) => text!(
-                "password-reset-by-user",
-                "Your password was reset on {at} with a link from {by}.",
-                at,
-                by
-            ),
-            None => text!(
-                "password-reset-by-operator",
-                "Your password was reset on {at} with a link from a server operator.",
-                at
-            ),
-        }
-    }
-}
-
-impl Feature for MakeResetLink {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Feature for ResetPassword {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Tell for ResetLink {}
-
-impl Tell for PasswordResets {}
-
-/// The contents of a link's secret: the length of the name, the name, the account, and 16 random bytes. The name lets a
-/// client show whose password it is about to set without asking a server.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ResetTarget {
-    /// The name with which the account logs in.
-    pub name: String,
-    account: AccountId,
-}
-
-impl ResetTarget {
-    /// Reads a secret. Returns `None` if it is incomplete or of another kind.
-    pub fn of(secret: &Secret) -> Option<Self> {
-        let bytes = secret.bytes()?;
-        let (length, rest) = bytes.split_first()?;
-        let (name, rest) = rest.split_at_checked(usize::from(*length))?;
-        let (account, random) = rest.split_first_chunk::<16>()?;
-        let name = String::from_utf8(name.to_vec()).ok()?;
-        (random.len() == 16).then(|| Self { name, account: AccountId::from_bytes(*account) })
-    }
-
-    fn secret(&self, random: &[u8]) -> Secret {
-        // A name has at most 32 characters and a suffix, so its length fits.
-        let length = u8::try_from(self.name.len()).unwrap_or(u8::MAX);
-        Secret::of(&[&[length], self.name.as_bytes(), &self.account.to_bytes(), random].concat())
-    }
-}
-
-/// Builds a reset link to a cluster's `chatty://` URL or to an address of the web app.
-pub fn link_to(base_url: &str, secret: &Secret) -> Secret {
-    let base_url = base_url.trim_end_matches('/');
-    let mark = if base_url.contains('#') { "/" } else { "/#" };
-    Secret::new(format!("{base_url}{mark}reset/{}", secret.reveal()))
-}
-
-/// Splits a reset link into its place and its secret, which may be incomplete. Returns `None` for any other text.
-pub fn split_link(link: &str) -> Option<(&str, Secret)> {
-    let (rest, secret) = link.trim().rsplit_once('/')?;
-    let base_url = rest.strip_suffix("reset")?.strip_suffix(['/', '#'])?;
-    link.contains('#').then(|| (base_url, Secret::new(secret)))
-}
 
 /// A link as it is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -286,7 +155,7 @@ impl StoredLink {
         let target = ResetTarget { name: self.name, account };
         let secret = target.secret(random);
         let links = base_urls.iter().map(|base_url| link_to(base_url, &secret)).collect();
-        ResetLink { name: target.name, links, secret, expires_ms: self.expires_ms }
+        ResetLinkFields { name: target.name, links, secret, expires_ms: self.expires_ms }.build()
     }
 
     fn check(&self, rooms: &Rooms, now_ms: u64, account: AccountId) -> Result<(), Refusal> {
@@ -363,20 +232,22 @@ fn random_part(context: &RequestContext<'_>) -> Vec<u8> {
     context.new_secret().bytes().unwrap_or_default()
 }
 
-impl MakeResetLink {
-    fn answer(self, context: &mut RequestContext<'_>, link: StoredLink) -> Result<(), Refusal> {
-        let stored = link.digest;
-        let link = link.reveal(self.account, &random_part(context), &context.link_bases());
-        if digest(context.token_key(), &link.secret) != stored {
-            return Err((
-                Why::Conflict,
-                text!("reset-link-replaced", "A newer reset link has replaced this one."),
-            ));
-        }
-        context.answer(Item::Fact(link.to_fact()));
-        context.done();
-        Ok(())
+fn answer_with_link(
+    request: MakeResetLink,
+    context: &mut RequestContext<'_>,
+    link: StoredLink,
+) -> Result<(), Refusal> {
+    let stored = link.digest;
+    let link = link.reveal(request.account, &random_part(context), &context.link_bases());
+    if digest(context.token_key(), &link.secret) != stored {
+        return Err((
+            Why::Conflict,
+            text!("reset-link-replaced", "A newer reset link has replaced this one."),
+        ));
     }
+    context.answer(Item::Fact(link.to_fact()));
+    context.done();
+    Ok(())
 }
 
 impl FeatureHandler for MakeResetLink {
@@ -400,105 +271,107 @@ impl FeatureHandler for MakeResetLink {
             StoredLink::new(context.rooms(), key, context.clock_ms(), self.account, by, &random)?;
         let value = (&link, context.login());
         context.change(LINKS, RoomId::cluster(), self.account.bits(), Merge::Last, &value)?;
-        self.answer(context, link)
+        answer_with_link(*self, context, link)
     }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         match StoredLink::of(context.rooms(), self.account) {
-            Some(link) => self.answer(context, link),
+            Some(link) => answer_with_link(*self, context, link),
             None => self.execute(context),
         }
     }
 }
 
-impl ResetPassword {
-    /// Identifies this attempt across retries. It also names the new password in tokens.
-    fn attempt(&self, context: &RequestContext<'_>) -> Mid {
-        let bytes = crate::types::to_bytes(&(context.change_id(), &self.secret, &self.device));
-        Mid::new(context.token_key().sign(ATTEMPTS, &bytes))
-    }
+/// Identifies this attempt across retries. It also names the new password in tokens.
+fn attempt_id(request: &ResetPassword, context: &RequestContext<'_>) -> Mid {
+    let bytes = crate::types::to_bytes(&(context.change_id(), &request.secret, &request.device));
+    Mid::new(context.token_key().sign(ATTEMPTS, &bytes))
+}
 
-    /// Returns the link if it can still be used.
-    fn link(
-        &self,
-        context: &RequestContext<'_>,
-        account: AccountId,
-    ) -> Result<StoredLink, Refusal> {
-        if !context.has_quorum() {
-            let reason = text!(
-                "reset-needs-majority",
-                "a password reset needs a majority of the servers; try again later"
-            );
-            return Err((Why::NotReady, reason));
-        }
-        let digest = digest(context.token_key(), &self.secret);
-        let link = StoredLink::of(context.rooms(), account).filter(|link| link.digest == digest);
-        let link = link.ok_or_else(|| {
-            ended(text!(
-                "reset-link-unknown",
-                "This password reset link is unknown, or a newer link has replaced it."
-            ))
-        })?;
-        link.check(context.rooms(), context.clock_ms(), account)?;
-        Ok(link)
+/// Returns the link if it can still be used.
+fn valid_link(
+    request: &ResetPassword,
+    context: &RequestContext<'_>,
+    account: AccountId,
+) -> Result<StoredLink, Refusal> {
+    if !context.has_quorum() {
+        let reason = text!(
+            "reset-needs-majority",
+            "a password reset needs a majority of the servers; try again later"
+        );
+        return Err((Why::NotReady, reason));
     }
+    let digest = digest(context.token_key(), &request.secret);
+    let link = StoredLink::of(context.rooms(), account).filter(|link| link.digest == digest);
+    let link = link.ok_or_else(|| {
+        ended(text!(
+            "reset-link-unknown",
+            "This password reset link is unknown, or a newer link has replaced it."
+        ))
+    })?;
+    link.check(context.rooms(), context.clock_ms(), account)?;
+    Ok(link)
+}
 
-    /// Writes the record first, so that no server has the new password without it.
-    fn write(
-        &self,
-        context: &mut RequestContext<'_>,
-        account: AccountId,
-        link: &StoredLink,
-        hash: &str,
-    ) -> Result<(), Refusal> {
-        let (rooms, password) = (context.rooms(), self.attempt(context));
-        let id = rooms.device_named(account, &self.device);
-        let id = id.ok_or_else(|| (Why::Forbidden, device_name_exhausted()))?;
-        // A guest's name is registered too, or it would be freed after a month away.
-        let name = rooms.wanted_nick(account).filter(|_| !rooms.has_registered(account));
-        let name = name.filter(|name| rooms.is_free_for(account, name)).map(str::to_owned);
-        let mut changes = rooms.credential_changes(account);
-        let removal =
-            rooms.has_second_factor(account).then(|| Mid::new(password.bits().rotate_left(1)));
-        changes.password.id = password;
-        changes.factor.id = removal.unwrap_or(changes.factor.id);
-        context.require_writable(RegisterKey::Feature(ACCOUNT, RoomId::own(account), PASSWORD))?;
-        context.write_own_of(account, RESET_RECORD, password.bits(), Merge::First, &link.by)?;
-        if let Some(name) = name {
-            context.write_own_of(account, ACCOUNT, NAME, Merge::Last, &name)?;
-        }
-        let device = StoredDevice {
-            name: self.device.clone(),
-            password: changes.generation().id,
-            access: DeviceAccess::Open,
-        };
-        context.write_own_of(account, DEVICE, id.bits(), Merge::Last, &device)?;
-        context.write_own_of(account, ACCOUNT, PASSWORD, Merge::Last, &(password, hash))?;
-        // After the password, so that the old one never works alone.
-        if let Some(id) = removal {
-            context.write_own_of(
-                account,
-                SECOND_FACTOR,
-                CURRENT,
-                Merge::Last,
-                &(id, None::<StoredFactor>),
-            )?;
-        }
-        Ok(())
+/// Writes the record first, so that no server has the new password without it.
+fn write_reset(
+    request: &ResetPassword,
+    context: &mut RequestContext<'_>,
+    account: AccountId,
+    link: &StoredLink,
+    hash: &str,
+) -> Result<(), Refusal> {
+    let (rooms, password) = (context.rooms(), attempt_id(request, context));
+    let id = rooms.device_named(account, &request.device);
+    let id = id.ok_or_else(|| (Why::Forbidden, device_name_exhausted()))?;
+    // A guest's name is registered too, or it would be freed after a month away.
+    let name = rooms.wanted_nick(account).filter(|_| !rooms.has_registered(account));
+    let name = name.filter(|name| rooms.is_free_for(account, name)).map(str::to_owned);
+    let mut changes = rooms.credential_changes(account);
+    let removal =
+        rooms.has_second_factor(account).then(|| Mid::new(password.bits().rotate_left(1)));
+    changes.password.id = password;
+    changes.factor.id = removal.unwrap_or(changes.factor.id);
+    context.require_writable(RegisterKey::Feature(ACCOUNT, RoomId::own(account), PASSWORD))?;
+    context.write_own_of(account, RESET_RECORD, password.bits(), Merge::First, &link.by)?;
+    if let Some(name) = name {
+        context.write_own_of(account, ACCOUNT, NAME, Merge::Last, &name)?;
     }
+    let device = StoredDevice {
+        name: request.device.clone(),
+        password: changes.generation().id,
+        access: DeviceAccess::Open,
+    };
+    context.write_own_of(account, DEVICE, id.bits(), Merge::Last, &device)?;
+    context.write_own_of(account, ACCOUNT, PASSWORD, Merge::Last, &(password, hash))?;
+    // After the password, so that the old one never works alone.
+    if let Some(id) = removal {
+        context.write_own_of(
+            account,
+            SECOND_FACTOR,
+            CURRENT,
+            Merge::Last,
+            &(id, None::<StoredFactor>),
+        )?;
+    }
+    Ok(())
+}
 
-    /// The credentials of this device, once this attempt's password is the account's.
-    fn credentials(&self, context: &RequestContext<'_>, account: AccountId) -> Option<LoginClaims> {
-        let rooms = context.rooms();
-        rooms.password(account).filter(|set| set.event == self.attempt(context))?;
-        // A repeated reset must not bypass a second factor that was set up since.
-        if rooms.has_second_factor(account) {
-            return None;
-        }
-        let mut devices = rooms.devices(account).into_iter();
-        let (device, ..) = devices.find(|(.., device)| device.name == self.device)?;
-        rooms.claims_of(account, device)
+/// The credentials of this device, once this attempt's password is the account's.
+fn completed_login(
+    request: &ResetPassword,
+    context: &RequestContext<'_>,
+    account: AccountId,
+) -> Option<LoginClaims> {
+    let rooms = context.rooms();
+    rooms.password(account).filter(|set| set.event == attempt_id(request, context))?;
+    // A repeated reset must not bypass a second factor that was set up since.
+    if rooms.has_second_factor(account) {
+        return None;
     }
+    let mut devices = rooms.devices(account).into_iter();
+    let (device, ..) = devices.find(|(.., device)| device.name == request.device)?;
+    rooms.claims_of(account, device)
 }
 
 impl FeatureHandler for ResetPassword {
@@ -525,7 +398,7 @@ impl FeatureHandler for ResetPassword {
             .check_new_with(context.node.config.limits.password_chars)
             .map_err(|reason| (Why::Invalid, reason))?;
         check_device(&self.device)?;
-        if let Some(given) = self.credentials(context, account) {
+        if let Some(given) = completed_login(self, context, account) {
             context.answer_logged_in(account, given);
             return Ok(());
         }
@@ -533,7 +406,7 @@ impl FeatureHandler for ResetPassword {
         if !context.has_caught_up() {
             return Ok(());
         }
-        let (link, attempt) = (self.link(context, account)?, self.attempt(context));
+        let (link, attempt) = (valid_link(self, context, account)?, attempt_id(self, context));
         let Some((claim, winner)) = claim(context.rooms(), account, &link) else {
             context.write_own_of(account, RESET_CLAIM, link.digest, Merge::First, &attempt)?;
             context.rerun_when_settled();
@@ -560,7 +433,7 @@ impl FeatureHandler for ResetPassword {
                 text!("reset-pending", "the reset has not reached a majority of servers yet"),
             ));
         }
-        self.write(context, account, &link, &hash)?;
+        write_reset(self, context, account, &link, &hash)?;
         context.rerun_when_durable();
         Ok(())
     }
@@ -581,20 +454,18 @@ fn history(rooms: &Rooms, account: AccountId) -> Vec<(Hlc, PasswordReset)> {
         let at = rooms.written_by(&RegisterKey::Feature(RESET_RECORD, room, about))?.hlc;
         let by: Option<AccountId> = postcard::from_bytes(value).ok()?;
         let by = by.map(|owner| rooms.nick(owner).unwrap_or_else(|| owner.to_string()));
-        Some((at, PasswordReset { by, at_ms: at.ms() }))
+        Some((at, PasswordReset::new(by, at.ms())))
     });
     let mut records: Vec<_> = records.collect();
     records.sort_by_key(|(at, _)| std::cmp::Reverse(*at));
     records
 }
 
-impl PasswordResets {
-    /// Returns `None` if the account's password was never reset.
-    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
-        let latest = history(rooms, account).into_iter().take(REPORTED_MAX);
-        let resets: Vec<PasswordReset> = latest.map(|(_, reset)| reset).collect();
-        (!resets.is_empty()).then_some(Self { resets })
-    }
+/// Returns `None` if the account's password was never reset.
+pub(crate) fn password_resets(rooms: &Rooms, account: AccountId) -> Option<PasswordResets> {
+    let latest = history(rooms, account).into_iter().take(REPORTED_MAX);
+    let resets: Vec<PasswordReset> = latest.map(|(_, reset)| reset).collect();
+    (!resets.is_empty()).then_some(PasswordResets::new(resets))
 }
 
 /// The reason to give a device whose token was rejected: the first reset since it logged in, or else `otherwise`.

@@ -2,10 +2,10 @@
 //! [login](super::login::LoginWithCode).
 
 use std::collections::BTreeMap;
-use std::fmt;
 
+pub use chatty_protocol::features::account::second_factor::FactorSetup;
+use chatty_protocol::features::account::second_factor::{RECOVERY_CODES, totp};
 use serde::{Deserialize, Serialize};
-use totp_rs::{Builder, Totp};
 
 use crate::bugs::bug;
 use crate::chat::features::{Refusal, RequestContext};
@@ -19,9 +19,6 @@ use crate::types::id::{AccountId, Mid};
 use crate::types::secret::Secret;
 use crate::wire::session::Why;
 
-const RECOVERY_CODES: u8 = 10;
-const RECOVERY_CODE_BYTES: usize = 10;
-const KEY_BYTES: usize = 20;
 const DIGITS: usize = 6;
 /// The wrong codes that each server allows an account in a day.
 const FAILURES_MAX: usize = 10;
@@ -29,62 +26,6 @@ const DAY_MS: u64 = 86_400_000;
 /// How long a login that has used up a code can be retried with it.
 pub(crate) const RETRY_MS: u64 = 120_000;
 const ENCRYPTION_CONTEXT: &str = "chatty 1 second factors";
-
-/// A new second factor. The client makes it, so that no server keeps state before the user has confirmed it.
-#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct FactorSetup([u8; 32]);
-
-impl FactorSetup {
-    /// From bytes of a cryptographic random number generator.
-    pub const fn new(random: [u8; 32]) -> Self {
-        Self(random)
-    }
-
-    fn key_bytes(&self) -> Vec<u8> {
-        blake3::derive_key("chatty 1 TOTP key", &self.0)[..KEY_BYTES].to_vec()
-    }
-
-    /// The key in base 32, to type into an authenticator app.
-    pub fn key(&self) -> String {
-        totp_rs::Secret::from(self.key_bytes()).to_base32()
-    }
-
-    /// The `otpauth://` address for a QR code.
-    pub fn uri(&self, chat_name: &str, user: &str) -> String {
-        let escape = |byte: u8| match byte {
-            b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'.' | b'-' => char::from(byte).to_string(),
-            // Apps split the label at a colon, even an escaped one.
-            b':' => "_".into(),
-            _ => format!("%{byte:02X}"),
-        };
-        let [issuer, user] = [chat_name, user].map(|it| String::from_iter(it.bytes().map(escape)));
-        format!("otpauth://totp/{issuer}:{user}?secret={}&issuer={issuer}", self.key())
-    }
-
-    /// The codes that each replace the app once.
-    pub fn recovery_codes(&self) -> Vec<String> {
-        let key = blake3::derive_key("chatty 1 recovery codes", &self.0);
-        let code =
-            |n| Secret::of(&blake3::keyed_hash(&key, &[n]).as_bytes()[..RECOVERY_CODE_BYTES]);
-        (0..RECOVERY_CODES).map(|n| code(n).in_groups()).collect()
-    }
-
-    /// The code that an authenticator app shows at a time.
-    pub fn code_at(&self, unix_ms: u64) -> Secret {
-        Secret::new(totp(self.key_bytes()).generate(unix_ms / 1000).to_string())
-    }
-}
-
-impl fmt::Debug for FactorSetup {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("FactorSetup")
-    }
-}
-
-/// SHA-1, six digits and steps of 30 seconds, of which the previous and the next are accepted too.
-fn totp(key: Vec<u8>) -> Totp {
-    Builder::new().with_secret(key).with_skew(1).build_noncompliant()
-}
 
 /// It doesn't depend on the cluster's keys, so it outlasts them.
 fn recovery_hash(account: AccountId, code: &Secret) -> u128 {

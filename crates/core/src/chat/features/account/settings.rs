@@ -1,74 +1,33 @@
 //! Notification settings: muted rooms, ignored users and highlight words. They are stored with the
 //! account and shared by its devices.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::account::settings::{
+    ChangeSetting, SETTINGS_MAX, Setting, Settings, Switch, WORD_BYTES_MAX,
+};
 
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::register_kinds::SETTINGS;
 use crate::chat::rooms::Rooms;
-pub use crate::chat::rooms::members::Switch;
 use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
-use crate::types::{first_sixteen, to_bytes};
 use crate::wire::session::Why;
 
 /// The feature number of its registers.
 pub(crate) const FEATURE_ID: u16 = SETTINGS;
 
-/// The maximum number of active settings per account.
-pub const SETTINGS_MAX: usize = 1000;
-
-/// The maximum length of a highlight word, in bytes.
-pub const WORD_BYTES_MAX: usize = 100;
-
-/// Enables or disables a setting.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ChangeSetting {
-    /// The setting.
-    pub what: Setting,
-    /// Its new state.
-    pub to: Switch,
-}
-
-/// A setting.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Setting {
-    /// Messages in this room notify the account only if they mention it.
-    Muted(RoomId),
-    /// Messages from this account are hidden.
-    Ignored(AccountId),
-    /// A message with this word notifies the account like a mention.
-    Word(String),
-}
-
-impl Feature for ChangeSetting {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-/// All of an account's settings. Sent to its followers initially and on each change.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub struct Settings {
-    /// The enabled settings.
-    pub settings: Vec<Setting>,
-}
-
-impl Tell for Settings {}
-
-impl Settings {
-    /// Reads an account's settings.
-    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Self {
-        let made = |value: &[u8]| match postcard::from_bytes::<(Setting, Switch)>(value) {
-            Ok((setting, Switch::On)) => Some(setting),
-            _ => None,
-        };
-        let stored = rooms.features(FEATURE_ID, RoomId::own(account));
-        let mut settings: Vec<Setting> = stored.filter_map(|(_, value, _)| made(value)).collect();
-        settings.sort_unstable();
-        Self { settings }
-    }
+/// Reads an account's settings.
+pub(crate) fn settings_of(rooms: &Rooms, account: AccountId) -> Settings {
+    let made = |value: &[u8]| match postcard::from_bytes::<(Setting, Switch)>(value) {
+        Ok((setting, Switch::On)) => Some(setting),
+        _ => None,
+    };
+    let stored = rooms.features(FEATURE_ID, RoomId::own(account));
+    let mut settings: Vec<Setting> = stored.filter_map(|(_, value, _)| made(value)).collect();
+    settings.sort_unstable();
+    Settings { settings }
 }
 
 /// Whether one user ignores another.
@@ -78,23 +37,16 @@ pub(crate) fn ignores(rooms: &Rooms, account: AccountId, other: AccountId) -> bo
     to.is_some_and(|(_, to)| to == Switch::On)
 }
 
-impl Setting {
-    /// Its register's subkey: half a hash, so that it is short for every setting.
-    fn subkey(&self) -> u128 {
-        first_sixteen(&blake3::hash(&to_bytes(self)))
-    }
-
-    fn check(&self) -> Result<(), Refusal> {
-        match self {
-            Self::Word(word) if word.is_empty() || word.contains(char::is_control) => {
-                let reason = text!(
-                    "highlight-invalid",
-                    "a highlight word can't be empty or contain control characters"
-                );
-                Err((Why::Invalid, reason))
-            }
-            _ => Ok(()),
+fn check_setting(setting: &Setting) -> Result<(), Refusal> {
+    match setting {
+        Setting::Word(word) if word.is_empty() || word.contains(char::is_control) => {
+            let reason = text!(
+                "highlight-invalid",
+                "a highlight word can't be empty or contain control characters"
+            );
+            Err((Why::Invalid, reason))
         }
+        _ => Ok(()),
     }
 }
 
@@ -111,9 +63,9 @@ impl FeatureHandler for ChangeSetting {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.what.check()?;
+        check_setting(&self.what)?;
         let (room, about) = (RoomId::own(context.account()), self.what.subkey());
-        let Settings { settings } = Settings::of(context.rooms(), context.account());
+        let Settings { settings } = settings_of(context.rooms(), context.account());
         let is_made = settings.contains(&self.what);
         let full = text!(
             "limit-settings",

@@ -1,12 +1,10 @@
 //! Appointing administrators. `docs/use/administration.md` lists what they can do.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::admin::administrators::{AdministratorStatus, SetAdministrator};
 
 use super::appoint::require_unsuspended;
 use super::owner::{not_owner, owner};
-use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
-};
+use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::register_kinds::ADMINISTRATOR;
 use crate::chat::rooms::Rooms;
 use crate::text;
@@ -14,45 +12,13 @@ use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
-/// Appoints or removes an administrator. Only the owner can.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SetAdministrator {
-    /// The user.
-    pub account: AccountId,
-    /// Whether they are one from now on.
-    pub is_administrator: bool,
-}
-
-impl SetAdministrator {
-    /// Creates the request.
-    pub const fn new(account: AccountId, is_administrator: bool) -> Self {
-        Self { account, is_administrator }
-    }
-}
-
-/// Sent to the followers of an account that is or may have been an administrator: at the start and after each change.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct AdministratorStatus {
-    /// Whether the user is one. The owner has their powers in any case.
-    pub is_administrator: bool,
-}
-
-impl Tell for AdministratorStatus {}
-
-impl AdministratorStatus {
-    /// Creates the update.
-    pub const fn new(is_administrator: bool) -> Self {
-        Self { is_administrator }
-    }
-
-    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
-        let was_appointed =
-            rooms.feature(ADMINISTRATOR, RoomId::cluster(), account.bits()).is_some();
-        (was_appointed || rooms.link(account).is_some())
-            .then(|| Self::new(rooms.is_administrator(account)))
-    }
+pub(crate) fn administrator_status(
+    rooms: &Rooms,
+    account: AccountId,
+) -> Option<AdministratorStatus> {
+    let was_appointed = rooms.feature(ADMINISTRATOR, RoomId::cluster(), account.bits()).is_some();
+    (was_appointed || rooms.link(account).is_some())
+        .then(|| AdministratorStatus::new(rooms.is_administrator(account)))
 }
 
 /// Checks that a user is the owner or an administrator.
@@ -89,10 +55,6 @@ impl RequestContext<'_> {
     }
 }
 
-impl Feature for SetAdministrator {
-    const EFFECT: Effect = Effect::Changes;
-}
-
 impl FeatureHandler for SetAdministrator {
     fn cost(&self) -> u64 {
         cost::WRITE
@@ -100,7 +62,7 @@ impl FeatureHandler for SetAdministrator {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_owner()?;
-        let (Self { account, is_administrator }, rooms) = (*self, context.rooms());
+        let (Self { account, is_administrator, .. }, rooms) = (*self, context.rooms());
         let Some(nick) = rooms.nick(account) else {
             return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
         };

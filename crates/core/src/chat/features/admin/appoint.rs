@@ -1,33 +1,17 @@
 //! Roles that the cluster's owner grants: ownership, the right to invite users to the cluster, and
 //! moderator of a room that has none left.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::admin::appoint::Appoint;
 
 use super::owner::owner;
 use super::suspend::suspension;
 use crate::bugs::bug;
 use crate::chat::features::moderation::roles::set_rank;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
-
-/// Gives a user a rank in a room or in the cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Appoint {
-    /// The room in which the user becomes a moderator, or [`RoomId::cluster`].
-    pub room: RoomId,
-    /// The user.
-    pub account: AccountId,
-    /// For the cluster, [`Rank::Founder`] transfers ownership and [`Rank::Op`] allows inviting
-    /// users.
-    pub rank: Rank,
-}
-
-impl Feature for Appoint {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for Appoint {
     fn cost(&self) -> u64 {
@@ -51,10 +35,10 @@ impl FeatureHandler for Appoint {
                 context.transfer_cluster(self.account)?;
             }
             (true, Rank::Founder) => {}
-            (true, rank) => self.write(context, rank)?,
+            (true, rank) => write_rank(self, context, rank)?,
             (false, Rank::Op) => {
-                self.check_unmoderated(context)?;
-                self.write(context, Rank::Op)?;
+                check_unmoderated(self, context)?;
+                write_rank(self, context, Rank::Op)?;
             }
             (false, _) => {
                 let reason = text!(
@@ -85,40 +69,42 @@ pub(super) fn require_unsuspended(
     Err((Why::Forbidden, reason))
 }
 
-impl Appoint {
-    /// Checks that the room has no active moderators. The appointee must already be a member, so
-    /// this grants no new read access.
-    fn check_unmoderated(&self, context: &RequestContext<'_>) -> Result<(), Refusal> {
-        let (rooms, name) = (context.rooms(), context.name_of(self.room)?);
-        let is_there = |account| suspension(rooms, context.clock_ms(), account).is_none();
-        let mut moderators = rooms
-            .members(self.room)
-            .filter(|account| rooms.rank(self.room, *account) > Rank::Member);
-        if moderators.any(is_there) && !bug!(OwnerMeddles) {
-            let reason = text!(
-                "room-has-moderator",
-                "{name} still has a moderator, who can appoint others; if they lost their account, suspend it first",
-                name
-            );
-            return Err((Why::Forbidden, reason));
-        }
-        if !rooms.is_member(self.room, self.account) {
-            let nick = context.nick_of(self.account);
-            let reason = text!(
-                "appoint-non-member",
-                "{nick} is not a member of {name}; only members can become moderators",
-                nick,
-                name
-            );
-            return Err((Why::PersonNotIn, reason));
-        }
-        Ok(())
+/// Checks that the room has no active moderators. The appointee must already be a member, so
+/// this grants no new read access.
+fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<(), Refusal> {
+    let (rooms, name) = (context.rooms(), context.name_of(request.room)?);
+    let is_there = |account| suspension(rooms, context.clock_ms(), account).is_none();
+    let mut moderators = rooms
+        .members(request.room)
+        .filter(|account| rooms.rank(request.room, *account) > Rank::Member);
+    if moderators.any(is_there) && !bug!(OwnerMeddles) {
+        let reason = text!(
+            "room-has-moderator",
+            "{name} still has a moderator, who can appoint others; if they lost their account, suspend it first",
+            name
+        );
+        return Err((Why::Forbidden, reason));
     }
+    if !rooms.is_member(request.room, request.account) {
+        let nick = context.nick_of(request.account);
+        let reason = text!(
+            "appoint-non-member",
+            "{nick} is not a member of {name}; only members can become moderators",
+            nick,
+            name
+        );
+        return Err((Why::PersonNotIn, reason));
+    }
+    Ok(())
+}
 
-    fn write(&self, context: &mut RequestContext<'_>, rank: Rank) -> Result<(), Refusal> {
-        if context.rooms().rank(self.room, self.account) == rank && context.is_caught_up() {
-            return Ok(());
-        }
-        set_rank(context, self.room, self.account, rank)
+fn write_rank(
+    request: &Appoint,
+    context: &mut RequestContext<'_>,
+    rank: Rank,
+) -> Result<(), Refusal> {
+    if context.rooms().rank(request.room, request.account) == rank && context.is_caught_up() {
+        return Ok(());
     }
+    set_rank(context, request.room, request.account, rank)
 }

@@ -1,10 +1,13 @@
 //! The chat's name. The owner sets it, and front ends and invitations show it.
 
-use serde::{Deserialize, Serialize};
+use chatty_protocol::features::admin::chat_name::ChatInfoFields;
+pub use chatty_protocol::features::admin::chat_name::{
+    CHAT_NAME_CHARS_MAX, ChatInfo, GetChatInfo, SetChatName,
+};
 
 use super::owner::{can_invite, cluster_role};
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::register_kinds::CHAT_NAME;
 use crate::chat::rooms::Rooms;
@@ -15,52 +18,14 @@ use crate::types::strings::invisible::{is_invisible, is_layout_control};
 use crate::types::translatable::Text;
 use crate::wire::session::{Item, Why};
 
-/// The most characters in the chat's name.
-pub const CHAT_NAME_CHARS_MAX: usize = 64;
-
-/// Sets the chat's name. Only the owner and administrators can.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SetChatName {
-    /// The new name. An empty one removes it.
-    pub name: String,
-}
-
-/// Asks for [`ChatInfo`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GetChatInfo {}
-
-/// The chat as one user sees it. Once the cluster has an owner, sessions that follow their account also receive this
-/// without asking: at the start and after each change.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ChatInfo {
-    /// The chat's name, if it has one.
-    pub name: Option<String>,
-    /// Whether the user is the owner.
-    pub is_owner: bool,
-    /// Whether the user can invite people who have no account.
-    pub can_invite: bool,
-}
-
-impl Feature for SetChatName {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Feature for GetChatInfo {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Tell for ChatInfo {}
-
-impl ChatInfo {
-    pub(crate) fn of(rooms: &Rooms, user: AccountId) -> Self {
-        let role = cluster_role(rooms, user);
-        Self {
-            name: name(rooms),
-            is_owner: role == Rank::Founder,
-            can_invite: can_invite(rooms, user),
-        }
+pub(crate) fn chat_info(rooms: &Rooms, user: AccountId) -> ChatInfo {
+    let role = cluster_role(rooms, user);
+    ChatInfoFields {
+        name: name(rooms),
+        is_owner: role == Rank::Founder,
+        can_invite: can_invite(rooms, user),
     }
+    .build()
 }
 
 /// The chat's name, if it has one.
@@ -114,7 +79,7 @@ impl FeatureHandler for GetChatInfo {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.answer(Item::Fact(ChatInfo::of(context.rooms(), context.account()).to_fact()));
+        context.answer(Item::Fact(chat_info(context.rooms(), context.account()).to_fact()));
         context.done();
         Ok(())
     }

@@ -1,14 +1,16 @@
 //! Cluster settings. Each is a register in which the last write wins.
 
-use serde::{Deserialize, Serialize};
+use chatty_protocol::features::admin::cluster_settings::SettingInfoFields;
+pub use chatty_protocol::features::admin::cluster_settings::{
+    ClusterSettingList, ErasureWarning, ListClusterSettings, SetClusterSetting, SettingInfo,
+};
 
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::account::login;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
-pub(crate) use crate::chat::rooms::cluster_settings::register;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::node::Node;
 use crate::node::setting_table::{
@@ -21,81 +23,7 @@ use crate::types::event::Merge;
 use crate::types::setting_kind::Kind;
 use crate::wire::session::{Item, Why};
 
-/// Asks for the [`ClusterSettingList`]. Only the owner and administrators can.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListClusterSettings {}
-
-/// Changes a setting. Only the owner and administrators can.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SetClusterSetting {
-    /// The setting.
-    pub key: String,
-    /// The new value, or `None` to remove the stored one.
-    pub value: Option<String>,
-    /// Without this, a change that shortens retention only gets an [`ErasureWarning`].
-    pub is_confirmed: bool,
-}
-
-/// The settings that the owner can change.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ClusterSettingList {
-    /// In the order in which to show them.
-    pub settings: Vec<SettingInfo>,
-}
-
-/// A setting and its value.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SettingInfo {
-    /// Its key.
-    pub key: String,
-    /// Its title.
-    pub label: String,
-    /// What it does.
-    pub description: String,
-    /// Whether its values are `yes` and `no`.
-    pub is_switch: bool,
-    /// The stored value.
-    pub value: Option<String>,
-    /// What applies on this server without one.
-    pub default: String,
-}
-
-/// Says that a change was not made, because it needs to be confirmed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ErasureWarning {
-    /// How much it would erase.
-    pub text: String,
-}
-
-impl Feature for ListClusterSettings {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Feature for SetClusterSetting {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Tell for ClusterSettingList {}
-
-impl Tell for ErasureWarning {}
-
-impl SettingInfo {
-    /// Whether administrators can only see it.
-    pub fn is_owner_only(&self) -> bool {
-        Setting::is_owner_only(&self.key)
-    }
-}
-
-impl SetClusterSetting {
-    /// A request with these fields.
-    pub const fn new(key: String, value: Option<String>, is_confirmed: bool) -> Self {
-        Self { key, value, is_confirmed }
-    }
-}
+pub(crate) use crate::chat::rooms::cluster_settings::register;
 
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.apply_settings();
@@ -149,16 +77,19 @@ impl FeatureHandler for ListClusterSettings {
         let values = &context.node.settings;
         let describe = |setting: &Setting| {
             let note = values.guests_note.as_deref().filter(|_| *setting == GUESTS);
-            Some(SettingInfo {
-                key: setting.key.into(),
-                label: setting.label?.into(),
-                description: [&[setting.description], note.as_slice()].concat().join(" "),
-                is_switch: setting.kind == Kind::Switch,
-                value: values.stored.get(*setting).map(Into::into),
-                default: values.configured.get(*setting).unwrap_or_default().into(),
-            })
+            Some(
+                SettingInfoFields {
+                    key: setting.key.into(),
+                    label: setting.label?.into(),
+                    description: [&[setting.description], note.as_slice()].concat().join(" "),
+                    is_switch: setting.kind == Kind::Switch,
+                    value: values.stored.get(*setting).map(Into::into),
+                    default: values.configured.get(*setting).unwrap_or_default().into(),
+                }
+                .build(),
+            )
         };
-        let list = ClusterSettingList { settings: ALL.iter().filter_map(describe).collect() };
+        let list = ClusterSettingList::new(ALL.iter().filter_map(describe).collect());
         context.answer(Item::Fact(list.to_fact()));
         context.done();
         Ok(())
@@ -224,7 +155,7 @@ impl FeatureHandler for SetClusterSetting {
             if let Some(code) = context.chat.text_code(context.id, &warning) {
                 context.answer(code);
             }
-            context.answer(Item::Fact(ErasureWarning { text: warning.into() }.to_fact()));
+            context.answer(Item::Fact(ErasureWarning::new(warning.into()).to_fact()));
             context.done();
             return Ok(());
         }

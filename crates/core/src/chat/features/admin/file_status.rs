@@ -1,37 +1,13 @@
 //! How many of the cluster's files a server holds.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::admin::file_status::FileStatus;
+use chatty_protocol::features::admin::file_status::FileStatusFields;
 
-use crate::chat::features::Tell;
 use crate::node::files::{FileLedger, FileTotals};
 
-/// The files whose messages a server has. If there are any, this precedes the `Status` that a session
-/// requests without attaching.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct FileStatus {
-    /// Their number, without those that a site fetches only on demand.
-    pub count: u64,
-    /// Their size with thumbnails, according to their messages.
-    pub bytes: u64,
-    /// How many of them the server lacks, although a linked server holds them whole.
-    pub to_fetch: u64,
-    /// How many of them neither the server nor a linked one holds whole.
-    pub incomplete: u64,
-}
-
-impl Tell for FileStatus {}
-
-impl FileStatus {
-    pub(crate) fn of(ledger: &FileLedger) -> Option<Self> {
-        let FileTotals { files, bytes, to_fetch, incomplete, elsewhere } = ledger.totals();
-        let [count, to_fetch, incomplete] =
-            [files - elsewhere, to_fetch, incomplete].map(|it| it as u64);
-        (count > 0).then_some(Self { count, bytes, to_fetch, incomplete })
-    }
-
-    /// How many of them the server holds whole.
-    pub const fn whole(&self) -> u64 {
-        self.count.saturating_sub(self.to_fetch).saturating_sub(self.incomplete)
-    }
+pub(crate) fn file_status(ledger: &FileLedger) -> Option<FileStatus> {
+    let FileTotals { files, bytes, to_fetch, incomplete, elsewhere } = ledger.totals();
+    let [count, to_fetch, incomplete] =
+        [files - elsewhere, to_fetch, incomplete].map(|it| it as u64);
+    (count > 0).then_some(FileStatusFields { count, bytes, to_fetch, incomplete }.build())
 }

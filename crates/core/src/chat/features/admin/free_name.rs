@@ -4,26 +4,14 @@
 //! (`sessions/auth/guest_expiry.rs`). Earlier releases did not record visits, so older guests keep
 //! their names until the cluster's owner releases them.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::admin::free_name::FreeName;
 
 use crate::chat::accounts::{ACCOUNT, GuestUsage, LAST_USED};
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::Why;
-
-/// Releases the name of an offline guest. They keep their account, and regain the name on return if
-/// it is still free.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FreeName {
-    /// The guest.
-    pub account: AccountId,
-}
-
-impl Feature for FreeName {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for FreeName {
     fn cost(&self) -> u64 {

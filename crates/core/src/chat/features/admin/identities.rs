@@ -1,165 +1,50 @@
 //! Listing imported identities and assigning them to accounts. `chat/rooms/imported.rs` derives what
 //! an assignment grants.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::admin::identities::{
+    AssignIdentity, HELD_MAX, IdentityContact, IdentityDetails, IdentityList, IdentityProfile,
+    ImportedIdentity, ListIdentities, OwnIdentities,
+};
+use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use super::census::LIST_ENTRIES_MAX;
 use super::owner::owner;
-use crate::chat::features::fixed_texts;
-use crate::chat::features::invite::{InvitationId, Validator};
+use crate::chat::features::invite::Validator;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost, fixed_texts,
 };
 use crate::chat::register_kinds::ASSIGNMENT;
 use crate::chat::rooms::Rooms;
-pub use crate::chat::rooms::identities::IdentityContact;
-pub use crate::chat::rooms::imported::IdentityProfile;
 use crate::chat::rooms::profiles::ProfileField;
-use crate::chat::rooms::rules::{Door, RoomRules};
 use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::to_bytes;
-use crate::wire::session::{Fact, Item, Why};
+use crate::wire::session::{Item, Why};
 
-/// The maximum number of identities that one account can hold.
-pub const HELD_MAX: usize = 64;
 /// The size of a list entry in bytes, excluding its strings.
 const ENTRY_BYTES: usize = 64;
 
-/// Lists imported identities for the cluster's owner, up to [`LIST_ENTRIES_MAX`] at a time. Answered
-/// by [`IdentityList`] chunks, then `Done`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ListIdentities {
-    /// Continues after this identity; 0 starts at the beginning.
-    pub after: AccountId,
+pub(crate) fn own_identities(rooms: &Rooms, account: AccountId) -> Option<OwnIdentities> {
+    rooms.features(ASSIGNMENT, RoomId::cluster()).next()?;
+    Some(OwnIdentities::new(rooms.identities_of(account).collect()))
 }
 
-impl ListIdentities {
-    /// Creates the request.
-    pub const fn new(after: AccountId) -> Self {
-        Self { after }
-    }
-}
-
-/// Assigns an identity to an account, in place of any earlier one. Only the cluster's owner can do this.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct AssignIdentity {
-    /// The identity.
-    pub identity: AccountId,
-    /// Its new holder, or `None` for nobody.
-    pub account: Option<AccountId>,
-}
-
-impl AssignIdentity {
-    /// Creates the request.
-    pub const fn new(identity: AccountId, account: Option<AccountId>) -> Self {
-        Self { identity, account }
-    }
-}
-
-/// One chunk of the list, sorted by ID.
-#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct IdentityList {
-    /// The identities.
-    pub identities: Vec<ImportedIdentity>,
-}
-
-/// An identity in the list.
-#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ImportedIdentity {
-    /// Its placeholder account, which is the author of its messages.
-    pub id: AccountId,
-    /// Who it was in the other chat.
-    pub profile: IdentityProfile,
-    /// The account that holds it, and that account's name.
-    pub holder: Option<(AccountId, String)>,
-    /// How many public rooms it is in.
-    pub public_rooms: u32,
-    /// How many private rooms and direct conversations it is in.
-    pub private_rooms: u32,
-    /// What follows the chunk from version 5 on.
-    #[serde(skip)]
-    pub details: IdentityDetails,
-}
-
-/// What the owner needs to tell identities apart and to invite them.
-#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct IdentityDetails {
-    /// The full name; empty if unknown.
-    pub full_name: String,
-    /// The email address, and whether to invite them.
-    pub contact: IdentityContact,
-    /// The valid personal invitations, with their expiry in Unix milliseconds. Only concurrent requests create several.
-    pub invitations: Vec<(InvitationId, u64)>,
-}
-
-/// The identities whose messages are the recipient's own. Sent to an account's followers once the
-/// cluster has assigned any.
-#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct OwnIdentities {
-    /// Their placeholder accounts.
-    pub identities: Vec<AccountId>,
-}
-
-impl Feature for ListIdentities {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Feature for AssignIdentity {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Tell for IdentityList {
-    fn to_fact(&self) -> Fact {
-        let trailer = Vec::from_iter(self.identities.iter().map(|identity| &identity.details));
-        Fact { number: Self::NUMBER, what: to_bytes(&(self, trailer)) }
-    }
-
-    fn read(update: &Fact) -> Option<Self> {
-        if update.number != Self::NUMBER {
-            return None;
+/// Describes an identity, apart from its invitations.
+pub(crate) fn imported_identity(rooms: &Rooms, id: AccountId) -> Option<ImportedIdentity> {
+    let holder = rooms.identity_holder(id).map(|holder| (holder, rooms.display_name(holder)));
+    let mut listed = ImportedIdentity::default();
+    (listed.id, listed.profile, listed.holder) = (id, rooms.identity(id)?, holder);
+    listed.details.full_name = rooms.profile_field(id, ProfileField::Name);
+    listed.details.contact = rooms.identity_contact(id);
+    for room in rooms.identity_rooms(id) {
+        match RoomRules::of(rooms, room).door {
+            Door::Open => listed.public_rooms += 1,
+            Door::Invited => listed.private_rooms += 1,
         }
-        let (mut list, trailer) = postcard::take_from_bytes::<Self>(&update.what).ok()?;
-        let trailer: Vec<IdentityDetails> = postcard::from_bytes(trailer).unwrap_or_default();
-        for (identity, details) in list.identities.iter_mut().zip(trailer) {
-            identity.details = details;
-        }
-        Some(list)
     }
-}
-
-impl Tell for OwnIdentities {}
-
-impl OwnIdentities {
-    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
-        rooms.features(ASSIGNMENT, RoomId::cluster()).next()?;
-        Some(Self { identities: rooms.identities_of(account).collect() })
-    }
-}
-
-impl ImportedIdentity {
-    /// Describes an identity, apart from its invitations.
-    pub(crate) fn of(rooms: &Rooms, id: AccountId) -> Option<Self> {
-        let holder = rooms.identity_holder(id).map(|holder| (holder, rooms.display_name(holder)));
-        let mut listed = Self { id, profile: rooms.identity(id)?, holder, ..Self::default() };
-        listed.details.full_name = rooms.profile_field(id, ProfileField::Name);
-        listed.details.contact = rooms.identity_contact(id);
-        for room in rooms.identity_rooms(id) {
-            match RoomRules::of(rooms, room).door {
-                Door::Open => listed.public_rooms += 1,
-                Door::Invited => listed.private_rooms += 1,
-            }
-        }
-        Some(listed)
-    }
+    Some(listed)
 }
 
 impl ListEntry for ImportedIdentity {
@@ -187,14 +72,14 @@ impl FeatureHandler for ListIdentities {
         }
         let rooms = context.rooms();
         let all = rooms.identities_after(self.after);
-        let page = all.filter_map(|id| ImportedIdentity::of(rooms, id)).take(LIST_ENTRIES_MAX);
+        let page = all.filter_map(|id| imported_identity(rooms, id)).take(LIST_ENTRIES_MAX);
         let (mut page, validator) =
             (Vec::from_iter(page), Validator::new(rooms, context.clock_ms()));
         for identity in &mut page {
             identity.details.invitations = validator.pending_for(identity.id);
         }
         context
-            .answer_list(page, |identities, _| Item::Fact(IdentityList { identities }.to_fact()));
+            .answer_list(page, |identities, _| Item::Fact(IdentityList::new(identities).to_fact()));
         context.done();
         Ok(())
     }

@@ -17,4 +17,5 @@ pub mod roster;
 pub mod sites;
 pub mod server_list;
 pub mod suspend;
-pub mod tcp_addresses;
+
+pub use chatty_protocol::features::admin::tcp_addresses;

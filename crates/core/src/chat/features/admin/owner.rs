@@ -6,25 +6,24 @@
 //! servers, the register merges so that the first wins everywhere. Ownership is not confirmed while
 //! an earlier redemption could still arrive.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::admin::owner::ClaimOwnership;
 
 use crate::chat::access::is_restricted;
-use crate::chat::features::fixed_texts;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
 use crate::chat::register_kinds::OWNER;
 use crate::chat::rooms::Rooms;
-pub(crate) use crate::chat::rooms::ownership::owned_since;
-pub use crate::chat::rooms::ownership::owner;
 use crate::chat::rooms::ownership::{Grant, newest, owners};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
-use crate::types::secret::Secret;
 use crate::types::secret_link::{OwnerPass, SECRET_BYTES_MAX};
 use crate::wire::session::Why;
+
+pub(crate) use crate::chat::rooms::ownership::owned_since;
+pub use crate::chat::rooms::ownership::owner;
 
 /// The feature number of its registers.
 pub(crate) const FEATURE_ID: u16 = OWNER;
@@ -36,18 +35,6 @@ const OWNERS_STORED_MAX: usize = 2000;
 const TRANSFERS_MAX: usize = 1000;
 /// The context string for the keyed hash that identifies a redeemed link.
 const REDEEMED_HASH_CONTEXT: &str = "chatty 1 opened links that make an owner";
-
-/// Redeems a link that makes the requester the owner. It completes once a majority of servers have
-/// stored the grant.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ClaimOwnership {
-    /// The link's secret: a [`OwnerPass`].
-    pub secret: Secret,
-}
-
-impl Feature for ClaimOwnership {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 /// A user's cluster role: [`Rank::Founder`] owns it, and [`Rank::Op`] can invite users.
 pub fn cluster_role(rooms: &Rooms, account: AccountId) -> Rank {

@@ -1,12 +1,12 @@
 //! Suspending an account. Its sessions end as each server receives the change, and it cannot
 //! attach. Its messages remain.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::admin::suspend::{Suspend, Term};
 
 use super::owner::owner;
 use crate::bugs::bug;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::register_kinds::SUSPENDED;
 use crate::chat::rooms::Rooms;
@@ -23,32 +23,6 @@ pub(crate) const FEATURE_ID: u16 = SUSPENDED;
 /// The maximum number of suspensions.
 const SUSPENDED_STORED_MAX: usize = 100_000;
 const HOUR_MS: u64 = 3_600_000;
-
-/// Suspends an account, or ends its suspension.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Suspend {
-    /// The account.
-    pub account: AccountId,
-    /// For how long.
-    pub term: Term,
-    /// The reason, which is shown to the user and may be empty.
-    pub reason: String,
-}
-
-/// The duration of a suspension.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Term {
-    /// The suspension is lifted.
-    Over,
-    /// Until this time, in unix milliseconds.
-    Until(u64),
-    /// Until it is lifted.
-    ForGood,
-}
-
-impl Feature for Suspend {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 /// The message for a currently suspended user, or `None` if not suspended. The owner never is.
 pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Text> {

@@ -4,98 +4,42 @@
 //! majority, like a password reset: the server writes a claim, of which the earliest counts, and assigns the identity
 //! once that is final and the link is still valid.
 
-use serde::{Deserialize, Serialize};
+use chatty_protocol::features::invite::claim::IdentityOfferFields;
+pub use chatty_protocol::features::invite::claim::{
+    ClaimIdentity, GetIdentityOffer, IdentityOffer,
+};
 
 use super::personal::Invitee;
 use super::validity::{StoredInvitation, Validator};
 use super::{InvitationAudience, id, unknown, used_up};
-use crate::chat::features::admin::identities::{ImportedIdentity, check_held_limit};
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+use crate::chat::features::admin::identities::{
+    ImportedIdentity, check_held_limit, imported_identity,
 };
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::register_kinds::{ASSIGNMENT, IDENTITY_CLAIM};
 use crate::chat::rooms::Rooms;
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::event::Merge;
-use crate::types::id::{AccountId, Mid, RequestId, RoomId};
+use crate::types::id::{AccountId, RoomId};
 use crate::types::image::digest;
 use crate::types::secret::Secret;
 use crate::types::secret_link::SECRET_BYTES_MAX;
 use crate::types::to_bytes;
-use crate::wire::session::{Asked, Item, Request, Why};
+use crate::wire::session::{Item, Why};
 
-/// Whom a personal invitation is for. It precedes the `Done` of [`UseInvitation`](super::UseInvitation).
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct IdentityOffer {
-    /// Their nickname in the other chat.
-    pub nick: String,
-    /// Their full name; empty if unknown.
-    pub full_name: String,
-    /// How many public rooms they were in.
-    pub public_rooms: u32,
-    /// How many private rooms and direct conversations they were in.
-    pub private_rooms: u32,
-}
-
-/// Looks at a link without using it, also before the attach. Answered by an [`IdentityOffer`] if it is a valid personal
-/// invitation, then `Done`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GetIdentityOffer {
-    secret: Secret,
-}
-
-/// Assigns a personal invitation's identity to the requester. Answered by `Done`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ClaimIdentity {
-    secret: Secret,
-}
-
-impl GetIdentityOffer {
-    /// For a link's secret.
-    pub const fn new(secret: Secret) -> Self {
-        Self { secret }
-    }
-
-    /// The request as sent before the attach.
-    pub fn before_attach(&self, request: RequestId) -> Request {
-        let (mid, what) = (Mid::default(), to_bytes(self));
-        Request::Feature(Asked { request, mid, number: Self::NUMBER, what })
-    }
-}
-
-impl ClaimIdentity {
-    /// For a link's secret.
-    pub const fn new(secret: Secret) -> Self {
-        Self { secret }
-    }
-}
-
-impl Tell for IdentityOffer {}
-
-impl Feature for GetIdentityOffer {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Feature for ClaimIdentity {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl IdentityOffer {
-    pub(super) fn of(rooms: &Rooms, identity: AccountId) -> Option<Self> {
-        let ImportedIdentity { profile, details, public_rooms, private_rooms, .. } =
-            ImportedIdentity::of(rooms, identity)?;
-        Some(Self { nick: profile.name, full_name: details.full_name, public_rooms, private_rooms })
-    }
-
-    /// `Ann Lee (@ann)`, or else the nickname.
-    pub fn label(&self) -> String {
-        match &*self.full_name {
-            "" => self.nick.clone(),
-            name => format!("{name} (@{})", self.nick),
+pub(super) fn identity_offer(rooms: &Rooms, identity: AccountId) -> Option<IdentityOffer> {
+    let ImportedIdentity { profile, details, public_rooms, private_rooms, .. } =
+        imported_identity(rooms, identity)?;
+    Some(
+        IdentityOfferFields {
+            nick: profile.name,
+            full_name: details.full_name,
+            public_rooms,
+            private_rooms,
         }
-    }
+        .build(),
+    )
 }
 
 /// A stored personal invitation.
@@ -126,7 +70,7 @@ impl PersonalLink {
     pub(super) fn offer(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !self.is_held(context) {
             self.check(context)?;
-            if let Some(offer) = IdentityOffer::of(context.rooms(), self.invitee.identity) {
+            if let Some(offer) = identity_offer(context.rooms(), self.invitee.identity) {
                 context.answer(Item::Fact(offer.to_fact()));
             }
         }

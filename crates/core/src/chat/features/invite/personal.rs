@@ -3,11 +3,15 @@
 //! Such a link admits one newcomer, expires and is revoked like any invitation. It also ends when the identity's
 //! assignment changes, or the cluster's owner. Its secret is derived from the token key, so the owner can get it again.
 
+use chatty_protocol::features::invite::personal::PersonalInvitationFields;
+pub use chatty_protocol::features::invite::personal::{
+    INVITEES_MAX, InviteIdentities, PersonalInvitation, PersonalInvitations,
+};
 use serde::{Deserialize, Serialize};
 
 use super::validity::{StoredInvitation, Validator};
 use super::{Invitation, InvitationAudience, InvitationId, Invite, id};
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::register_kinds::PERSONAL_INVITATION;
 use crate::chat::rooms::Rooms;
 use crate::text;
@@ -19,58 +23,10 @@ use crate::types::to_bytes;
 use crate::types::token::TokenKey;
 use crate::wire::session::{Item, Why};
 
-/// The maximum number of identities in one request.
-pub const INVITEES_MAX: usize = 100;
 /// The maximum number of invitations for one identity. They are stored permanently.
 const PER_IDENTITY_MAX: usize = 100;
 /// The key derivation context of the secrets.
 const SECRET_CONTEXT: &str = "chatty 1 personal invitations";
-
-/// Gets an invitation for each of these identities that is an active person's and unassigned. A valid one is reused, and
-/// keeps its expiry. Only the owner can do this. Answered by [`PersonalInvitations`], then `Done`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct InviteIdentities {
-    /// Up to [`INVITEES_MAX`] identities.
-    pub identities: Vec<AccountId>,
-    /// The expiry of new invitations, in Unix milliseconds.
-    pub until_ms: u64,
-}
-
-impl InviteIdentities {
-    /// Creates the request.
-    pub const fn new(identities: Vec<AccountId>, until_ms: u64) -> Self {
-        Self { identities, until_ms }
-    }
-}
-
-/// The requested invitations.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct PersonalInvitations {
-    /// What their links start with: for programs, then for browsers if any server has a web app.
-    pub base_urls: Vec<String>,
-    /// The invitations, in the order of the request.
-    pub invitations: Vec<PersonalInvitation>,
-}
-
-/// An invitation that carries an identity.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct PersonalInvitation {
-    /// The identity.
-    pub identity: AccountId,
-    /// The secret of its link.
-    pub secret: Secret,
-    /// When it expires, in Unix milliseconds.
-    pub expires_ms: u64,
-}
-
-impl Feature for InviteIdentities {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Tell for PersonalInvitations {}
 
 /// What a personal invitation stores before the value of an ordinary one.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -112,30 +68,28 @@ impl Validator<'_> {
     }
 }
 
-impl InviteIdentities {
-    /// Writes an invitation, and returns whether it did. A retry doesn't replace one that has ended since.
-    fn create(
-        &self,
-        context: &mut RequestContext<'_>,
-        identity: AccountId,
-    ) -> Result<bool, Refusal> {
-        let rooms = context.rooms();
-        let invitee = Invitee {
-            identity,
-            assignment: rooms.last_assignment(identity),
-            nonce: context.change_id().unwrap_or_default(),
-            round: rooms.invitations_for(identity).count(),
-        };
-        let id = id(&invitee.secret(context.token_key()), context.token_key())?;
-        if invitee.round >= PER_IDENTITY_MAX || StoredInvitation::find(rooms, id).is_some() {
-            return Ok(false);
-        }
-        let lets_in = InvitationAudience::Anybody;
-        let terms = Invitation { room: None, until_ms: self.until_ms, people: 1, lets_in };
-        let value = (invitee, terms, context.login());
-        context.change(PERSONAL_INVITATION, RoomId::cluster(), id, Merge::First, &value)?;
-        Ok(true)
+/// Writes an invitation, and returns whether it did. A retry doesn't replace one that has ended since.
+fn create_invitation(
+    request: &InviteIdentities,
+    context: &mut RequestContext<'_>,
+    identity: AccountId,
+) -> Result<bool, Refusal> {
+    let rooms = context.rooms();
+    let invitee = Invitee {
+        identity,
+        assignment: rooms.last_assignment(identity),
+        nonce: context.change_id().unwrap_or_default(),
+        round: rooms.invitations_for(identity).count(),
+    };
+    let id = id(&invitee.secret(context.token_key()), context.token_key())?;
+    if invitee.round >= PER_IDENTITY_MAX || StoredInvitation::find(rooms, id).is_some() {
+        return Ok(false);
     }
+    let lets_in = InvitationAudience::Anybody;
+    let terms = Invitation { room: None, until_ms: request.until_ms, people: 1, lets_in };
+    let value = (invitee, terms, context.login());
+    context.change(PERSONAL_INVITATION, RoomId::cluster(), id, Merge::First, &value)?;
+    Ok(true)
 }
 
 impl FeatureHandler for InviteIdentities {
@@ -162,7 +116,10 @@ impl FeatureHandler for InviteIdentities {
             );
             return Err((Why::Invalid, reason));
         }
-        Invite { room: None, until_ms: self.until_ms, people: 1 }.check(context.clock_ms())?;
+        super::check_terms(
+            &Invite { room: None, until_ms: self.until_ms, people: 1 },
+            context.clock_ms(),
+        )?;
         let (rooms, mut invitations, mut missing) = (context.rooms(), Vec::new(), Vec::new());
         let validator = Validator::new(rooms, context.clock_ms());
         for identity in
@@ -172,19 +129,20 @@ impl FeatureHandler for InviteIdentities {
                 Some(StoredInvitation { invitee: Some(invitee), terms, .. }) => {
                     let (secret, expires_ms) =
                         (invitee.secret(context.token_key()), terms.until_ms);
-                    invitations.push(PersonalInvitation { identity, secret, expires_ms });
+                    invitations
+                        .push(PersonalInvitationFields { identity, secret, expires_ms }.build());
                 }
                 _ => missing.push(identity),
             }
         }
         let mut has_written = false;
         for identity in missing {
-            has_written |= self.create(context, identity)?;
+            has_written |= create_invitation(self, context, identity)?;
         }
         if has_written {
             context.rerun_when_settled();
         } else {
-            let response = PersonalInvitations { base_urls: context.link_bases(), invitations };
+            let response = PersonalInvitations::new(context.link_bases(), invitations);
             context.answer(Item::Fact(response.to_fact()));
             context.done();
         }

@@ -4,7 +4,8 @@ use serde::Serialize;
 
 use super::validity::{StoredInvitation, Validator};
 use super::{IdentityOffer, InvitationAudience};
-use crate::chat::features::{admin::chat_name, admin::owner};
+use crate::chat::features::admin::{chat_name, owner};
+use crate::chat::features::invite::claim::identity_offer;
 use crate::chat::{Chat, access};
 use crate::config::Config;
 use crate::types::secret::Secret;
@@ -79,8 +80,7 @@ impl LinkPreview {
             return Self::Revoked;
         }
         let admits_newcomers = terms.check(now_ms, chat.invitations.uses(stored.id)).is_ok();
-        if let Some(identity) = stored.invitee.and_then(|it| IdentityOffer::of(rooms, it.identity))
-        {
+        if let Some(identity) = stored.invitee.and_then(|it| identity_offer(rooms, it.identity)) {
             let creator = rooms.nick(stored.creator);
             return Self::Personal { chat: name, creator, room: None, admits_newcomers, identity };
         }

@@ -7,11 +7,15 @@
 
 use super::{Invitation, InvitationAudience, Invitee, used_up};
 use crate::bugs::bug;
-use crate::chat::access::{self, Permission};
+use crate::chat::access;
+use crate::chat::access::Permission;
+use crate::chat::features::Refusal;
 use crate::chat::features::admin::owner::{can_invite, owned_since};
-use crate::chat::features::moderation::ban::{self, StoredBan};
-use crate::chat::features::room::policy::{self, Door, RoomRules};
-use crate::chat::features::{Refusal, admin::suspend};
+use crate::chat::features::admin::suspend;
+use crate::chat::features::moderation::ban;
+use crate::chat::features::moderation::ban::StoredBan;
+use crate::chat::features::room::policy;
+use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::register_kinds::{
     ADMINISTRATOR, INVITATION, PERSONAL_INVITATION, REVOKED, REVOKED_BEFORE,
 };

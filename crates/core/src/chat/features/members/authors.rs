@@ -3,13 +3,11 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::members::authors::FindAuthors;
 
 use crate::chat::features::admin::suspend;
 use crate::chat::features::room::webhooks;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::chat::sessions::request::search::readable_conversations;
 use crate::store::Query;
@@ -26,28 +24,6 @@ use crate::wire::session::{Item, NICK_CHARS_MAX, Participant, Participants, Why}
 const AUTHORS_MAX: usize = 1000;
 /// The maximum number of account IDs in the error for an ambiguous name.
 const SUGGESTED_MAX: usize = 10;
-
-/// Looks up authors. Answered by [`Participants`], with at least one.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct FindAuthors {
-    /// A name or an account ID.
-    pub name: String,
-    /// Whether a name that several authors have is refused.
-    pub must_be_unique: bool,
-}
-
-impl FindAuthors {
-    /// Everyone with this name.
-    pub fn all(name: &str) -> Self {
-        Self { name: name.to_owned(), must_be_unique: false }
-    }
-
-    /// The only one with this name.
-    pub fn one(name: &str) -> Self {
-        Self { must_be_unique: true, ..Self::all(name) }
-    }
-}
 
 /// Whom a name stands for.
 pub(crate) enum Authors {
@@ -109,10 +85,6 @@ pub(crate) fn find(
         lost: context.chat.withheld.lost().clone(),
     })));
     Ok(None)
-}
-
-impl Feature for FindAuthors {
-    const EFFECT: Effect = Effect::Reads;
 }
 
 impl FeatureHandler for FindAuthors {

@@ -1,27 +1,10 @@
 //! Setting the away status, which is broadcast but not persisted.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::members::away::{AWAY_BYTES_MAX, SetAway};
 
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::text;
 use crate::wire::session::Why;
-
-/// The maximum length of the reason, in bytes.
-pub const AWAY_BYTES_MAX: usize = 200;
-
-/// Marks the requester as away or back. The status lasts until it is changed or the account's last
-/// session ends. A client that moves to another server sends it again.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SetAway {
-    /// The reason, which may be empty, or `None` if the user is back.
-    pub why: Option<String>,
-}
-
-impl Feature for SetAway {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for SetAway {
     fn cost(&self) -> u64 {

@@ -1,14 +1,12 @@
 //! Looking up users, by room, by name or by a pattern.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::members::lookup::{
+    CountUsers, FindUsers, FoundUser, NAMES_MAX, Privileges, User, UserCounts, UserList,
+};
 
-use super::profile::Profile;
 use crate::chat::access::{Permission, is_public};
 use crate::chat::features::profiles::Viewer;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
-pub use crate::chat::rooms::modes::Privileges;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::rooms::modes::privileges;
 use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::chat::sessions::gateway::users::user;
@@ -17,29 +15,8 @@ use crate::types::mask;
 use crate::types::strings::name::fold;
 use crate::wire::session::{Item, Why};
 
-/// The maximum number of names in one lookup.
-pub const NAMES_MAX: usize = 100;
 /// The encoded size of a [`User`] without their texts, in bytes.
 const USER_BYTES: usize = 48;
-
-/// What everyone can know about a user.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct User {
-    /// The account, or the ID of a visitor.
-    pub account: AccountId,
-    /// The current name.
-    pub nick: String,
-    /// The registered name, if there is one.
-    pub login: Option<String>,
-    /// How the user describes themselves.
-    pub profile: Profile,
-    /// The reason, which may be empty, if the user has marked themselves as away.
-    pub away: Option<String>,
-    /// Whether the user is connected to any server.
-    pub online: bool,
-    /// Since when the user has been connected or disconnected, in Unix milliseconds, or 0 if unknown.
-    pub since_ms: u64,
-}
 
 impl ListEntry for User {
     fn bytes(&self) -> usize {
@@ -48,67 +25,10 @@ impl ListEntry for User {
     }
 }
 
-/// Looks up users. Answered by any number of [`UserList`]s, then done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum FindUsers {
-    /// The members of this room. Each entry lists only that room.
-    InRoom(String),
-    /// Those who have these names, online or not. Each entry lists the rooms that the requester can see.
-    /// A profile's full name replaces the real name that a gateway client gave.
-    Named(Vec<String>),
-    /// The online users whose names match this pattern with `*` and `?`. Entries list no rooms.
-    Matching(String),
-    /// Those who recently gave up this name, newest first, as they were then.
-    Former(String),
-}
-
-/// A user that was found.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FoundUser {
-    /// The user.
-    pub user: User,
-    /// Names of rooms, and the user's privileges in each.
-    pub rooms: Vec<(String, Privileges)>,
-}
-
 impl ListEntry for FoundUser {
     fn bytes(&self) -> usize {
         self.user.bytes() + self.rooms.iter().map(|(name, _)| name.len() + 4).sum::<usize>()
     }
-}
-
-/// A part of the response to [`FindUsers`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UserList {
-    /// The users.
-    pub users: Vec<FoundUser>,
-}
-
-impl Tell for UserList {}
-
-/// Asks how many users there are. Answered by [`UserCounts`], then done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CountUsers;
-
-/// The size of the chat.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct UserCounts {
-    /// The users who are online, including the invisible ones.
-    pub online: usize,
-    /// How many of them are invisible.
-    pub invisible: usize,
-    /// The highest `online` that this server has seen since it started.
-    pub online_peak: usize,
-    /// The rooms that everyone can see.
-    pub rooms: usize,
-    /// This server and those that it is linked to.
-    pub servers: usize,
-}
-
-impl Tell for UserCounts {}
-
-impl Feature for FindUsers {
-    const EFFECT: Effect = Effect::Reads;
 }
 
 impl FeatureHandler for FindUsers {
@@ -223,10 +143,6 @@ fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
         let found = users.online().filter(matches).filter(is_visible);
         found.map(|account| without_rooms(user(context.chat, account))).collect()
     })
-}
-
-impl Feature for CountUsers {
-    const EFFECT: Effect = Effect::Reads;
 }
 
 impl FeatureHandler for CountUsers {

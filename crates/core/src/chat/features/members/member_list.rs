@@ -3,77 +3,16 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::members::member_list::{
+    MEMBERS_SENT_MAX, MembersUpdate, Person, State, WatchMembers,
+};
 
 use crate::chat::away_status::AwayStatuses;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::presence::Presence;
 use crate::chat::rooms::Rooms;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
-
-/// The maximum number of users in an update. `who` lists all.
-pub const MEMBERS_SENT_MAX: usize = 100;
-
-/// Subscribes to the member list of an open room until the session closes it. `Done` follows the
-/// initial list.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WatchMembers {
-    /// The room.
-    pub room: RoomId,
-}
-
-impl Feature for WatchMembers {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-/// The current member list of a room.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct MembersUpdate {
-    /// The room.
-    pub room: RoomId,
-    /// The total number of users.
-    pub count: u32,
-    /// How many are online and not away.
-    pub here: u32,
-    /// Up to [`MEMBERS_SENT_MAX`] users: online, then away, then offline. Each section is sorted by
-    /// rank, founder first, and then by name.
-    pub people: Vec<Person>,
-}
-
-impl Tell for MembersUpdate {}
-
-/// A user in a member list.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Person {
-    /// The account.
-    pub account: AccountId,
-    /// The nickname.
-    pub nick: String,
-    /// Member, op or founder.
-    pub rank: Rank,
-    /// The user's presence.
-    pub state: State,
-}
-
-/// Whether a user is available.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum State {
-    /// Attached.
-    Here,
-    /// Attached, and marked as away.
-    Away {
-        /// Since when, unix milliseconds.
-        since_ms: u64,
-        /// The reason, which may be empty.
-        why: String,
-    },
-    /// Not attached.
-    Gone {
-        /// Since when, unix milliseconds; 0 if no server knows.
-        since_ms: u64,
-    },
-}
 
 impl FeatureHandler for WatchMembers {
     fn cost(&self) -> u64 {
@@ -100,61 +39,57 @@ enum ListSection {
 /// The sort key that takes precedence over names.
 type SortKey = (ListSection, Reverse<Rank>);
 
-impl State {
-    fn of(account: AccountId, presence: &Presence, away_statuses: &AwayStatuses) -> Self {
-        if !presence.is_attached(account) {
-            return Self::Gone { since_ms: presence.gone_since(account).unwrap_or(0) };
-        }
-        match away_statuses.of(account) {
-            Some((since_ms, reason)) => Self::Away { since_ms, why: reason.to_string() },
-            None => Self::Here,
-        }
+fn member_state(account: AccountId, presence: &Presence, away_statuses: &AwayStatuses) -> State {
+    if !presence.is_attached(account) {
+        return State::Gone { since_ms: presence.gone_since(account).unwrap_or(0) };
     }
-
-    const fn section(&self) -> ListSection {
-        match self {
-            Self::Here => ListSection::Here,
-            Self::Away { .. } => ListSection::Away,
-            Self::Gone { .. } => ListSection::Gone,
-        }
+    match away_statuses.of(account) {
+        Some((since_ms, reason)) => State::Away { since_ms, why: reason.to_string() },
+        None => State::Here,
     }
 }
 
-impl MembersUpdate {
-    /// Lists the room's members and all users who have it open.
-    pub(crate) fn of(
-        room: RoomId,
-        rooms: &Rooms,
-        presence: &Presence,
-        away_statuses: &AwayStatuses,
-    ) -> Self {
-        let accounts = participants(room, rooms, presence);
-        let state = |account| State::of(account, presence, away_statuses);
-        let sort_key =
-            |account| -> SortKey { (state(account).section(), Reverse(rooms.rank(room, account))) };
-        let mut all: Vec<(SortKey, AccountId)> =
-            accounts.into_iter().map(|account| (sort_key(account), account)).collect();
-        let here = all.iter().filter(|((part, _), _)| *part == ListSection::Here).count();
-        let (count, here) = (bounded(all.len()), bounded(here));
-        if all.len() > MEMBERS_SENT_MAX {
-            // Name lookups are the slowest step, so do them only for users who may make the cut.
-            let (_, (last, _), _) = all.select_nth_unstable(MEMBERS_SENT_MAX - 1);
-            let last = *last;
-            all.retain(|(key, _)| *key <= last);
-        }
-        let named = all.into_iter().map(|(key, account)| {
-            let nick = rooms.nick(account).unwrap_or_else(|| "guest".into());
-            (key, nick.to_lowercase(), account, nick)
-        });
-        let users = smallest(named.collect(), MEMBERS_SENT_MAX).into_iter();
-        let users = users.map(|((_, Reverse(rank)), _, account, nick)| Person {
-            account,
-            nick,
-            rank,
-            state: state(account),
-        });
-        Self { room, count, here, people: users.collect() }
+const fn section(state: &State) -> ListSection {
+    match state {
+        State::Here => ListSection::Here,
+        State::Away { .. } => ListSection::Away,
+        State::Gone { .. } => ListSection::Gone,
     }
+}
+
+/// Lists the room's members and all users who have it open.
+pub(crate) fn members_update(
+    room: RoomId,
+    rooms: &Rooms,
+    presence: &Presence,
+    away_statuses: &AwayStatuses,
+) -> MembersUpdate {
+    let accounts = participants(room, rooms, presence);
+    let state = |account| member_state(account, presence, away_statuses);
+    let sort_key =
+        |account| -> SortKey { (section(&state(account)), Reverse(rooms.rank(room, account))) };
+    let mut all: Vec<(SortKey, AccountId)> =
+        accounts.into_iter().map(|account| (sort_key(account), account)).collect();
+    let here = all.iter().filter(|((part, _), _)| *part == ListSection::Here).count();
+    let (count, here) = (bounded(all.len()), bounded(here));
+    if all.len() > MEMBERS_SENT_MAX {
+        // Name lookups are the slowest step, so do them only for users who may make the cut.
+        let (_, (last, _), _) = all.select_nth_unstable(MEMBERS_SENT_MAX - 1);
+        let last = *last;
+        all.retain(|(key, _)| *key <= last);
+    }
+    let named = all.into_iter().map(|(key, account)| {
+        let nick = rooms.nick(account).unwrap_or_else(|| "guest".into());
+        (key, nick.to_lowercase(), account, nick)
+    });
+    let users = smallest(named.collect(), MEMBERS_SENT_MAX).into_iter();
+    let users = users.map(|((_, Reverse(rank)), _, account, nick)| Person {
+        account,
+        nick,
+        rank,
+        state: state(account),
+    });
+    MembersUpdate { room, count, here, people: users.collect() }
 }
 
 /// A room's members, and the users who have it open. A deleted account may still be present on a
@@ -223,7 +158,7 @@ mod tests {
             }
         }
         away_statuses.set_local(5, AccountId::new(6), Some("tea".into()));
-        let update = MembersUpdate::of(ROOM, &rooms, &presence, &away_statuses);
+        let update = members_update(ROOM, &rooms, &presence, &away_statuses);
         let nicks: Vec<&str> = update.people.iter().map(|user| user.nick.as_str()).collect();
         assert_eq!(nicks, ["eve", "bob", "Cid", "dan", "abe", "ann"]);
         assert_eq!((update.count, update.here), (6, 4));
@@ -243,7 +178,7 @@ mod tests {
                 presence.enter(account, None);
             }
         }
-        let update = MembersUpdate::of(ROOM, &rooms, &presence, &AwayStatuses::default());
+        let update = members_update(ROOM, &rooms, &presence, &AwayStatuses::default());
         let nicks: Vec<&str> = update.people.iter().map(|user| user.nick.as_str()).collect();
         let first: Vec<String> = (699..699 + MEMBERS_SENT_MAX).map(|n| format!("p{n}")).collect();
         assert_eq!(nicks, first);
@@ -258,7 +193,7 @@ mod tests {
                 join(&mut rooms, AccountId::new(n.into()), &format!("p{n}"), Rank::Member);
             }
             let update =
-                MembersUpdate::of(ROOM, &rooms, &Presence::default(), &AwayStatuses::default());
+                members_update(ROOM, &rooms, &Presence::default(), &AwayStatuses::default());
             assert_eq!((update.people.len(), update.count), (100, count));
         }
     }

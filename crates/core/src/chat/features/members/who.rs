@@ -1,22 +1,12 @@
 //! Lists a room's participants, or looks up a user by name.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::members::who::Who;
 
 use super::member_list::participants;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::types::event::Rank;
-use crate::types::id::RequestId;
 use crate::wire::session::{Item, NICK_CHARS_MAX, Participant, Participants, id_and_name};
-
-/// Requests the participants. Answered by [`Participants`].
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Who {
-    /// Echoed in the response.
-    pub request: RequestId,
-    /// The room's name, or `@` and a nickname or account to look up one user.
-    pub room: String,
-}
 
 impl FeatureHandler for Who {
     fn cost(&self) -> u64 {
@@ -33,7 +23,7 @@ impl FeatureHandler for Who {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Some(nick) = self.room.strip_prefix('@') {
-            return self.who_is(context, nick);
+            return who_is(self, context, nick);
         }
         let room = context.room_to_read(&self.room)?;
         let entries = context.presence().count_in(room) + context.rooms().members(room).count();
@@ -60,28 +50,26 @@ impl FeatureHandler for Who {
     }
 }
 
-impl Who {
-    /// Looks up a name's current holder or an account's current name, since names change hands.
-    fn who_is(&self, context: &mut RequestContext<'_>, typed: &str) -> Result<(), Refusal> {
-        let whom = match typed.parse() {
-            // No nickname is as long as a hyphenated account ID.
-            Ok(account) if typed.len() > NICK_CHARS_MAX => UserRef::Account(account),
-            _ => UserRef::Nick(typed.to_owned()),
-        };
-        let account = whom.resolve(context)?;
-        if !context.pay_list(1) {
-            return Ok(());
-        }
-        let user = Participant {
-            account,
-            nick: context.nick_of(account),
-            rank: Rank::Member,
-            member: false,
-            servers: context.servers_of(account, None),
-        };
-        let (request, room) = (self.request, self.room.clone());
-        let answer = Participants { request, room, people: vec![user], more: false };
-        context.answer(Item::Participants(answer));
-        Ok(())
+/// Looks up a name's current holder or an account's current name, since names change hands.
+fn who_is(who: &Who, context: &mut RequestContext<'_>, typed: &str) -> Result<(), Refusal> {
+    let whom = match typed.parse() {
+        // No nickname is as long as a hyphenated account ID.
+        Ok(account) if typed.len() > NICK_CHARS_MAX => UserRef::Account(account),
+        _ => UserRef::Nick(typed.to_owned()),
+    };
+    let account = context.resolve_user(&whom)?;
+    if !context.pay_list(1) {
+        return Ok(());
     }
+    let user = Participant {
+        account,
+        nick: context.nick_of(account),
+        rank: Rank::Member,
+        member: false,
+        servers: context.servers_of(account, None),
+    };
+    let (request, room) = (who.request, who.room.clone());
+    let answer = Participants { request, room, people: vec![user], more: false };
+    context.answer(Item::Participants(answer));
+    Ok(())
 }

@@ -1,37 +1,22 @@
 //! Admits a user to a room, which allows one join even if the room is private, has a key or is
 //! full. After leaving or being kicked, they must be admitted again.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::moderation::admit::{ADMITTED_STORED_MAX, AdmitUser};
 
 use crate::chat::access::Permission;
-use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::register_kinds::INVITED;
-pub(crate) use crate::chat::rooms::members::{is_admitted, was_admitted};
 use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
+pub(crate) use crate::chat::rooms::members::{is_admitted, was_admitted};
+
 /// The feature number of its registers, which are keyed by account.
 pub(crate) const FEATURE_ID: u16 = INVITED;
-/// The maximum number of accounts that are invited to a room at a time.
-pub const ADMITTED_STORED_MAX: usize = 100_000;
-
-/// Admits a user. They are notified if they are online and do not ignore the requester.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AdmitUser {
-    /// The room.
-    pub room: RoomId,
-    /// The user.
-    pub whom: UserRef,
-}
-
-impl Feature for AdmitUser {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for AdmitUser {
     fn cost(&self) -> u64 {
@@ -39,12 +24,12 @@ impl FeatureHandler for AdmitUser {
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        self.whom.text().into_iter().collect()
+        TextField::user(&self.whom).into_iter().collect()
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.authorize(self.room, Permission::LetIn)?;
-        let account = self.whom.resolve(context)?;
+        let account = context.resolve_user(&self.whom)?;
         check_admissible(context, self.room, account)?;
         admit_user(context, self.room, account)?;
         context.done();

@@ -5,56 +5,25 @@
 //! `chat/rooms/membership.rs`. Only a join after the ban ends counts. The room sees a kick marked
 //! as a ban.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::moderation::ban::{BANS_STORED_MAX, Ban, BanAction};
 
 use super::admit::is_admitted;
 use super::kick::{check_kickable, kick_event};
 use crate::chat::access::{Permission, removal_of};
-use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::register_kinds::BANS;
-pub(crate) use crate::chat::rooms::bans::StoredBan;
 use crate::store::register::{Membership, RegisterKey};
 use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
 
+pub(crate) use crate::chat::rooms::bans::StoredBan;
+
 /// The feature number of its registers, which are keyed by account.
 pub(crate) const FEATURE_ID: u16 = BANS;
-/// The maximum number of accounts that are banned from a room at a time.
-pub const BANS_STORED_MAX: usize = 10_000;
-
-/// Bans a user from a room, or lifts the ban.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Ban {
-    /// The room.
-    pub room: RoomId,
-    /// The user.
-    pub whom: UserRef,
-    /// Whether to ban or unban.
-    pub sentence: BanAction,
-}
-
-/// Whether to ban or unban a user.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum BanAction {
-    /// Remove the user and keep them out.
-    Banned {
-        /// The duration in milliseconds; 0 means permanent.
-        for_ms: u64,
-        /// The reason, which may be empty.
-        reason: String,
-    },
-    /// Allow the user to rejoin.
-    Lifted,
-}
-
-impl Feature for Ban {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for Ban {
     fn cost(&self) -> u64 {
@@ -68,15 +37,17 @@ impl FeatureHandler for Ban {
             }
             BanAction::Lifted => None,
         };
-        self.whom.text().into_iter().chain(reason).collect()
+        TextField::user(&self.whom).into_iter().chain(reason).collect()
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.authorize(self.room, Permission::Ban)?;
-        let account = self.whom.resolve(context)?;
+        let account = context.resolve_user(&self.whom)?;
         match &self.sentence {
-            BanAction::Banned { for_ms, reason } => self.ban(context, account, *for_ms, reason)?,
-            BanAction::Lifted => self.lift(context, account)?,
+            BanAction::Banned { for_ms, reason } => {
+                write_ban(self, context, account, *for_ms, reason)?
+            }
+            BanAction::Lifted => lift(self, context, account)?,
         }
         context.done();
         Ok(())
@@ -86,10 +57,10 @@ impl FeatureHandler for Ban {
     /// crashed between the two writes. This reads the stored ban, not the request, because a
     /// different request can be mistaken for a retry.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if let Ok(account) = self.whom.resolve(context) {
+        if let Ok(account) = context.resolve_user(&self.whom) {
             let membership = context.rooms().membership(self.room, account);
             let is_joined = matches!(membership, Some((_, Membership::Joined)));
-            let own = self.active_ban(context, account).filter(|ban| ban.by == context.account());
+            let own = active_ban(self, context, account).filter(|ban| ban.by == context.account());
             if let Some(ban) = own.filter(|_| is_joined) {
                 let kick = kick_event(context, account, &ban.reason).as_ban();
                 context.write(RegisterKey::Member(self.room, account), self.room, kick)?;
@@ -100,71 +71,74 @@ impl FeatureHandler for Ban {
     }
 }
 
-impl Ban {
-    /// The user's ban, if it is in force.
-    fn active_ban(&self, context: &RequestContext<'_>, account: AccountId) -> Option<StoredBan> {
-        let ban = StoredBan::of(context.rooms(), self.room, account);
-        ban.filter(|ban| !ban.is_expired(context.clock_ms()))
-    }
+/// The user's ban, if it is in force.
+fn active_ban(
+    request: &Ban,
+    context: &RequestContext<'_>,
+    account: AccountId,
+) -> Option<StoredBan> {
+    let ban = StoredBan::of(context.rooms(), request.room, account);
+    ban.filter(|ban| !ban.is_expired(context.clock_ms()))
+}
 
-    fn ban(
-        &self,
-        context: &mut RequestContext<'_>,
-        account: AccountId,
-        for_ms: u64,
-        reason: &str,
-    ) -> Result<(), Refusal> {
-        check_kickable(context, self.room, account)?;
-        let until_ms = match for_ms {
-            0 => 0,
-            for_ms => context.clock_ms().saturating_add(for_ms),
-        };
-        let is_same = |ban: &StoredBan| ban.until_ms == until_ms && ban.reason == reason;
-        if self.active_ban(context, account).as_ref().is_some_and(is_same) && context.is_caught_up()
-        {
-            return Ok(());
-        }
-        let name = context.name_of(self.room)?;
-        let full = text!(
-            "limit-bans",
-            "{name} has reached the limit of {max} banned users",
-            name,
-            max = BANS_STORED_MAX
-        );
-        context.require_capacity(FEATURE_ID, self.room, account.bits(), BANS_STORED_MAX, full)?;
-        let kick = kick_event(context, account, reason);
-        let member = RegisterKey::Member(self.room, account);
-        // Both are written, or neither.
-        context.require_writable(member)?;
-        // New accounts from the same address are also excluded for a while: see
-        // `chat/address_bans.rs`.
-        let ban = (Some((until_ms, reason)), context.new_address_ban(self.room, account));
-        context.change(FEATURE_ID, self.room, account.bits(), Merge::Last, &ban)?;
-        // Also kick a user who was admitted but has not joined, or they could join once the ban
-        // expires.
-        if context.is_in(self.room, account) || is_admitted(context.rooms(), self.room, account) {
-            context.write(member, self.room, kick.as_ban())?;
-        }
-        context.record_pending_ban(self.room, kick, for_ms);
-        Ok(())
+fn write_ban(
+    request: &Ban,
+    context: &mut RequestContext<'_>,
+    account: AccountId,
+    for_ms: u64,
+    reason: &str,
+) -> Result<(), Refusal> {
+    check_kickable(context, request.room, account)?;
+    let until_ms = match for_ms {
+        0 => 0,
+        for_ms => context.clock_ms().saturating_add(for_ms),
+    };
+    let is_same = |ban: &StoredBan| ban.until_ms == until_ms && ban.reason == reason;
+    if active_ban(request, context, account).as_ref().is_some_and(is_same) && context.is_caught_up()
+    {
+        return Ok(());
     }
+    let name = context.name_of(request.room)?;
+    let full = text!(
+        "limit-bans",
+        "{name} has reached the limit of {max} banned users",
+        name,
+        max = BANS_STORED_MAX
+    );
+    context.require_capacity(FEATURE_ID, request.room, account.bits(), BANS_STORED_MAX, full)?;
+    let kick = kick_event(context, account, reason);
+    let member = RegisterKey::Member(request.room, account);
+    // Both are written, or neither.
+    context.require_writable(member)?;
+    // New accounts from the same address are also excluded for a while: see
+    // `chat/address_bans.rs`.
+    let ban = (Some((until_ms, reason)), context.new_address_ban(request.room, account));
+    context.change(FEATURE_ID, request.room, account.bits(), Merge::Last, &ban)?;
+    // Also kick a user who was admitted but has not joined, or they could join once the ban
+    // expires.
+    if context.is_in(request.room, account) || is_admitted(context.rooms(), request.room, account) {
+        context.write(member, request.room, kick.as_ban())?;
+    }
+    context.record_pending_ban(request.room, kick, for_ms);
+    Ok(())
+}
 
-    fn lift(&self, context: &mut RequestContext<'_>, account: AccountId) -> Result<(), Refusal> {
-        if self.active_ban(context, account).is_some() {
-            return lift_ban(context, self.room, account);
-        }
-        if !context.is_caught_up() {
-            // The requester may have seen the ban on another server.
-            let reason =
-                text!("syncing-changes", "this server is still syncing recent changes; try again");
-            return Err((Why::Busy, reason));
-        }
-        let (nick, name) = (context.nick_of(account), context.name_of(self.room)?);
-        Err((
-            Why::Unknown,
-            text!("user-not-banned", "{nick} is not banned from {name}", nick, name),
-        ))
+fn lift(
+    request: &Ban,
+    context: &mut RequestContext<'_>,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    if active_ban(request, context, account).is_some() {
+        return lift_ban(context, request.room, account);
     }
+    if !context.is_caught_up() {
+        // The requester may have seen the ban on another server.
+        let reason =
+            text!("syncing-changes", "this server is still syncing recent changes; try again");
+        return Err((Why::Busy, reason));
+    }
+    let (nick, name) = (context.nick_of(account), context.name_of(request.room)?);
+    Err((Why::Unknown, text!("user-not-banned", "{nick} is not banned from {name}", nick, name)))
 }
 
 /// Ends a user's ban.

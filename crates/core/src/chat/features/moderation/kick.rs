@@ -1,7 +1,7 @@
 //! Kicks a user from a room. They can rejoin, but a private room must admit them again first. A
 //! user who posts in a room without being a member can also be kicked.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::moderation::kick::Kick;
 
 use super::admit::is_admitted;
 use crate::chat::access::{Permission, check_permission, is_founder};
@@ -10,22 +10,10 @@ use crate::chat::features::{
 };
 use crate::store::register::{Membership, RegisterKey};
 use crate::text;
-use crate::types::event::{self, Body};
-use crate::types::id::{AccountId, RequestId, RoomId};
+use crate::types::event;
+use crate::types::event::Body;
+use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
-
-/// Kicks a user from a room.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Kick {
-    /// Echoed in the response.
-    pub request: RequestId,
-    /// The room's name.
-    pub room: String,
-    /// The user's nickname.
-    pub nick: String,
-    /// The reason, which may be empty.
-    pub reason: String,
-}
 
 impl FeatureHandler for Kick {
     fn cost(&self) -> u64 {

@@ -1,63 +1,24 @@
 //! Read-only (quieted) users, who can read a room but not post in it.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::moderation::quiet::{
+    GetReadOnly, QUIET_STORED_MAX, ReadOnlyStatus, SetReadOnly,
+};
 
 use crate::chat::access::{Permission, is_founder};
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::register_kinds::QUIET;
-pub(crate) use crate::chat::rooms::members::is_quiet;
 use crate::chat::rooms::members::read_only_predecessors;
 use crate::text;
 use crate::types::event::Merge;
-use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{Item, Why};
+
+pub(crate) use crate::chat::rooms::members::is_quiet;
 
 /// The feature number of its registers, which are keyed by account.
 pub(crate) const FEATURE_ID: u16 = QUIET;
-
-/// The maximum number of read-only users in a room.
-pub const QUIET_STORED_MAX: usize = 10_000;
-
-/// Makes a user read-only, or lifts the restriction.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SetReadOnly {
-    /// The room.
-    pub room: RoomId,
-    /// The user.
-    pub whom: UserRef,
-    /// `On` makes the user read-only.
-    pub to: Switch,
-}
-
-/// Asks whether someone is read-only in a room. For those who can change that. Answered by [`ReadOnlyStatus`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GetReadOnly {
-    /// The room.
-    pub room: RoomId,
-    /// The user in question.
-    pub account: AccountId,
-}
-
-/// The answer to [`GetReadOnly`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct ReadOnlyStatus {
-    /// The room.
-    pub room: RoomId,
-    /// The user in question.
-    pub account: AccountId,
-    /// Whether a moderator has made them read-only.
-    pub is_read_only: bool,
-}
-
-impl Tell for ReadOnlyStatus {}
-
-impl Feature for GetReadOnly {
-    const EFFECT: Effect = Effect::Reads;
-}
 
 impl FeatureHandler for GetReadOnly {
     fn cost(&self) -> u64 {
@@ -74,22 +35,18 @@ impl FeatureHandler for GetReadOnly {
     }
 }
 
-impl Feature for SetReadOnly {
-    const EFFECT: Effect = Effect::Changes;
-}
-
 impl FeatureHandler for SetReadOnly {
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        self.whom.text().into_iter().collect()
+        TextField::user(&self.whom).into_iter().collect()
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.authorize(self.room, Permission::Quiet)?;
-        let account = self.whom.resolve(context)?;
+        let account = context.resolve_user(&self.whom)?;
         if is_founder(context.rooms(), self.room, account) {
             let reason = text!("quiet-founder", "the founder of a room can't be made read-only");
             return Err((Why::Forbidden, reason));

@@ -1,32 +1,19 @@
 //! Room roles: the founder, and moderators (ops), who can appoint other moderators.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::moderation::roles::Role;
 
 use crate::chat::access::Permission;
-use crate::chat::features::fixed_texts;
 use crate::chat::features::room::modes::resume_moderating;
 use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
 use crate::chat::rooms::modes::has_stepped_down;
 use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{self, Body, Rank};
-use crate::types::id::{AccountId, RequestId, RoomId};
+use crate::types::event;
+use crate::types::event::{Body, Rank};
+use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, Why};
-
-/// Grants or revokes the moderator role.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Role {
-    /// Echoed in the response.
-    pub request: RequestId,
-    /// The room's name.
-    pub room: String,
-    /// The user's nickname.
-    pub nick: String,
-    /// [`Rank::Op`] or [`Rank::Member`].
-    pub rank: Rank,
-}
 
 impl FeatureHandler for Role {
     fn cost(&self) -> u64 {

@@ -1,38 +1,19 @@
 //! Transfers a room to a new founder. The previous founder remains a moderator.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::moderation::transfer::TransferRoom;
 
 use super::roles::set_rank;
 use crate::chat::access::Permission;
 use crate::chat::features::room::policy;
-use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::event::{Merge, Rank};
-use crate::types::id::RoomId;
 use crate::wire::session::Why;
 
-/// Makes a member of a room its founder.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TransferRoom {
-    /// The room.
-    pub room: RoomId,
-    /// The new founder.
-    pub to: UserRef,
-}
-
-impl TransferRoom {
-    /// The register that holds the room's founder.
-    const fn founder(&self) -> RegisterKey {
-        RegisterKey::Feature(policy::FEATURE_ID, self.room, policy::FOUNDER)
-    }
-}
-
-impl Feature for TransferRoom {
-    const EFFECT: Effect = Effect::Changes;
+/// The register that holds the room's founder.
+const fn founder_register(request: &TransferRoom) -> RegisterKey {
+    RegisterKey::Feature(policy::FEATURE_ID, request.room, policy::FOUNDER)
 }
 
 impl FeatureHandler for TransferRoom {
@@ -41,12 +22,12 @@ impl FeatureHandler for TransferRoom {
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        self.to.text().into_iter().collect()
+        TextField::user(&self.to).into_iter().collect()
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.authorize(self.room, Permission::HandOver)?;
-        let account = self.to.resolve(context)?;
+        let account = context.resolve_user(&self.to)?;
         // The cluster's owner can transfer a room to themselves.
         if context.rooms().founder(self.room) != Some(account) || !context.is_caught_up() {
             if !context.rooms().is_member(self.room, account) {
@@ -62,7 +43,7 @@ impl FeatureHandler for TransferRoom {
             // Both are written, or neither.
             context.require_changes_enabled()?;
             context.require_writable(RegisterKey::Role(self.room, account))?;
-            context.require_writable(self.founder())?;
+            context.require_writable(founder_register(self))?;
             // The role makes the transfer visible, and keeps the user a moderator after a later
             // transfer. It is written first, because the server may crash in between.
             set_rank(context, self.room, account, Rank::Founder)?;
@@ -80,7 +61,7 @@ impl FeatureHandler for TransferRoom {
 
     /// Completes the writes of a server that crashed half-way.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.has_written(&self.founder()) {
+        if context.has_written(&founder_register(self)) {
             context.done();
             return Ok(());
         }

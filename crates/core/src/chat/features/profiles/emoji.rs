@@ -1,18 +1,18 @@
 //! Custom emoji. Any user can add one, and its creator or the owner can remove it. They belong to the chat, so they
 //! outlive their creator's account. If both sides of a partition add one name, the later one wins.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::profiles::emoji::{
+    AddEmoji, CustomEmoji, EmojiList, RemoveEmoji, WatchEmoji,
+};
 
 use crate::chat::features::admin::owner::owner;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::register_kinds::CUSTOM_EMOJI;
 use crate::chat::rooms::Rooms;
 use crate::text;
 use crate::types::annotation::{EMOJI_NAME_BYTES_MAX, is_emoji_name};
 use crate::types::event::Merge;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::RoomId;
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
 use crate::types::to_bytes;
 use crate::wire::session::{Item, Why};
@@ -22,73 +22,29 @@ pub(crate) const EMOJI_MAX: usize = 2000;
 /// How many of them one user other than the owner can add.
 pub(crate) const EMOJI_PER_USER_MAX: usize = 200;
 
-/// An image that is written as `:name:` in messages and reactions.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct CustomEmoji {
-    /// Its name, without the colons.
-    pub name: String,
-    /// Its image.
-    pub image: ImageId,
-    /// Who added it.
-    pub creator: AccountId,
-}
-
 pub(crate) fn subkey(name: &str) -> u128 {
     digest(name.as_bytes())
 }
 
-impl CustomEmoji {
-    /// Creates it.
-    pub const fn new(name: String, image: ImageId, creator: AccountId) -> Self {
-        Self { name, image, creator }
-    }
-
-    pub(super) fn stored(rooms: &Rooms, subkey: u128) -> Option<Self> {
-        let (header, creator) = rooms.feature(CUSTOM_EMOJI, RoomId::cluster(), subkey)?;
-        let (name, digest) = postcard::from_bytes(header).ok()?;
-        Some(Self::new(name, ImageId::new(ImageSubject::Emoji(subkey), digest), creator))
-    }
-
-    /// Looks one up by its name.
-    pub(crate) fn named(rooms: &Rooms, name: &str) -> Result<Self, Refusal> {
-        Self::stored(rooms, subkey(name)).ok_or_else(|| {
-            let reason = text!("custom-emoji-unknown", "no emoji is named :{name}:", name = name);
-            (Why::Invalid, reason)
-        })
-    }
+pub(super) fn stored_emoji(rooms: &Rooms, subkey: u128) -> Option<CustomEmoji> {
+    let (header, creator) = rooms.feature(CUSTOM_EMOJI, RoomId::cluster(), subkey)?;
+    let (name, digest) = postcard::from_bytes(header).ok()?;
+    Some(CustomEmoji::new(name, ImageId::new(ImageSubject::Emoji(subkey), digest), creator))
 }
 
-/// All custom emoji, by name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct EmojiList {
-    /// The emoji.
-    pub emoji: Vec<CustomEmoji>,
+/// Looks one up by its name.
+pub(crate) fn emoji_named(rooms: &Rooms, name: &str) -> Result<CustomEmoji, Refusal> {
+    stored_emoji(rooms, subkey(name)).ok_or_else(|| {
+        let reason = text!("custom-emoji-unknown", "no emoji is named :{name}:", name = name);
+        (Why::Invalid, reason)
+    })
 }
 
-impl EmojiList {
-    /// Creates the update.
-    pub const fn new(emoji: Vec<CustomEmoji>) -> Self {
-        Self { emoji }
-    }
-
-    pub(crate) fn of(rooms: &Rooms) -> Self {
-        let stored = rooms.features(CUSTOM_EMOJI, RoomId::cluster());
-        let mut emoji = Vec::from_iter(stored.filter_map(|it| CustomEmoji::stored(rooms, it.0)));
-        emoji.sort_by(|one, other| one.name.cmp(&other.name));
-        Self { emoji }
-    }
-}
-
-impl Tell for EmojiList {}
-
-/// Requests the [`EmojiList`], now and whenever it changes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WatchEmoji;
-
-impl Feature for WatchEmoji {
-    const EFFECT: Effect = Effect::Reads;
+pub(crate) fn emoji_list(rooms: &Rooms) -> EmojiList {
+    let stored = rooms.features(CUSTOM_EMOJI, RoomId::cluster());
+    let mut emoji = Vec::from_iter(stored.filter_map(|it| stored_emoji(rooms, it.0)));
+    emoji.sort_by(|one, other| one.name.cmp(&other.name));
+    EmojiList::new(emoji)
 }
 
 impl FeatureHandler for WatchEmoji {
@@ -103,49 +59,31 @@ impl FeatureHandler for WatchEmoji {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.pay_list(context.rooms().features(CUSTOM_EMOJI, RoomId::cluster()).count()) {
             context.chat.sessions.subscriptions.people.watch_emoji(context.id);
-            context.answer(Item::Fact(EmojiList::of(context.rooms()).to_fact()));
+            context.answer(Item::Fact(emoji_list(context.rooms()).to_fact()));
             context.done();
         }
         Ok(())
     }
 }
 
-/// Adds a custom emoji. Answered by done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct AddEmoji {
-    /// An unused name that passes [`is_emoji_name`].
-    pub name: String,
-    /// An image that passes [`check_image`].
-    #[serde(with = "serde_bytes")]
-    pub image: Vec<u8>,
-}
-
-impl AddEmoji {
-    /// Creates the request.
-    pub const fn new(name: String, image: Vec<u8>) -> Self {
-        Self { name, image }
+fn check_name(request: &AddEmoji, rooms: &Rooms) -> Result<(), Refusal> {
+    if !is_emoji_name(&request.name) {
+        let reason = text!(
+            "custom-emoji-name-invalid",
+            "an emoji's name has up to {limit} lowercase letters, digits, - and _, with at least one letter",
+            limit = EMOJI_NAME_BYTES_MAX
+        );
+        return Err((Why::Invalid, reason));
     }
-
-    fn check_name(&self, rooms: &Rooms) -> Result<(), Refusal> {
-        if !is_emoji_name(&self.name) {
-            let reason = text!(
-                "custom-emoji-name-invalid",
-                "an emoji's name has up to {limit} lowercase letters, digits, - and _, with at least one letter",
-                limit = EMOJI_NAME_BYTES_MAX
-            );
-            return Err((Why::Invalid, reason));
-        }
-        if CustomEmoji::named(rooms, &self.name).is_ok() {
-            let reason = text!(
-                "custom-emoji-name-taken",
-                ":{name}: already exists; choose another name",
-                name = self.name.as_str()
-            );
-            return Err((Why::Conflict, reason));
-        }
-        Ok(())
+    if emoji_named(rooms, &request.name).is_ok() {
+        let reason = text!(
+            "custom-emoji-name-taken",
+            ":{name}: already exists; choose another name",
+            name = request.name.as_str()
+        );
+        return Err((Why::Conflict, reason));
     }
+    Ok(())
 }
 
 fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusal> {
@@ -156,7 +94,7 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
             limit = limit
         )
     };
-    let (account, all) = (context.account(), EmojiList::of(context.rooms()).emoji);
+    let (account, all) = (context.account(), emoji_list(context.rooms()).emoji);
     let own = all.iter().filter(|emoji| emoji.creator == account).count();
     if own >= EMOJI_PER_USER_MAX && owner(context.rooms()) != Some(account) {
         return Err((Why::Full, full(EMOJI_PER_USER_MAX)));
@@ -166,10 +104,6 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
         return Err((Why::Full, full(EMOJI_MAX)));
     }
     context.require_capacity(CUSTOM_EMOJI, RoomId::cluster(), subkey, EMOJI_MAX, full(EMOJI_MAX))
-}
-
-impl Feature for AddEmoji {
-    const EFFECT: Effect = Effect::Changes;
 }
 
 impl FeatureHandler for AddEmoji {
@@ -186,7 +120,7 @@ impl FeatureHandler for AddEmoji {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.check_name(context.rooms())?;
+        check_name(self, context.rooms())?;
         check_image(&self.image).map_err(|error| (Why::Invalid, error))?;
         check_limits(context, subkey(&self.name))?;
         let header = to_bytes(&(&self.name, digest(&self.image)));
@@ -195,25 +129,6 @@ impl FeatureHandler for AddEmoji {
         context.done();
         Ok(())
     }
-}
-
-/// Removes a custom emoji. Messages and reactions then show its name. Answered by done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct RemoveEmoji {
-    /// Its name.
-    pub name: String,
-}
-
-impl RemoveEmoji {
-    /// Creates the request.
-    pub const fn new(name: String) -> Self {
-        Self { name }
-    }
-}
-
-impl Feature for RemoveEmoji {
-    const EFFECT: Effect = Effect::Changes;
 }
 
 impl FeatureHandler for RemoveEmoji {
@@ -227,9 +142,7 @@ impl FeatureHandler for RemoveEmoji {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (rooms, account) = (context.rooms(), context.account());
-        if CustomEmoji::named(rooms, &self.name)?.creator != account
-            && owner(rooms) != Some(account)
-        {
+        if emoji_named(rooms, &self.name)?.creator != account && owner(rooms) != Some(account) {
             let reason = text!(
                 "custom-emoji-not-yours",
                 "only the owner and the person who added an emoji can remove it"

@@ -1,12 +1,12 @@
 //! Setting a profile photo, and access to photos and custom emoji.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::profiles::images::{GetImageTicket, ImageTicket, SetPhoto};
 
-use super::emoji::CustomEmoji;
 use super::visibility::Viewer;
 use crate::chat::Chat;
+use crate::chat::features::profiles::emoji::stored_emoji;
 use crate::chat::features::timeline::files::authorize_transfer;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::register_kinds::{CUSTOM_EMOJI, PHOTO};
 use crate::chat::rooms::Rooms;
 use crate::node::Node;
@@ -29,26 +29,6 @@ pub(super) fn photo_of(rooms: &Rooms, account: AccountId) -> Option<ImageId> {
     Some(ImageId::new(ImageSubject::Photo(source), postcard::from_bytes(header).ok()?))
 }
 
-/// Replaces or removes the requester's photo. Answered by done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SetPhoto {
-    /// An image that passes [`check_image`], or `None` to remove the photo.
-    #[serde(with = "serde_bytes")]
-    pub image: Option<Vec<u8>>,
-}
-
-impl SetPhoto {
-    /// Creates the request.
-    pub const fn new(image: Option<Vec<u8>>) -> Self {
-        Self { image }
-    }
-}
-
-impl Feature for SetPhoto {
-    const EFFECT: Effect = Effect::Changes;
-}
-
 impl FeatureHandler for SetPhoto {
     fn cost(&self) -> u64 {
         cost::WRITE
@@ -67,33 +47,6 @@ impl FeatureHandler for SetPhoto {
         context.done();
         Ok(())
     }
-}
-
-/// Requests an [`ImageTicket`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GetImageTicket;
-
-/// Lets a browser load `/images/TICKET/IMAGE_ID` from any server, while its user has access.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ImageTicket {
-    /// The ticket.
-    pub ticket: String,
-    /// When it expires, in Unix milliseconds. That is at least 12 hours ahead.
-    pub expires_ms: u64,
-}
-
-impl ImageTicket {
-    /// Creates the response.
-    pub const fn new(ticket: String, expires_ms: u64) -> Self {
-        Self { ticket, expires_ms }
-    }
-}
-
-impl Tell for ImageTicket {}
-
-impl Feature for GetImageTicket {
-    const EFFECT: Effect = Effect::Reads;
 }
 
 impl FeatureHandler for GetImageTicket {
@@ -140,9 +93,8 @@ pub(super) fn locate_for(
         ImageSubject::Photo(account) => {
             Viewer::new(chat, node, now_ms, viewer).profile(account).photo
         }
-        ImageSubject::Emoji(name) => {
-            CustomEmoji::stored(&chat.rooms, name).map(|emoji| emoji.image)
-        }
+        ImageSubject::Emoji(name) => stored_emoji(&chat.rooms, name).map(|emoji| emoji.image),
+        _ => None,
     };
     event_of(&chat.rooms, image.subject).filter(|_| current == Some(image))
 }
@@ -152,6 +104,7 @@ pub(crate) fn event_of(rooms: &Rooms, subject: ImageSubject) -> Option<EventId> 
     let register = match subject {
         ImageSubject::Photo(account) => RegisterKey::Feature(PHOTO, RoomId::own(account), 0),
         ImageSubject::Emoji(name) => RegisterKey::Feature(CUSTOM_EMOJI, RoomId::cluster(), name),
+        _ => return None,
     };
     rooms.written_by(&register).map(|key| key.event())
 }

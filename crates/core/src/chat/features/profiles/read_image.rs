@@ -1,10 +1,10 @@
 //! Reading a photo or a custom emoji without HTTP.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::profiles::read_image::{ImageData, ReadImage};
 
 use super::images::locate_for;
 use crate::chat::Chat;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::node::Node;
 use crate::store::{Entry, Query};
@@ -12,51 +12,19 @@ use crate::types::id::{EventId, RequestId, SessionId};
 use crate::types::image::{IMAGE_BYTES_MAX, ImageId};
 use crate::wire::session::{Item, Plain};
 
-/// Requests an image. Answered by [`ImageData`] if it is current and the user can see it, then `Done`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ReadImage {
-    /// Which one.
-    pub id: ImageId,
-}
-
-/// An image.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ImageData {
-    /// Which one.
-    pub id: ImageId,
-    /// Its bytes.
-    #[serde(with = "serde_bytes")]
-    pub bytes: Vec<u8>,
-}
-
-impl Tell for ImageData {}
-
-impl ReadImage {
-    /// Creates the request.
-    pub const fn new(id: ImageId) -> Self {
-        Self { id }
+/// Responds with what was read.
+pub(crate) fn finish_read(
+    image: ImageId,
+    chat: &mut Chat,
+    node: &mut Node,
+    session: SessionId,
+    request: RequestId,
+    entries: &[Entry],
+) {
+    if let Some(bytes) = entries.first().and_then(|entry| entry.event.image(image)) {
+        chat.answer(node, session, Item::Fact(ImageData::new(image, bytes).to_fact()));
     }
-
-    /// Responds with what was read.
-    pub(crate) fn finish(
-        self,
-        chat: &mut Chat,
-        node: &mut Node,
-        session: SessionId,
-        request: RequestId,
-        entries: &[Entry],
-    ) {
-        if let Some(bytes) = entries.first().and_then(|entry| entry.event.image(self.id)) {
-            chat.answer(node, session, Item::Fact(ImageData { id: self.id, bytes }.to_fact()));
-        }
-        chat.answer(node, session, Item::Done(Plain { request }));
-    }
-}
-
-impl Feature for ReadImage {
-    const EFFECT: Effect = Effect::Reads;
+    chat.answer(node, session, Item::Done(Plain { request }));
 }
 
 impl FeatureHandler for ReadImage {

@@ -1,9 +1,13 @@
 //! Changing one's own profile.
 
+use chatty_protocol::features::profiles::update::UpdateProfileFields;
+pub use chatty_protocol::features::profiles::update::{
+    NAME_CHARS_MAX, STATUS_CHARS_MAX, TITLE_CHARS_MAX, UpdateProfile,
+};
 use serde::{Deserialize, Serialize};
 
 use super::UserStatus;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::register_kinds::PROFILE;
 use crate::chat::rooms::profiles::{ProfileField, skeleton};
 use crate::store::register::RegisterKey;
@@ -16,31 +20,11 @@ use crate::types::strings::name::{composed, fold};
 use crate::types::translatable::Text;
 use crate::wire::session::Why;
 
-/// The maximum length of a full name in characters.
-pub const NAME_CHARS_MAX: usize = 64;
-/// The maximum length of a title in characters.
-pub const TITLE_CHARS_MAX: usize = 80;
-/// The maximum length of a status in characters.
-pub const STATUS_CHARS_MAX: usize = 100;
 const TIME_ZONE_BYTES_MAX: usize = 64;
 
 /// The tags that front ends show beside authors who are not users.
 const TAGS: [&str; 2] = ["bot", "imported"];
 const BRACKETS: [char; 8] = ['(', ')', '[', ']', '<', '>', '{', '}'];
-
-/// Changes the requester's profile. `None` keeps a field, and an empty value clears it. Answered by done.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct UpdateProfile {
-    /// Their full name.
-    pub name: Option<String>,
-    /// What they do.
-    pub title: Option<String>,
-    /// Their IANA time zone.
-    pub time_zone: Option<String>,
-    /// Their status.
-    pub status: Option<UserStatus>,
-}
 
 /// A text as one line with single spaces, and without the invisible characters that no script or emoji needs.
 fn single_line(text: &str) -> String {
@@ -124,18 +108,19 @@ pub(crate) fn imported_field(field: ProfileField, text: &str) -> Option<String> 
     checked.ok().map(|()| text)
 }
 
-impl UpdateProfile {
-    /// The values as they are stored.
-    pub(crate) fn normalized(&self) -> Result<Self, Text> {
-        let [name, title, time_zone] =
-            [&self.name, &self.title, &self.time_zone].map(|it| it.as_deref().map(single_line));
-        let status = self.status.clone().map(|it| UserStatus { text: single_line(&it.text), ..it });
-        name.as_deref().map_or(Ok(()), check_name)?;
-        title.as_deref().map_or(Ok(()), check_title)?;
-        time_zone.as_deref().map_or(Ok(()), check_time_zone)?;
-        status.as_ref().map_or(Ok(()), check_status)?;
-        Ok(Self { name, title, time_zone, status })
-    }
+/// The values as they are stored.
+pub(crate) fn normalize(update: &UpdateProfile) -> Result<UpdateProfile, Text> {
+    let [name, title, time_zone] =
+        [&update.name, &update.title, &update.time_zone].map(|it| it.as_deref().map(single_line));
+    let status = update
+        .status
+        .clone()
+        .map(|status| UserStatus::new(status.emoji, single_line(&status.text), status.expires_ms));
+    name.as_deref().map_or(Ok(()), check_name)?;
+    title.as_deref().map_or(Ok(()), check_title)?;
+    time_zone.as_deref().map_or(Ok(()), check_time_zone)?;
+    status.as_ref().map_or(Ok(()), check_status)?;
+    Ok(UpdateProfileFields { name, title, time_zone, status }.build())
 }
 
 /// Writes a field, unless that changes nothing or an earlier attempt of this request has done it.
@@ -155,17 +140,13 @@ fn write_field<T: Serialize + for<'a> Deserialize<'a> + Default + PartialEq>(
     context.change(PROFILE, RoomId::own(account), about, Merge::Last, &value)
 }
 
-impl Feature for UpdateProfile {
-    const EFFECT: Effect = Effect::Changes;
-}
-
 impl FeatureHandler for UpdateProfile {
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let update = self.normalized().map_err(|error| (Why::Invalid, error))?;
+        let update = normalize(self).map_err(|error| (Why::Invalid, error))?;
         write_field(context, ProfileField::Name, update.name)?;
         write_field(context, ProfileField::Title, update.title)?;
         write_field(context, ProfileField::TimeZone, update.time_zone)?;

@@ -9,6 +9,7 @@ use super::UserProfile;
 use crate::chat::Chat;
 use crate::chat::access::{Permission, is_public};
 use crate::chat::features::RequestContext;
+use crate::chat::features::profiles::profile::{bare_profile, user_profile};
 use crate::node::Node;
 use crate::node::setting_table::GUESTS;
 use crate::types::id::{AccountId, RoomId};
@@ -60,9 +61,9 @@ impl<'a> Viewer<'a> {
     /// As much of a profile as this user can see.
     pub(crate) fn profile(&mut self, other: AccountId) -> UserProfile {
         if self.sees(other) {
-            UserProfile::of(self.chat, self.now_ms, other)
+            user_profile(self.chat, self.now_ms, other)
         } else {
-            UserProfile::bare(self.chat, other)
+            bare_profile(self.chat, other)
         }
     }
 }

@@ -3,18 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 
+use chatty_protocol::features::profiles::WATCHED_MAX;
+
 use super::visibility::Viewer;
-use super::{EmojiList, PROFILES_MAX, ProfileList, UserProfile};
+use super::{PROFILES_MAX, ProfileList, UserProfile};
 use crate::chat::Chat;
 use crate::chat::features::Tell as _;
+use crate::chat::features::profiles::emoji::emoji_list;
 use crate::node::Node;
 use crate::types::id::{AccountId, SessionId};
 use crate::types::image::digest;
 use crate::types::to_bytes;
 use crate::wire::session::Item;
-
-/// The maximum number of profiles whose changes one session is sent.
-pub const WATCHED_MAX: usize = 1000;
 
 /// The watching sessions, and what has changed since their last update.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
@@ -160,7 +160,7 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
         }
     }
     if !outdated.is_empty() {
-        let list = EmojiList::of(&chat.rooms);
+        let list = emoji_list(&chat.rooms);
         chat.send_update(node, outdated, &list);
     }
 }

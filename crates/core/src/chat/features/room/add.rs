@@ -3,17 +3,17 @@
 //! It writes who added them, which also identifies a retry, and then an ordinary join. A concurrent ban or deletion
 //! therefore overrides it as it does any join.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::add::{
+    AddMember, AddedBy, FindMentionedOutsiders, MentionedOutsiders,
+};
 
 use crate::bugs::bug;
-use crate::chat::access::{self, Denied, Permission};
+use crate::chat::access;
+use crate::chat::access::{Denied, Permission};
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::admin::suspend::suspension;
 use crate::chat::features::moderation::admit::check_admissible;
-use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::register_kinds::{ADDED, INVITED};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::messages::mentions::at_mentions;
@@ -25,40 +25,19 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::{Item, Why};
 
-/// Makes a user a member of a room. [`Why::JoinFirst`] means that they can only be admitted.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct AddMember {
-    /// The room.
-    pub room: RoomId,
-    /// The user.
-    pub user: UserRef,
-}
-
-impl AddMember {
-    /// Creates the request.
-    pub const fn new(room: RoomId, user: UserRef) -> Self {
-        Self { room, user }
-    }
-}
-
-impl Feature for AddMember {
-    const EFFECT: Effect = Effect::Changes;
-}
-
 impl FeatureHandler for AddMember {
     fn cost(&self) -> u64 {
         2 * cost::WRITE
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        self.user.text().into_iter().collect()
+        TextField::user(&self.user).into_iter().collect()
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = self.room;
         context.authorize(room, Permission::AddMember)?;
-        let account = self.user.resolve(context)?;
+        let account = context.resolve_user(&self.user)?;
         check_addable(context, room, account)?;
         context.require_writable(RegisterKey::Member(room, account))?;
         // Only a moderator gets here, and their admission lifts it.
@@ -79,7 +58,7 @@ impl FeatureHandler for AddMember {
 
     /// Writes the join if a crash lost it. A user who has left or was removed since stays out.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let lacks_join = self.user.resolve(context).is_ok_and(|account| {
+        let lacks_join = context.resolve_user(&self.user).is_ok_and(|account| {
             added_at(context.rooms(), self.room, account) >= context.applied_change()
                 && !context.has_written(&RegisterKey::Member(self.room, account))
         });
@@ -149,73 +128,11 @@ fn check_addable(
     Ok(())
 }
 
-/// Who added the recipient to a room. It precedes the room in their conversation list, if they were ever added.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct AddedBy {
-    /// The room.
-    pub room: RoomId,
-    /// The user and their nickname. `None` if the recipient has joined by themselves since.
-    pub user: Option<(AccountId, String)>,
-}
-
-impl Tell for AddedBy {}
-
-impl AddedBy {
-    /// Creates the update.
-    pub const fn new(room: RoomId, user: Option<(AccountId, String)>) -> Self {
-        Self { room, user }
-    }
-
-    pub(crate) fn of(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<Self> {
-        let (_, by) = rooms.feature(ADDED, room, account.bits())?;
-        let (added, (joined, _)) =
-            (added_at(rooms, room, account)?, rooms.membership(room, account)?);
-        let is_current =
-            joined.origin == added.origin && joined.seq.checked_sub(1) == Some(added.seq);
-        Some(Self::new(room, rooms.nick(by).filter(|_| is_current).map(|nick| (by, nick))))
-    }
-}
-
-/// Asks whom a text mentions with `@` who is not a member of a room, in order to add them. Answered by
-/// [`MentionedOutsiders`], and then `Done`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct FindMentionedOutsiders {
-    /// The room.
-    pub room: RoomId,
-    /// A message's text.
-    pub text: String,
-}
-
-impl FindMentionedOutsiders {
-    /// Creates the request.
-    pub const fn new(room: RoomId, text: String) -> Self {
-        Self { room, text }
-    }
-}
-
-/// The response to [`FindMentionedOutsiders`]. It includes users who can't be added, so that it reveals no block.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct MentionedOutsiders {
-    /// The room.
-    pub room: RoomId,
-    /// The users and their nicknames.
-    pub users: Vec<(AccountId, String)>,
-}
-
-impl Tell for MentionedOutsiders {}
-
-impl MentionedOutsiders {
-    /// Creates the response.
-    pub const fn new(room: RoomId, users: Vec<(AccountId, String)>) -> Self {
-        Self { room, users }
-    }
-}
-
-impl Feature for FindMentionedOutsiders {
-    const EFFECT: Effect = Effect::Reads;
+pub(crate) fn added_by(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<AddedBy> {
+    let (_, by) = rooms.feature(ADDED, room, account.bits())?;
+    let (added, (joined, _)) = (added_at(rooms, room, account)?, rooms.membership(room, account)?);
+    let is_current = joined.origin == added.origin && joined.seq.checked_sub(1) == Some(added.seq);
+    Some(AddedBy::new(room, rooms.nick(by).filter(|_| is_current).map(|nick| (by, nick))))
 }
 
 impl FeatureHandler for FindMentionedOutsiders {

@@ -3,45 +3,21 @@
 //! A user is a newcomer to a default room if their account is newer than the owner's choice, and they have never been
 //! in it. Nothing else is stored about them, and a leave is permanent.
 
-use serde::{Deserialize, Serialize};
-
-use crate::chat::Chat;
-use crate::chat::access::{self, Permission};
-use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
+pub use chatty_protocol::features::room::defaults::{
+    DEFAULT_ROOMS_MAX, DefaultRooms, SetDefaultRoom,
 };
+
+use crate::chat::access::Permission;
+use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::register_kinds::DEFAULT_ROOM;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::rules::{is_archived, read};
+use crate::chat::{Chat, access};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::RoomId;
 use crate::wire::session::Why;
-
-/// The maximum number of default rooms.
-pub const DEFAULT_ROOMS_MAX: usize = 20;
-
-/// Makes a room a default room or an ordinary one, as the owner.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SetDefaultRoom {
-    /// The room.
-    pub room: RoomId,
-    /// Its new state.
-    pub is_default: bool,
-}
-
-impl SetDefaultRoom {
-    /// Creates the request.
-    pub const fn new(room: RoomId, is_default: bool) -> Self {
-        Self { room, is_default }
-    }
-}
-
-impl Feature for SetDefaultRoom {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for SetDefaultRoom {
     fn cost(&self) -> u64 {
@@ -50,7 +26,7 @@ impl FeatureHandler for SetDefaultRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_administrator()?;
-        let (Self { room, is_default }, rooms) = (*self, context.rooms());
+        let (Self { room, is_default, .. }, rooms) = (*self, context.rooms());
         if is_default && !can_be_default(rooms, room) {
             let reason = text!(
                 "rooms-default-not-public",
@@ -81,25 +57,11 @@ impl FeatureHandler for SetDefaultRoom {
     }
 }
 
-/// The default rooms. Once the owner has chosen any, this is sent to all followers initially and on each change.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct DefaultRooms {
-    /// The rooms, in the order in which they were chosen.
-    pub rooms: Vec<RoomId>,
-}
-
-impl Tell for DefaultRooms {}
-
-impl DefaultRooms {
-    /// Creates the update.
-    pub const fn new(rooms: Vec<RoomId>) -> Self {
-        Self { rooms }
-    }
-
-    pub(crate) fn of(rooms: &Rooms) -> Option<Self> {
-        rooms.features(DEFAULT_ROOM, RoomId::cluster()).next().map(|_| Self::new(in_effect(rooms)))
-    }
+pub(crate) fn default_rooms(rooms: &Rooms) -> Option<DefaultRooms> {
+    rooms
+        .features(DEFAULT_ROOM, RoomId::cluster())
+        .next()
+        .map(|_| DefaultRooms::new(in_effect(rooms)))
 }
 
 fn can_be_default(rooms: &Rooms, room: RoomId) -> bool {

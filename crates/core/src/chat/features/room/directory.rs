@@ -2,24 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::directory::{DirectoryMarks, ListAllRooms, ListRooms};
 
 use crate::chat::access::{directory_visibility, is_public};
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::rooms::imported_direct::is_direct;
 use crate::chat::rooms::rules::is_archived;
-use crate::types::id::{RequestId, RoomId};
 use crate::wire::session::{Item, RoomInfo, RoomList};
 
 /// The maximum number of rooms that one [`DirectoryMarks`] covers.
 const MARKED_MAX: usize = 500;
-
-/// Asks for the rooms that are not archived. Answered by [`RoomList`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct ListRooms {
-    /// Echoed in the response.
-    pub request: RequestId,
-}
 
 impl FeatureHandler for ListRooms {
     fn cost(&self) -> u64 {
@@ -39,27 +31,6 @@ impl FeatureHandler for ListRooms {
     }
 }
 
-/// Like [`ListRooms`], with the archived rooms. Answered by any number of [`DirectoryMarks`], and then [`RoomList`].
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ListAllRooms {}
-
-/// What [`RoomInfo`] doesn't say about some of the rooms in the list that follows.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct DirectoryMarks {
-    /// Those that are archived.
-    pub archived: Vec<RoomId>,
-    /// Those that are private or hidden, or have a key.
-    pub restricted: Vec<RoomId>,
-}
-
-impl Tell for DirectoryMarks {}
-
-impl Feature for ListAllRooms {
-    const EFFECT: Effect = Effect::Reads;
-}
-
 impl FeatureHandler for ListAllRooms {
     fn cost(&self) -> u64 {
         2 * cost::READ
@@ -73,10 +44,10 @@ impl FeatureHandler for ListAllRooms {
         let Some(list) = visible_rooms(context) else { return Ok(()) };
         for part in list.chunks(MARKED_MAX) {
             let (rooms, ids) = (context.rooms(), part.iter().map(|room| room.id));
-            let marks = DirectoryMarks {
-                archived: ids.clone().filter(|room| is_archived(rooms, *room)).collect(),
-                restricted: ids.filter(|room| !is_public(rooms, *room)).collect(),
-            };
+            let marks = DirectoryMarks::new(
+                ids.clone().filter(|room| is_archived(rooms, *room)).collect(),
+                ids.filter(|room| !is_public(rooms, *room)).collect(),
+            );
             context.answer(Item::Fact(marks.to_fact()));
         }
         answer(context, list);

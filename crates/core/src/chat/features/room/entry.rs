@@ -1,19 +1,21 @@
 //! Joining a room that has a key or a limit, and the invitations that get a user past them.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::entry::{
+    InviteUser, InvitedRooms, JoinRoom, ListInvitedRooms, UserInvited,
+};
 
 use super::modes::KEY_BYTES_MAX;
 use super::open::Open;
-use super::policy::{Door, RoomDetails, RoomRelation, RoomRules};
-use crate::chat::Chat;
-use crate::chat::access::{self, Permission};
+use super::policy::{Door, RoomRelation, RoomRules};
+use crate::chat::access::Permission;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::moderation::admit;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
+use crate::chat::features::room::open::open_with_key;
+use crate::chat::features::room::policy::room_details;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::rooms::modes::privileges;
 use crate::chat::sessions::gateway::activity::own_sessions;
+use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
@@ -27,58 +29,9 @@ pub(crate) const INVITATION_EVENT: u16 = 25;
 /// The maximum number of rooms in [`InvitedRooms`].
 const INVITED_ROOMS_MAX: usize = 200;
 
-/// Joins a room, creating it if necessary. Answered like [`Open`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct JoinRoom {
-    /// The room's name.
-    pub room: String,
-    /// The room's key, or empty.
-    pub key: String,
-    /// How many recent entries to send first.
-    pub last: u32,
-}
-
-/// Invites a user to a room that the requester is in. Answered by done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InviteUser {
-    /// The room's name.
-    pub room: String,
-    /// The user's name.
-    pub nick: String,
-}
-
-/// Sent to the gateway sessions of an invited user, and of the room's other moderators.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UserInvited {
-    /// The room's name.
-    pub room: String,
-    /// Who invited, and their name.
-    pub by: (AccountId, String),
-    /// Who was invited, and their name.
-    pub invited: (AccountId, String),
-}
-
-impl Tell for UserInvited {}
-
-/// Asks which rooms the requester is invited to. Answered by [`InvitedRooms`], then done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListInvitedRooms;
-
-/// The names of the rooms that a user is invited to and has not joined.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InvitedRooms(pub Vec<String>);
-
-impl Tell for InvitedRooms {}
-
-impl JoinRoom {
-    fn as_open(&self, context: &RequestContext<'_>) -> Open {
-        let (request, room) = (context.request, self.room.clone());
-        Open { request, room, last: self.last, mode: Mode::Join }
-    }
-}
-
-impl Feature for JoinRoom {
-    const EFFECT: Effect = Effect::Changes;
+fn as_open(join: &JoinRoom, context: &RequestContext<'_>) -> Open {
+    let (request, room) = (context.request, join.room.clone());
+    Open { request, room, last: join.last, mode: Mode::Join }
 }
 
 impl FeatureHandler for JoinRoom {
@@ -97,11 +50,11 @@ impl FeatureHandler for JoinRoom {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.as_open(context).execute_with_key(context, &self.key)
+        open_with_key(&as_open(self, context), context, &self.key)
     }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.as_open(context).execute_retry(context)
+        as_open(self, context).execute_retry(context)
     }
 }
 
@@ -115,10 +68,6 @@ pub(super) fn check_entry(
     let Ok(room) = context.authorize_named(room_ref, Permission::Join) else { return Ok(()) };
     access::check_entry(context.rooms(), context.account(), room, key)
         .map_err(|denied| denied.to_refusal(id_and_name(room_ref).1, Permission::Join))
-}
-
-impl Feature for InviteUser {
-    const EFFECT: Effect = Effect::Changes;
 }
 
 impl FeatureHandler for InviteUser {
@@ -206,15 +155,11 @@ pub(crate) fn announce(
     if !ignores(&chat.rooms, invited, by.0) {
         gateways.extend(own_sessions(chat, invited));
         let to_you = RoomRelation::Joinable { by: by.1.clone() };
-        let details = RoomDetails::of(&chat.rooms, room, to_you);
+        let details = room_details(&chat.rooms, room, to_you);
         chat.send_update(node, chat.sessions.followers_of(invited), &details);
     }
     let update = UserInvited { room: name, by, invited: (invited, chat.nick_of(invited)) };
     chat.send_update(node, gateways, &update);
-}
-
-impl Feature for ListInvitedRooms {
-    const EFFECT: Effect = Effect::Reads;
 }
 
 impl FeatureHandler for ListInvitedRooms {

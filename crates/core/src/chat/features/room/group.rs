@@ -13,17 +13,15 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::group::{CreateGroup, GROUP_MAX, GroupMembers};
 
-use super::policy::{self, Door, RoomRules};
+use super::policy;
+use super::policy::{Door, RoomRules};
 use crate::bugs::bug;
 use crate::chat::access;
 use crate::chat::features::account::push::notify_all_by_default;
 use crate::chat::features::account::settings::ignores;
-use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::register_kinds::GENERATED_NAME;
 use crate::chat::rooms::rules::read;
 use crate::chat::rooms::{Naming, Rooms, imported_direct};
@@ -33,27 +31,10 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
 use crate::wire::session::{ROOM_CHARS_MAX, Why};
 
-/// The maximum number of initial members besides the creator. More can be admitted later.
-pub const GROUP_MAX: usize = 30;
 /// The maximum number of generated names tried for an unnamed group.
 const NAMES_MAX: usize = 100;
 /// Characters reserved after a generated name for the suffix that disambiguates rooms.
 const SUFFIX_CHARS: usize = 7;
-
-/// Creates a group and responds by opening it for the requester. All users become members
-/// immediately. If the requester already created one with the same name and members, that one is
-/// opened.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CreateGroup {
-    /// Its name, or `None` to derive one from its members' names.
-    pub name: Option<String>,
-    /// The members besides the requester. A named group may start with none.
-    pub people: Vec<UserRef>,
-}
-
-impl Feature for CreateGroup {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for CreateGroup {
     fn cost(&self) -> u64 {
@@ -63,7 +44,7 @@ impl FeatureHandler for CreateGroup {
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        let users = self.people.iter().filter_map(UserRef::text);
+        let users = self.people.iter().filter_map(TextField::user);
         self.name.as_deref().map(TextField::name).into_iter().chain(users).collect()
     }
 
@@ -82,7 +63,7 @@ impl FeatureHandler for CreateGroup {
         }
         let mut users = Vec::new();
         for whom in &self.people {
-            let account = whom.resolve(context)?;
+            let account = context.resolve_user(whom)?;
             if account != me && !users.contains(&account) {
                 users.push(account);
             }
@@ -105,7 +86,7 @@ impl FeatureHandler for CreateGroup {
         }
         let (room, name) = match &self.name {
             Some(name) => (context.room_of(name)?, name.clone()),
-            None => self.free_name(context, &users)?,
+            None => free_name(context, &users)?,
         };
         if group_exists(context, room, &users) {
             context.open(name);
@@ -143,70 +124,49 @@ impl FeatureHandler for CreateGroup {
     }
 }
 
-impl CreateGroup {
-    /// The first name derived from the members that is unused or already belongs to this group.
-    fn free_name(
-        &self,
-        context: &mut RequestContext<'_>,
-        users: &[AccountId],
-    ) -> Result<(RoomId, String), Refusal> {
-        let nicks: Vec<String> = users.iter().map(|account| context.nick_of(*account)).collect();
-        for nth in 1..=NAMES_MAX {
-            let name = name_of(&nicks, nth);
-            let room = context.room_of(&name)?;
-            let unreserved =
-                context.rooms().check_unreserved(context.account(), &name, Naming::Explicit);
-            if (context.is_free(room) && unreserved.is_ok()) || group_exists(context, room, users) {
-                return Ok((room, name));
-            }
+/// The first name derived from the members that is unused or already belongs to this group.
+fn free_name(
+    context: &mut RequestContext<'_>,
+    users: &[AccountId],
+) -> Result<(RoomId, String), Refusal> {
+    let nicks: Vec<String> = users.iter().map(|account| context.nick_of(*account)).collect();
+    for nth in 1..=NAMES_MAX {
+        let name = name_of(&nicks, nth);
+        let room = context.room_of(&name)?;
+        let unreserved =
+            context.rooms().check_unreserved(context.account(), &name, Naming::Explicit);
+        if (context.is_free(room) && unreserved.is_ok()) || group_exists(context, room, users) {
+            return Ok((room, name));
         }
-        Err((
-            Why::Conflict,
-            text!(
-                "group-needs-name",
-                "you already have many groups with these users; give this one a name"
-            ),
-        ))
     }
+    Err((
+        Why::Conflict,
+        text!(
+            "group-needs-name",
+            "you already have many groups with these users; give this one a name"
+        ),
+    ))
 }
 
-/// The members of a group that was created without a name, by whom clients name it. It precedes the group in the
-/// conversation list.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct GroupMembers {
-    /// The group.
-    pub room: RoomId,
-    /// The members besides the recipient, and their nicknames. Empty if it has become an ordinary room: it was renamed
-    /// or made public, or has more than [`GROUP_MAX`] others. An imported group also lists the identities of those who are
-    /// not in it.
-    pub others: Vec<(AccountId, String)>,
-}
-
-impl Tell for GroupMembers {}
-
-impl GroupMembers {
-    /// Creates the update.
-    pub const fn new(room: RoomId, others: Vec<(AccountId, String)>) -> Self {
-        Self { room, others }
+pub(crate) fn group_members(
+    rooms: &Rooms,
+    room: RoomId,
+    account: AccountId,
+) -> Option<GroupMembers> {
+    let is_unnamed = match imported_direct::is_marked(rooms, room) {
+        true => imported_direct::is_direct(rooms, room),
+        false => generated_name(rooms, room)? == rooms.name(room)?,
+    };
+    let is_group = is_unnamed
+        && RoomRules::of(rooms, room).door == Door::Invited
+        && rooms.members(room).nth(GROUP_MAX + 1).is_none();
+    if !is_group {
+        return Some(GroupMembers::new(room, Vec::new()));
     }
-
-    pub(crate) fn of(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<Self> {
-        let is_unnamed = match imported_direct::is_marked(rooms, room) {
-            true => imported_direct::is_direct(rooms, room),
-            false => generated_name(rooms, room)? == rooms.name(room)?,
-        };
-        let is_group = is_unnamed
-            && RoomRules::of(rooms, room).door == Door::Invited
-            && rooms.members(room).nth(GROUP_MAX + 1).is_none();
-        if !is_group {
-            return Some(Self::new(room, Vec::new()));
-        }
-        let others = rooms.members(room).filter(|member| *member != account);
-        let others = others.filter_map(|it| Some((it, rooms.nick(it)?)));
-        let others = others.chain(imported_direct::absent_members(rooms, room));
-        Some(Self::new(room, others.take(GROUP_MAX).collect()))
-    }
+    let others = rooms.members(room).filter(|member| *member != account);
+    let others = others.filter_map(|it| Some((it, rooms.nick(it)?)));
+    let others = others.chain(imported_direct::absent_members(rooms, room));
+    Some(GroupMembers::new(room, others.take(GROUP_MAX).collect()))
 }
 
 /// Whether a room is listed with its members.

@@ -2,91 +2,33 @@
 //!
 //! It stays in the conversation list as a private room, which is all that older clients know of it.
 
-use serde::{Deserialize, Serialize};
-
-use crate::chat::features::timeline::read_messages::{Selection, check_selection};
-use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
+pub use chatty_protocol::features::room::imported_direct::{
+    DirectState, ImportedDirect, ReadDirectHistory,
 };
+
+use crate::chat::features::timeline::read_messages::check_selection;
+use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::imported_direct::{earlier_rooms, is_direct, is_marked, peer};
 use crate::chat::sessions::request::search::may_read;
 use crate::types::id::{AccountId, RoomId};
 
-/// How to present a room that was imported as a direct conversation. It precedes the room in the conversation list.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ImportedDirect {
-    /// The imported room.
-    pub room: RoomId,
-    /// What it is to the recipient.
-    pub state: DirectState,
-}
-
-/// What an imported direct conversation is to one of its members.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum DirectState {
-    /// The earlier history of their direct messages with a user. See [`ReadDirectHistory`].
-    History {
-        /// That user.
-        peer: AccountId,
-        /// Their nickname.
-        nick: String,
-        /// Their imported identities in it.
-        identities: Vec<AccountId>,
-    },
-    /// It is with an identity that nobody holds yet, which [`GroupMembers`](super::group::GroupMembers) names.
-    Waiting,
-    /// A group: it had more than two members, or someone has joined or left it.
-    Group,
-    /// An ordinary room: it was renamed or made public.
-    Room,
-}
-
-impl Tell for ImportedDirect {}
-
-impl ImportedDirect {
-    /// Creates the update.
-    pub const fn new(room: RoomId, state: DirectState) -> Self {
-        Self { room, state }
-    }
-
-    pub(crate) fn of(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<Self> {
-        let state = match is_marked(rooms, room).then(|| peer(rooms, room, account))? {
-            Some(peer) if peer.is_imported() => DirectState::Waiting,
-            Some(peer) => {
-                let members = rooms.imported_members(room).into_iter();
-                let identities = members.filter(|it| rooms.is_author(peer, *it)).collect();
-                DirectState::History { peer, nick: rooms.display_name(peer), identities }
-            }
-            None if is_direct(rooms, room) => DirectState::Group,
-            None => DirectState::Room,
-        };
-        Some(Self::new(room, state))
-    }
-}
-
-/// Requests direct messages together with their imported history. Answered by a page, in which each message has its own
-/// room.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ReadDirectHistory {
-    /// The other user.
-    pub peer: AccountId,
-    /// Which messages.
-    pub selection: Selection,
-}
-
-impl ReadDirectHistory {
-    /// Creates the request.
-    pub const fn new(peer: AccountId, selection: Selection) -> Self {
-        Self { peer, selection }
-    }
-}
-
-impl Feature for ReadDirectHistory {
-    const EFFECT: Effect = Effect::Reads;
+pub(crate) fn imported_direct(
+    rooms: &Rooms,
+    room: RoomId,
+    account: AccountId,
+) -> Option<ImportedDirect> {
+    let state = match is_marked(rooms, room).then(|| peer(rooms, room, account))? {
+        Some(peer) if peer.is_imported() => DirectState::Waiting,
+        Some(peer) => {
+            let members = rooms.imported_members(room).into_iter();
+            let identities = members.filter(|it| rooms.is_author(peer, *it)).collect();
+            DirectState::History { peer, nick: rooms.display_name(peer), identities }
+        }
+        None if is_direct(rooms, room) => DirectState::Group,
+        None => DirectState::Room,
+    };
+    Some(ImportedDirect::new(room, state))
 }
 
 impl FeatureHandler for ReadDirectHistory {

@@ -1,26 +1,11 @@
 //! Leaving a room with a reason.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::leave::LeaveRoom;
 
 use crate::chat::access::Permission;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::text;
 use crate::wire::session::{TOPIC_BYTES_MAX, Why, id_and_name};
-
-/// Leaves a room on all of the user's devices. Answered by done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LeaveRoom {
-    /// The room's name.
-    pub room: String,
-    /// The reason, which may be empty.
-    pub reason: String,
-}
-
-impl Feature for LeaveRoom {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for LeaveRoom {
     fn cost(&self) -> u64 {

@@ -1,135 +1,29 @@
 //! A room's modes: its settings and lists, changed one at a time.
 
-mod changes;
-mod set;
+pub(crate) mod changes;
+pub(crate) mod set;
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::modes::{
+    GetRoomModes, HIDDEN_KEY, KEY_BYTES_MAX, MASK_BYTES_MAX, MASKS_MAX, MaskEntry, MaskList,
+    ModeChanged, RoomMode, RoomModes, SetRoomMode, TopicDetails,
+};
+use chatty_protocol::features::room::policy::{Door, Listing, RoomRules};
 
 use crate::chat::access::Permission;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
-use crate::chat::register_kinds::BANS;
-use crate::chat::rooms::Rooms;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::register_kinds::{BANS, ROOM_MASKS};
 use crate::chat::rooms::bans::StoredBan;
-pub use crate::chat::rooms::masks::MaskList;
-pub use crate::chat::rooms::modes::TopicDetails;
-use crate::chat::rooms::modes::{self, Posting};
-use crate::chat::rooms::rules::{Door, Listing, RoomRules};
-use crate::chat::{register_kinds::ROOM_MASKS, rooms::masks};
+use crate::chat::rooms::modes::Posting;
+use crate::chat::rooms::{Rooms, masks, modes};
 use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Item;
+
 pub(crate) use changes::ModesBefore;
 pub(crate) use set::{changed, resume_moderating, voice_changed};
 
-/// The maximum length of a room's key, in bytes.
-pub const KEY_BYTES_MAX: usize = 64;
-/// The maximum length of a mask, in bytes.
-pub const MASK_BYTES_MAX: usize = 200;
-/// The maximum number of masks in each of a room's lists.
-pub const MASKS_MAX: usize = 100;
-/// What users outside a room see instead of its key.
-pub const HIDDEN_KEY: &str = "*";
 /// The maximum number of banned accounts, and of voiced members, that a response lists.
 const LISTED_USERS_MAX: usize = 500;
-
-/// One setting of a room, with its value.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum RoomMode {
-    /// Whether only invited users can join.
-    Private(bool),
-    /// Whether the room is left out of the directory.
-    Hidden(bool),
-    /// Whether only moderators and voiced members can post.
-    Moderated(bool),
-    /// Whether only members can post.
-    MembersOnly(bool),
-    /// Whether only moderators can set the topic.
-    TopicLocked(bool),
-    /// The key that users need to join.
-    Key(Option<String>),
-    /// The maximum number of members.
-    Limit(Option<u32>),
-    /// Whether the member with this name is a moderator.
-    Moderator(String, bool),
-    /// Whether the member with this name can post in a moderated room.
-    Voice(String, bool),
-    /// Whether this mask is in a list.
-    Mask(MaskList, String, bool),
-}
-
-/// Changes one mode. Answered by done, after the resulting [`ModeChanged`], if anything changed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SetRoomMode {
-    /// The room's name.
-    pub room: String,
-    /// The new value.
-    pub mode: RoomMode,
-}
-
-/// Sent to the gateway sessions that have a room open, whichever request changed the mode.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ModeChanged {
-    /// The room.
-    pub room: RoomId,
-    /// Who changed it, and their name.
-    pub by: (AccountId, String),
-    /// The new value.
-    pub mode: RoomMode,
-}
-
-impl Tell for ModeChanged {}
-
-/// Asks for the modes of the room with this name. Answered by [`RoomModes`], then done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GetRoomModes(pub String);
-
-/// An entry of a [`MaskList`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MaskEntry {
-    /// Its list.
-    pub list: MaskList,
-    /// The pattern.
-    pub mask: String,
-    /// The name of the moderator who added it.
-    pub by: String,
-    /// When, in Unix milliseconds.
-    pub at_ms: u64,
-}
-
-/// A room's modes, as far as the requester can know them.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RoomModes {
-    /// The room.
-    pub room: RoomId,
-    /// Its name.
-    pub name: String,
-    /// When it was created, in Unix milliseconds.
-    pub created_ms: u64,
-    /// Its topic, unless that is empty.
-    pub topic: Option<TopicDetails>,
-    /// The settings that are on, without those about single users or masks.
-    pub modes: Vec<RoomMode>,
-    /// The entries of all lists.
-    pub masks: Vec<MaskEntry>,
-    /// Whether a moderator has explicitly allowed users to post without joining.
-    pub welcomes_outsiders: bool,
-    /// The names of the voiced members.
-    pub voiced: Vec<String>,
-    /// The settings as they are shown to clients that know no modes.
-    pub rules: RoomRules,
-}
-
-impl Tell for RoomModes {}
-
-impl Feature for SetRoomMode {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Feature for GetRoomModes {
-    const EFFECT: Effect = Effect::Reads;
-}
 
 impl FeatureHandler for GetRoomModes {
     fn cost(&self) -> u64 {
@@ -174,24 +68,6 @@ impl FeatureHandler for GetRoomModes {
         context.answer(Item::Fact(response.to_fact()));
         context.done();
         Ok(())
-    }
-}
-
-impl RoomMode {
-    /// Whether it turns its setting on.
-    pub const fn is_on(&self) -> bool {
-        match self {
-            Self::Key(key) => key.is_some(),
-            Self::Limit(limit) => limit.is_some(),
-            Self::Private(on)
-            | Self::Hidden(on)
-            | Self::Moderated(on)
-            | Self::MembersOnly(on)
-            | Self::TopicLocked(on)
-            | Self::Moderator(_, on)
-            | Self::Voice(_, on)
-            | Self::Mask(_, _, on) => *on,
-        }
     }
 }
 

@@ -10,16 +10,16 @@
 //! slightly ahead of all clocks. The name is unavailable until that time has passed, or an
 //! in-flight message would recreate the room.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::naming::{
+    DELETED_REASON, DeleteRoom, FindRoom, MakeRoom, NAMES_MAX, RenameRoom,
+};
 
 use super::policy;
 use crate::bugs::bug;
 use crate::chat::access::Permission;
-use crate::chat::features::fixed_texts;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
-pub(crate) use crate::chat::rooms::rules::{DELETED, is_name, name_subkey};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::event::{Merge, Rank, RoomCreate};
@@ -27,59 +27,10 @@ use crate::types::id::RoomId;
 use crate::types::strings::name::{composed, fold};
 use crate::wire::session::{Why, validate_room};
 
+pub(crate) use crate::chat::rooms::rules::{DELETED, is_name, name_subkey};
+
 /// The feature number of its registers, shared with the room settings.
 pub(crate) const FEATURE_ID: u16 = policy::FEATURE_ID;
-/// The maximum number of names that a room can ever have besides its original one.
-pub const NAMES_MAX: usize = 64;
-/// The reason given to a room's members when it is deleted.
-pub const DELETED_REASON: &str = "the room was deleted";
-
-/// Renames a room. Each old name finds it until another room takes that name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RenameRoom {
-    /// The room.
-    pub room: RoomId,
-    /// The new name.
-    pub name: String,
-}
-
-/// Deletes a room and all its messages. Using its name later creates a different room.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeleteRoom {
-    /// The room.
-    pub room: RoomId,
-}
-
-/// Creates a room, even if the name is an old name of another room.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MakeRoom {
-    /// Its name.
-    pub name: String,
-}
-
-/// Looks up a room by name. Answered by a [`RoomList`](crate::wire::session::RoomList) with one
-/// entry.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FindRoom {
-    /// The name, in any spelling.
-    pub name: String,
-}
-
-impl Feature for RenameRoom {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Feature for DeleteRoom {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Feature for MakeRoom {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Feature for FindRoom {
-    const EFFECT: Effect = Effect::Reads;
-}
 
 /// The room that currently has this name.
 fn room_named(context: &RequestContext<'_>, name: &str) -> Option<RoomId> {
@@ -151,7 +102,7 @@ impl FeatureHandler for DeleteRoom {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context
             .authorize(self.room, Permission::Delete)
-            .map_err(|rejection| self.refusal_for_owner(context).unwrap_or(rejection))?;
+            .map_err(|rejection| refusal_for_owner(self, context).unwrap_or(rejection))?;
         check_all_linked(context)?;
         // Message IDs use the clock of any server, which may be this far ahead of ours.
         let ahead_ms = context.max_skew_ms().saturating_mul(2);
@@ -178,20 +129,18 @@ fn check_all_linked(context: &RequestContext<'_>) -> Result<(), Refusal> {
     Err((Why::Forbidden, reason))
 }
 
-impl DeleteRoom {
-    /// The refusal for the cluster's owner about a room that they see in their list but otherwise
-    /// cannot access.
-    fn refusal_for_owner(&self, context: &RequestContext<'_>) -> Option<Refusal> {
-        context.require_owner().ok()?;
-        context.authorize(self.room, Permission::Find).err()?;
-        let name = context.name_of(self.room).ok()?;
-        let reason = text!(
-            "delete-has-members",
-            "{name} still has members; you can delete it once they have left",
-            name
-        );
-        Some((Why::Forbidden, reason))
-    }
+/// The refusal for the cluster's owner about a room that they see in their list but otherwise
+/// cannot access.
+fn refusal_for_owner(request: &DeleteRoom, context: &RequestContext<'_>) -> Option<Refusal> {
+    context.require_owner().ok()?;
+    context.authorize(request.room, Permission::Find).err()?;
+    let name = context.name_of(request.room).ok()?;
+    let reason = text!(
+        "delete-has-members",
+        "{name} still has members; you can delete it once they have left",
+        name
+    );
+    Some((Why::Forbidden, reason))
 }
 
 impl FeatureHandler for MakeRoom {

@@ -4,7 +4,7 @@
 //! A client may retry a join from before its user was kicked, or a leave from before they rejoined
 //! on another device. Neither is therefore applied again.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::open::{Close, Open};
 
 use super::entry::check_entry;
 use crate::chat::access::is_restricted;
@@ -12,52 +12,24 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::types::event::{Join, Leave};
-use crate::types::id::RequestId;
-use crate::wire::session::{CloseMode, ClosedWhy, Mode};
+use crate::wire::session::{ClosedWhy, Mode};
 
 /// The cost of watching or closing a room.
 const WATCH_COST: u64 = cost::READ / 2;
 
-/// Opens a room.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Open {
-    /// Answered by [`RoomOpened`](crate::wire::session::RoomOpened).
-    pub request: RequestId,
-    /// The room's name. The room is created if it does not exist.
-    pub room: String,
-    /// How many recent entries to send first, up to
-    /// [`PAGE_LINES_MAX`](crate::wire::session::PAGE_LINES_MAX).
-    pub last: u32,
-    /// Whether to join, or to watch for this session only.
-    pub mode: Mode,
-}
-
-/// Closes a room for this session.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Close {
-    /// Answered by [`Item::Done`](crate::wire::session::Item::Done).
-    pub request: RequestId,
-    /// The room's name.
-    pub room: String,
-    /// Whether the account leaves the room.
-    pub mode: CloseMode,
-}
-
-impl Open {
-    /// Executes the request for a user who presents this key, which may be empty.
-    pub(super) fn execute_with_key(
-        &self,
-        context: &mut RequestContext<'_>,
-        key: &str,
-    ) -> Result<(), Refusal> {
-        if self.mode == Mode::Join {
-            if context.was_kicked_since_request(&self.room) {
-                return self.execute_retry(context);
-            }
-            check_entry(context, &self.room, key)?;
+/// Executes the request for a user who presents this key, which may be empty.
+pub(super) fn open_with_key(
+    open: &Open,
+    context: &mut RequestContext<'_>,
+    key: &str,
+) -> Result<(), Refusal> {
+    if open.mode == Mode::Join {
+        if context.was_kicked_since_request(&open.room) {
+            return open.execute_retry(context);
         }
-        context.open_room(self.clone())
+        check_entry(context, &open.room, key)?;
     }
+    context.open_room(open.clone())
 }
 
 impl FeatureHandler for Open {
@@ -77,7 +49,7 @@ impl FeatureHandler for Open {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        self.execute_with_key(context, "")
+        open_with_key(self, context, "")
     }
 
     /// Opens the room in watch mode. A user who was removed in the meantime is told so.

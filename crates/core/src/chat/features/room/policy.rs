@@ -1,76 +1,32 @@
 //! Room settings: public or private, listed or hidden, and who can post. [`crate::chat::access`]
 //! defines their effect.
 
+pub use chatty_protocol::features::room::policy::{
+    Door, Listing, RoomDetails, RoomRelation, RoomRules, SetRoom, Writers,
+};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Permission;
-use crate::chat::features::fixed_texts;
+use crate::chat::features::room::naming;
 use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
-    room::naming,
+    CommitContext, FeatureHandler, Refusal, RequestContext, cost, fixed_texts,
 };
 use crate::chat::register_kinds::ROOM;
 use crate::chat::rooms::Rooms;
-pub use crate::chat::rooms::rules::{Door, Listing, RoomRules, Writers};
-pub(crate) use crate::chat::rooms::rules::{FOUNDER, JOIN_POLICY};
 use crate::chat::rooms::rules::{LISTING, WRITERS, read};
 use crate::store::register::RegisterKey;
 use crate::types::event::{Merge, Rank};
 use crate::types::id::RoomId;
 
+pub(crate) use crate::chat::rooms::rules::{FOUNDER, JOIN_POLICY};
+
 /// The feature number of the registers about a room itself, which are keyed by setting.
 pub(crate) const FEATURE_ID: u16 = ROOM;
-/// Changes a room's settings. Those that are `None` stay unchanged.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SetRoom {
-    /// The room.
-    pub room: RoomId,
-    /// Who can join.
-    pub door: Option<Door>,
-    /// Who can discover the room.
-    pub listing: Option<Listing>,
-    /// Who can post.
-    pub writers: Option<Writers>,
-}
 
-/// A room's settings. Sent to its subscribers initially and on each change, and to a user who is
-/// admitted.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct RoomDetails {
-    /// The room.
-    pub room: RoomId,
-    /// Its name.
-    pub name: String,
-    /// Its settings.
-    pub rules: RoomRules,
-    /// The recipient's relationship to it.
-    pub to_you: RoomRelation,
-}
-
-/// The relationship of an update's recipient to the room.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum RoomRelation {
-    /// They have it open.
-    Open,
-    /// They were just admitted and can join.
-    Joinable {
-        /// The name of the user who admitted them.
-        by: String,
-    },
-}
-
-impl Tell for RoomDetails {}
-
-impl RoomDetails {
-    pub(crate) fn of(rooms: &Rooms, room: RoomId, to_you: RoomRelation) -> Self {
-        let name = rooms.name(room).unwrap_or_default().to_string();
-        Self { room, name, rules: RoomRules::of(rooms, room), to_you }
-    }
-}
-
-impl Feature for SetRoom {
-    const EFFECT: Effect = Effect::Changes;
+pub(crate) fn room_details(rooms: &Rooms, room: RoomId, to_you: RoomRelation) -> RoomDetails {
+    let name = rooms.name(room).unwrap_or_default().to_string();
+    RoomDetails { room, name, rules: RoomRules::of(rooms, room), to_you }
 }
 
 impl FeatureHandler for SetRoom {

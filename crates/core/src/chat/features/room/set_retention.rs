@@ -1,25 +1,14 @@
 //! Sets a room's retention policy. [`crate::chat::retention`] erases older messages.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::set_retention::Keep;
 
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{self, Body, KEEP_MESSAGES_MAX, Retention};
-use crate::types::id::RequestId;
+use crate::types::event;
+use crate::types::event::{Body, KEEP_MESSAGES_MAX};
 use crate::wire::session::Why;
-
-/// Sets how long a room's messages are retained.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Keep {
-    /// Echoed in the response.
-    pub request: RequestId,
-    /// The room's name.
-    pub room: String,
-    /// The policy.
-    pub keep: Retention,
-}
 
 impl FeatureHandler for Keep {
     fn cost(&self) -> u64 {

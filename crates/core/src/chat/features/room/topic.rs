@@ -1,50 +1,13 @@
 //! A room's topic.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::topic::{Topic, TopicLine};
 
 use crate::chat::access::Permission;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::store::register::RegisterKey;
-use crate::types::event::{self, Body};
-use crate::types::id::{RequestId, RoomId};
-use crate::wire::session::{Item, Line, TOPIC_BYTES_MAX, TopicIs};
-
-/// Asks for (`None`) or sets the topic. Answered by [`TopicIs`].
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Topic {
-    /// Echoed in the response.
-    pub request: RequestId,
-    /// The room's name.
-    pub room: String,
-    /// The new topic.
-    pub text: Option<String>,
-}
-
-/// Requests the event that set a room's topic, which alone records who set it and when. Answered by
-/// a page: see [`Self::read`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TopicLine {
-    /// The room.
-    pub room: RoomId,
-}
-
-impl Feature for TopicLine {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl TopicLine {
-    /// Extracts who set this topic and when, in Unix milliseconds, from the response. Returns
-    /// `None` if it is about another topic.
-    pub fn read(page: &[Line], topic: &str) -> Option<(String, u64)> {
-        let event = &page.last()?.event;
-        match event.body()? {
-            Body::Topic(set) if set.text == topic => Some((set.nick, event.wall_ms)),
-            _ => None,
-        }
-    }
-}
+use crate::types::event;
+use crate::types::event::Body;
+use crate::wire::session::{Item, TOPIC_BYTES_MAX, TopicIs};
 
 impl FeatureHandler for TopicLine {
     fn cost(&self) -> u64 {
@@ -100,6 +63,8 @@ impl FeatureHandler for Topic {
 
 #[cfg(test)]
 mod tests {
+    use crate::types::id::RoomId;
+    use crate::wire::session::Line;
     use std::sync::Arc;
 
     use super::*;

@@ -11,19 +11,22 @@
 //! - `stored.rs`: secrets, registers, and whether a webhook can post
 //! - `post.rs`: the request that posts a message
 
-mod post;
-mod stored;
+pub(crate) mod post;
+pub(crate) mod stored;
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::room::webhooks::{
+    CreateWebhook, CreatedWebhook, DEFAULT_NAME, ListWebhooks, NAME_SUFFIX, PATH_PREFIX,
+    RevokeWebhook, WEBHOOKS_PER_ROOM_MAX, WebhookInfo, WebhookList,
+};
+use chatty_protocol::features::room::webhooks::{CreatedWebhookFields, WebhookInfoFields};
 
 use crate::chat::access::Permission;
 use crate::chat::features::admin::owner::owner;
 use crate::chat::features::capacity::RECENT_MS;
-use crate::chat::features::fixed_texts;
 use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+    FeatureHandler, Refusal, RequestContext, Tell, TextField, cost, fixed_texts,
 };
 use crate::chat::register_kinds::{WEBHOOK, WEBHOOK_REVOKED};
 use crate::chat::rooms::Rooms;
@@ -34,131 +37,13 @@ use crate::types::secret::Secret;
 use crate::types::strings::name::fold;
 use crate::wire::session::{Item, Why, validate_nick};
 
-pub use crate::chat::rooms::authors::NAME_SUFFIX;
 pub use post::{PostUrgentWebhook, PostWebhook, RetryIds};
 pub(crate) use stored::StoredWebhook;
 
-/// What precedes the secret in the path of a webhook's URL.
-pub const PATH_PREFIX: &str = "/hooks/";
-/// The name of a webhook that was given none.
-pub const DEFAULT_NAME: &str = "webhook";
-
-/// The maximum number of webhooks in a room, not counting revoked ones.
-pub const WEBHOOKS_PER_ROOM_MAX: usize = 50;
 /// The maximum number of webhooks of an account that work or were created recently.
 const STORED_PER_ACCOUNT_MAX: usize = 1000;
 /// Once this many are stored, only the cluster's owner can create more.
 const STORED_MAX: usize = 100_000;
-
-/// Creates a webhook. Answered by [`CreatedWebhook`], then `Done`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct CreateWebhook {
-    /// The room that it posts in.
-    pub room: RoomId,
-    /// Its name, which follows the rules for nicknames. If empty, it is [`DEFAULT_NAME`].
-    pub name: String,
-}
-
-/// Requests a room's webhooks. Answered by [`WebhookList`], then `Done`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ListWebhooks {
-    /// The room.
-    pub room: RoomId,
-}
-
-/// Revokes a webhook permanently. Its messages stay.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct RevokeWebhook {
-    /// Its room.
-    pub room: RoomId,
-    /// Its [`WebhookInfo::id`].
-    pub id: String,
-}
-
-/// A webhook. Servers don't store its URL, so that is not here.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct WebhookInfo {
-    /// What to revoke it by: 12 hexadecimal digits.
-    pub id: String,
-    /// Its name, without [`NAME_SUFFIX`].
-    pub name: String,
-    /// The nickname of the user who created it.
-    pub creator: String,
-    /// When it was created, in Unix milliseconds.
-    pub created_ms: u64,
-    /// Whether it can't post at present, because its creator is kicked, banned or suspended.
-    pub is_paused: bool,
-}
-
-/// A new webhook. Its URLs can't be requested again.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct CreatedWebhook {
-    /// Its room.
-    pub room: RoomId,
-    /// Its entry in the room's list.
-    pub info: WebhookInfo,
-    /// Its URL under the cluster's public name, or else one for each server.
-    pub urls: Vec<Secret>,
-    /// What to tell the user if each URL depends on a single server of several.
-    pub warning: Option<String>,
-}
-
-/// A room's webhooks, oldest first.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct WebhookList {
-    /// The room.
-    pub room: RoomId,
-    /// Those that are not revoked.
-    pub webhooks: Vec<WebhookInfo>,
-}
-
-impl CreateWebhook {
-    /// Creates the request.
-    pub const fn new(room: RoomId, name: String) -> Self {
-        Self { room, name }
-    }
-
-    /// The name that the webhook gets.
-    pub fn name_or_default(&self) -> &str {
-        if self.name.is_empty() { DEFAULT_NAME } else { &self.name }
-    }
-}
-
-impl ListWebhooks {
-    /// Creates the request.
-    pub const fn new(room: RoomId) -> Self {
-        Self { room }
-    }
-}
-
-impl RevokeWebhook {
-    /// Creates the request.
-    pub const fn new(room: RoomId, id: String) -> Self {
-        Self { room, id }
-    }
-}
-
-impl Feature for CreateWebhook {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Feature for ListWebhooks {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Feature for RevokeWebhook {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Tell for CreatedWebhook {}
-
-impl Tell for WebhookList {}
 
 impl FeatureHandler for CreateWebhook {
     fn cost(&self) -> u64 {
@@ -210,12 +95,13 @@ impl FeatureHandler for CreateWebhook {
         let (origins, has_failover) = context.chat.listeners.webhook_origins();
         let url = |origin| Secret::new(format!("{origin}{PATH_PREFIX}{}", secret.reveal()));
         let warning = fixed_texts::WEBHOOK_NO_FAILOVER;
-        let created = CreatedWebhook {
+        let created = CreatedWebhookFields {
             room: webhook.room,
             info: describe(context, &webhook),
             urls: origins.into_iter().map(url).collect(),
             warning: (!has_failover).then(|| warning.into()),
-        };
+        }
+        .build();
         context.answer(Item::Fact(created.to_fact()));
         context.done();
         Ok(())
@@ -239,7 +125,7 @@ impl FeatureHandler for ListWebhooks {
         let active = StoredWebhook::active_in(context.rooms(), self.room);
         let mut webhooks: Vec<_> = active.map(|webhook| describe(context, &webhook)).collect();
         webhooks.sort_by_key(|info| info.created_ms);
-        context.answer(Item::Fact(WebhookList { room: self.room, webhooks }.to_fact()));
+        context.answer(Item::Fact(WebhookList::new(self.room, webhooks).to_fact()));
         context.done();
         Ok(())
     }
@@ -302,13 +188,14 @@ pub(crate) fn authors_named(
 }
 
 fn describe(context: &RequestContext<'_>, webhook: &StoredWebhook) -> WebhookInfo {
-    WebhookInfo {
+    WebhookInfoFields {
         id: webhook.id(),
         name: webhook.name.clone(),
         creator: context.nick_of(webhook.creator),
         created_ms: webhook.created_ms(context.rooms()),
         is_paused: webhook.is_paused(context.rooms(), context.clock_ms()),
     }
+    .build()
 }
 
 /// Charges for a pass over all webhooks. If this returns false, the request was refused as busy.

@@ -3,15 +3,16 @@
 //! Each request writes one annotation. It is answered once the linked servers have it too, so
 //! that it survives the loss of this one.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::annotations::{
+    ClearReaction, DeleteMessage, EMOJI_PER_USER_MAX, EditMessage, MessagesStale, REACTIONS_MAX,
+    React,
+};
 
 use super::pins;
 use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
-use crate::chat::features::profiles::CustomEmoji;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
+use crate::chat::features::profiles::emoji::emoji_named;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::text;
 use crate::types::annotation::{
@@ -19,123 +20,9 @@ use crate::types::annotation::{
 };
 use crate::types::attention::ACKNOWLEDGEMENT;
 use crate::types::event::{Identity, TEXT_BYTES_MAX};
-use crate::types::id::{AccountId, Mid, RoomId};
-use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, MessageUpdate, Reaction};
+use crate::types::id::Mid;
+use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, Reaction};
 use crate::wire::session::{Why, validate_text};
-
-/// The maximum number of reactions to one message.
-pub const REACTIONS_MAX: usize = 10_000;
-/// A user who has this many reactions on a message can only add to those of others.
-pub const EMOJI_PER_USER_MAX: usize = EMOJI_PER_MESSAGE_MAX / 2;
-
-/// Replaces the text of one's own message. It mentions and notifies nobody.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct EditMessage {
-    /// The message.
-    pub message: Identity,
-    /// Its new text.
-    pub text: String,
-}
-
-impl EditMessage {
-    /// Creates the request.
-    pub const fn new(message: Identity, text: String) -> Self {
-        Self { message, text }
-    }
-}
-
-/// Deletes one's own message, or anyone's as a moderator. Succeeds if it is already deleted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct DeleteMessage {
-    /// The message.
-    pub message: Identity,
-}
-
-impl DeleteMessage {
-    /// Creates the request.
-    pub const fn new(message: Identity) -> Self {
-        Self { message }
-    }
-}
-
-/// Adds or removes one's reaction to a message.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct React {
-    /// The message.
-    pub message: Identity,
-    /// The emoji, in its fully qualified form.
-    pub emoji: String,
-    /// Whether to add it.
-    pub add: bool,
-}
-
-impl React {
-    /// Creates the request.
-    pub const fn new(message: Identity, emoji: String, add: bool) -> Self {
-        Self { message, emoji, add }
-    }
-}
-
-/// Removes everyone's reactions with one emoji from a message, as a moderator.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ClearReaction {
-    /// The message.
-    pub message: Identity,
-    /// The emoji.
-    pub emoji: String,
-}
-
-impl ClearReaction {
-    /// Creates the request.
-    pub const fn new(message: Identity, emoji: String) -> Self {
-        Self { message, emoji }
-    }
-}
-
-impl Tell for MessageUpdate {}
-
-/// Updates may have been missed, so the client should read the messages that it shows again.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct MessagesStale {
-    /// The affected conversation, or `None` for all.
-    pub room: Option<RoomId>,
-    /// An account whose messages and reactions were all deleted, if that is the reason.
-    pub erased: Option<AccountId>,
-}
-
-impl MessagesStale {
-    /// Updates of this conversation, or of any, were missed.
-    pub const fn missed(room: Option<RoomId>) -> Self {
-        Self { room, erased: None }
-    }
-
-    /// An account was deleted with its messages.
-    pub const fn erased(account: AccountId) -> Self {
-        Self { room: None, erased: Some(account) }
-    }
-}
-
-impl Tell for MessagesStale {}
-
-impl Feature for EditMessage {
-    const EFFECT: Effect = Effect::Changes;
-    const FOLLOWS_MESSAGES: bool = true;
-}
-
-impl Feature for DeleteMessage {
-    const EFFECT: Effect = Effect::Changes;
-    const FOLLOWS_MESSAGES: bool = true;
-}
-
-impl Feature for React {
-    const EFFECT: Effect = Effect::Changes;
-    const FOLLOWS_MESSAGES: bool = true;
-}
 
 impl FeatureHandler for EditMessage {
     fn cost(&self) -> u64 {
@@ -238,7 +125,7 @@ impl FeatureHandler for React {
         let same =
             same.or_else(|| reactions.iter().find(|it| bare(&it.emoji) == bare(&self.emoji)));
         if let Some(name) = custom_emoji_name(&self.emoji).filter(|_| self.add && same.is_none()) {
-            CustomEmoji::named(context.rooms(), name)?;
+            emoji_named(context.rooms(), name)?;
         }
         if self.add && same.is_none() && reactions.len() >= EMOJI_PER_MESSAGE_MAX {
             let reason = text!(
@@ -272,10 +159,6 @@ impl FeatureHandler for React {
         let (emoji, added) = (same.map_or(&self.emoji, |same| &same.emoji).clone(), self.add);
         context.annotate(self.message, AnnotationKind::Reaction { emoji, added })
     }
-}
-
-impl Feature for ClearReaction {
-    const EFFECT: Effect = Effect::Changes;
 }
 
 impl FeatureHandler for ClearReaction {

@@ -1,67 +1,17 @@
 //! Lists the messages of a conversation that have a file, from the file ledger.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::file_list::{FILES_PER_PAGE, FileList, ListFiles};
 
 use crate::bugs::bug;
 use crate::chat::access::Permission;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::room::imported_direct::readable_history;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::store::is_before_cutoff;
-use crate::types::id::RoomId;
-use crate::types::message::MessageRef;
 use crate::wire::session::Item;
 
-/// The maximum number of files in one response.
-pub const FILES_PER_PAGE: usize = 30;
 /// The maximum number of files examined for one response.
 const SCANNED_MAX: usize = 1000;
-
-/// Requests a page of a conversation's files. Answered by [`FileList`], and then `Done`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ListFiles {
-    /// The conversation.
-    pub room: RoomId,
-    /// Continues a list: its [`FileList::next`].
-    pub before: Option<MessageRef>,
-}
-
-impl ListFiles {
-    /// Creates the request.
-    pub const fn new(room: RoomId, before: Option<MessageRef>) -> Self {
-        Self { room, before }
-    }
-}
-
-/// A page of files, without those of users whom the requester has blocked.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct FileList {
-    /// The request that it answers.
-    pub request: ListFiles,
-    /// Their messages, newest first.
-    pub messages: Vec<MessageRef>,
-    /// Where to continue, if there may be older files.
-    pub next: Option<MessageRef>,
-}
-
-impl Tell for FileList {}
-
-impl FileList {
-    /// Creates the response.
-    pub const fn new(
-        request: ListFiles,
-        messages: Vec<MessageRef>,
-        next: Option<MessageRef>,
-    ) -> Self {
-        Self { request, messages, next }
-    }
-}
-
-impl Feature for ListFiles {
-    const EFFECT: Effect = Effect::Reads;
-}
 
 impl FeatureHandler for ListFiles {
     fn cost(&self) -> u64 {

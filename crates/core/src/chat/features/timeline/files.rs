@@ -1,72 +1,40 @@
 //! Attachments: sending a file's message, storage limits, and tickets for transferring the bytes.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::files::{
+    CheckUpload, FileAccess, FileTickets, GetFileTickets, SendFile,
+};
 
 use crate::bugs::bug;
-use crate::chat::Chat;
-use crate::chat::access::{self, Permission};
+use crate::chat::access::Permission;
 use crate::chat::features::account::provider::expiry;
 use crate::chat::features::admin::suspend::suspension;
 use crate::chat::features::timeline::read_messages::SELECTED_MAX;
 use crate::chat::features::timeline::replies::message_texts;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::rooms::Rooms;
-use crate::text;
-use crate::types::translatable::Arg;
-
+use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::node::files::FILES_MAX;
+use crate::text;
 use crate::types::event::Msg;
 use crate::types::file::{Attachment, FileState};
 use crate::types::file_ticket::{Bearer, FileTicket};
-use crate::types::id::{AccountId, RoomId};
-use crate::types::message::{Extras, MessageRef, Reply};
-use crate::wire::session::{Asked, Item, Level, Line, Request, Send, ServerState, Target, Why};
+use crate::types::id::AccountId;
+use crate::types::message::{Extras, MessageRef};
+use crate::types::translatable::Arg;
+use crate::wire::session::{Item, Line, ServerState, Why};
 use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
 /// A new message's file counts as being uploaded for this long, even before a piece has arrived.
 const UPLOAD_STARTS_MS: u64 = 60_000;
 
-/// Sends the message of a file, whose bytes are uploaded afterwards. It is ordered, retried and
-/// acknowledged like [`Send`], and the request's ID for the change is the message's ID.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SendFile {
-    /// The recipient.
-    pub to: Target,
-    /// The text: [`Attachment::text_with`] the caption.
-    pub text: String,
-    /// The durability level that the message must reach before the acknowledgement.
-    pub level: Level,
-    /// What it replies to.
-    pub reply: Option<Reply>,
-    /// The file.
-    pub file: Attachment,
-}
-
-impl SendFile {
-    /// The request that sends this message with a file.
-    pub fn request(send: Send, reply: Option<Reply>, file: Attachment) -> Request {
-        let Send { request, to, mid, text, level } = send;
-        let payload = crate::types::to_bytes(&Self { to, text, level, reply, file });
-        Request::Feature(Asked { request, mid, number: Self::NUMBER, what: payload })
+/// Checks a file and the text of its message.
+pub(super) fn check_attachment(file: &Attachment, text: &str) -> Result<(), Refusal> {
+    file.validate().map_err(|error| (Why::Invalid, error.into()))?;
+    if text != file.text_with(file.caption(text)) {
+        return Err((Why::Invalid, "the text must start with the file's label".into()));
     }
-
-    /// Checks a file and the text of its message.
-    pub(super) fn check(file: &Attachment, text: &str) -> Result<(), Refusal> {
-        file.validate().map_err(|error| (Why::Invalid, error.into()))?;
-        if text != file.text_with(file.caption(text)) {
-            return Err((Why::Invalid, "the text must start with the file's label".into()));
-        }
-        Ok(())
-    }
-}
-
-impl Feature for SendFile {
-    // Messages are deduplicated by their identity, not as changes.
-    const EFFECT: Effect = Effect::Reads;
+    Ok(())
 }
 
 impl FeatureHandler for SendFile {
@@ -81,30 +49,11 @@ impl FeatureHandler for SendFile {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let Self { to, text, level, reply, file } = self.clone();
-        Self::check(&file, &text)?;
+        let Self { to, text, level, reply, file, .. } = self.clone();
+        check_attachment(&file, &text)?;
         context.send_message(to, text, level, Extras::new(reply, Some(file)));
         Ok(())
     }
-}
-
-/// Asks whether a file of this size would be accepted now, before the work of hashing it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct CheckUpload {
-    /// The file's size in bytes.
-    pub size: u64,
-}
-
-impl CheckUpload {
-    /// Creates the request.
-    pub const fn new(size: u64) -> Self {
-        Self { size }
-    }
-}
-
-impl Feature for CheckUpload {
-    const EFFECT: Effect = Effect::Reads;
 }
 
 impl FeatureHandler for CheckUpload {
@@ -196,67 +145,6 @@ pub(crate) fn check_limits(
         return Ok(());
     };
     Err((Why::Full, problem))
-}
-
-/// Requests tickets for the files of up to [`SELECTED_MAX`] messages of a conversation. Answered by
-/// [`FileTickets`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct GetFileTickets {
-    /// The conversation.
-    pub room: RoomId,
-    /// The messages.
-    pub messages: Vec<MessageRef>,
-}
-
-impl GetFileTickets {
-    /// Creates the request.
-    pub const fn new(room: RoomId, messages: Vec<MessageRef>) -> Self {
-        Self { room, messages }
-    }
-}
-
-/// The response to [`GetFileTickets`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct FileTickets {
-    /// The conversation.
-    pub room: RoomId,
-    /// One for each requested message, even if this server doesn't have it.
-    pub files: Vec<FileAccess>,
-}
-
-impl FileTickets {
-    /// Creates the response.
-    pub const fn new(room: RoomId, files: Vec<FileAccess>) -> Self {
-        Self { room, files }
-    }
-}
-
-/// A ticket for a message's file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct FileAccess {
-    /// The message.
-    pub message: MessageRef,
-    /// The ticket, which works on every server for at least 12 hours. Its author can also upload
-    /// with it.
-    pub ticket: String,
-    /// How far the file has got.
-    pub state: FileState,
-}
-
-impl FileAccess {
-    /// Creates it.
-    pub const fn new(message: MessageRef, ticket: String, state: FileState) -> Self {
-        Self { message, ticket, state }
-    }
-}
-
-impl Tell for FileTickets {}
-
-impl Feature for GetFileTickets {
-    const EFFECT: Effect = Effect::Reads;
 }
 
 impl FeatureHandler for GetFileTickets {

@@ -2,94 +2,12 @@
 //!
 //! Flags are stored on disk with the Activity index (`store/activity.rs`), not in registers.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::flags::{
+    CHANGES_MAX, FlagChange, MarkAllRead, MarkPosition, SetFlags,
+};
 
 use crate::chat::activity::requests;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
-use crate::types::id::RoomId;
-use crate::types::message::MessageRef;
-use crate::types::time::Key;
-
-/// The maximum number of changes in one request.
-pub const CHANGES_MAX: usize = 100;
-
-/// Changes flags in one conversation. It succeeds for messages that are gone.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SetFlags {
-    /// The conversation.
-    pub room: RoomId,
-    /// Up to [`CHANGES_MAX`] changes.
-    pub changes: Vec<FlagChange>,
-}
-
-impl SetFlags {
-    /// Creates the request.
-    pub const fn new(room: RoomId, changes: Vec<FlagChange>) -> Self {
-        Self { room, changes }
-    }
-}
-
-/// One change of [`SetFlags`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum FlagChange {
-    /// The user has seen or dismissed this message: an unread item, or a reply that is also in the room.
-    Seen(MessageRef),
-    /// The user has read the thread of this message, as far as the server has it, up to this position. Mentions in it
-    /// stay unread until they are [seen](Self::Seen).
-    ThreadRead(MessageRef, Key),
-    /// Follows or unfollows the thread of this message.
-    Follow(MessageRef, bool),
-    /// Saves a message for later, or removes it from the saved ones.
-    Save(MessageRef, bool),
-    /// Marks the conversation as unread from this message on.
-    MarkUnread(MessageRef),
-    /// Undoes that, because the user has read the conversation again.
-    ClearUnread,
-}
-
-/// Marks everything that the server has now as read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum MarkAllRead {
-    /// All items in Activity. Rooms keep their unread messages.
-    Activity,
-    /// One conversation, with its items and threads.
-    Conversation(RoomId),
-    /// All conversations, with their items and threads.
-    Everything,
-}
-
-/// Advances read markers like [`Mark`](crate::chat::features::Mark), but leaves Activity alone. It is for clients that
-/// report each item with [`FlagChange::Seen`].
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct MarkPosition {
-    /// The rooms and keys of entries that were displayed, up to [`MARKS_MAX`](crate::wire::session::MARKS_MAX).
-    pub shown: Vec<(RoomId, Key)>,
-}
-
-impl MarkPosition {
-    /// Creates the request.
-    pub const fn new(shown: Vec<(RoomId, Key)>) -> Self {
-        Self { shown }
-    }
-}
-
-impl Feature for SetFlags {
-    // Flags merge by the request's ID, so a retry changes nothing and needs no deduplication.
-    const EFFECT: Effect = Effect::Reads;
-    const FOLLOWS_MESSAGES: bool = true;
-}
-
-impl Feature for MarkAllRead {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Feature for MarkPosition {
-    const EFFECT: Effect = Effect::Reads;
-}
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 
 impl FeatureHandler for SetFlags {
     fn cost(&self) -> u64 {

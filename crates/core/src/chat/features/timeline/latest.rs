@@ -1,16 +1,8 @@
 //! The latest message of each of a user's conversations.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::latest::ReadLatest;
 
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
-
-/// Asks for the latest message of each open room and each direct conversation. Answered by a page.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReadLatest;
-
-impl Feature for ReadLatest {
-    const EFFECT: Effect = Effect::Reads;
-}
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 
 impl FeatureHandler for ReadLatest {
     fn cost(&self) -> u64 {

@@ -1,23 +1,13 @@
 //! Marks messages as displayed: direct messages stop being pending, a room's read marker advances, and the items in
 //! Activity that the server has up to there are cleared.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::mark_read::Mark;
 
 use crate::chat::activity::watchers;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
-use crate::types::id::{RequestId, RoomId};
+use crate::types::id::RoomId;
 use crate::types::time::Key;
 use crate::wire::session::{MARKS_MAX, Why};
-
-/// Reports that entries were displayed to a user, unless the session is
-/// [`Request::Unattended`](crate::wire::session::Request::Unattended).
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Mark {
-    /// Answered by [`Item::Done`](crate::wire::session::Item::Done).
-    pub request: RequestId,
-    /// Their rooms and keys, up to [`MARKS_MAX`].
-    pub shown: Vec<(RoomId, Key)>,
-}
 
 impl FeatureHandler for Mark {
     fn cost(&self) -> u64 {

@@ -1,11 +1,11 @@
 //! Pinned messages, which a room's moderators keep visible to everyone.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::pins::{
+    ListPins, PINS_MAX, Pin, PinCount, PinnedMessages, Place,
+};
 
 use crate::chat::access::Permission;
-use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
-};
+use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::register_kinds::PINS;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::PAGE_BYTES_MAX;
@@ -16,94 +16,21 @@ use crate::store::register::FeatureKey;
 use crate::text;
 use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity, Merge};
 use crate::types::id::{AccountId, Mid, RoomId};
-use crate::types::message::MessageRef;
 use crate::wire::session::Why;
 
-/// The maximum number of messages pinned in a room at once. All of them fit in the one page that
-/// users see on arrival.
-pub const PINS_MAX: usize = 25;
 const _: () = assert!(PINS_MAX * (BODY_BYTES_MAX + EVENT_OVERHEAD_BYTES) <= PAGE_BYTES_MAX);
 
 /// The feature number of its registers.
 pub(crate) const FEATURE_ID: u16 = PINS;
 
-/// Pins or unpins a message.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Pin {
-    /// The room.
-    pub room: RoomId,
-    /// The message's sender.
-    pub author: AccountId,
-    /// The message's ID.
-    pub line: Mid,
-    /// Whether to pin or unpin it.
-    pub place: Place,
+/// Counts a room's pins.
+pub(crate) fn pin_count(rooms: &Rooms, room: RoomId) -> PinCount {
+    PinCount { room, lines: u16::try_from(pinned(rooms, room).count()).unwrap_or(u16::MAX) }
 }
 
-/// Whether a message is pinned.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Place {
-    /// Pinned.
-    Up,
-    /// Not pinned.
-    Down,
-}
-
-/// Requests a room's pinned messages. Answered by a page.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ListPins {
-    /// The room.
-    pub room: RoomId,
-}
-
-/// A room's pin count. Sent to its subscribers initially and on each change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct PinCount {
-    /// The room.
-    pub room: RoomId,
-    /// The number of pinned messages.
-    pub lines: u16,
-}
-
-impl Tell for PinCount {}
-
-impl PinCount {
-    /// Counts a room's pins.
-    pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Self {
-        Self { room, lines: u16::try_from(pinned(rooms, room).count()).unwrap_or(u16::MAX) }
-    }
-}
-
-/// Which of a room's messages are pinned. It accompanies [`PinCount`] once the room has had a pin.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct PinnedMessages {
-    /// The room.
-    pub room: RoomId,
-    /// The messages.
-    pub messages: Vec<MessageRef>,
-}
-
-impl Tell for PinnedMessages {}
-
-impl PinnedMessages {
-    /// Creates the update.
-    pub const fn new(room: RoomId, messages: Vec<MessageRef>) -> Self {
-        Self { room, messages }
-    }
-
-    pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Option<Self> {
-        rooms.features(FEATURE_ID, room).next()?;
-        Some(Self::new(room, pinned(rooms, room).map(Into::into).collect()))
-    }
-}
-
-impl Feature for Pin {
-    const EFFECT: Effect = Effect::Changes;
-}
-
-impl Feature for ListPins {
-    const EFFECT: Effect = Effect::Reads;
+pub(crate) fn pinned_messages(rooms: &Rooms, room: RoomId) -> Option<PinnedMessages> {
+    rooms.features(FEATURE_ID, room).next()?;
+    Some(PinnedMessages::new(room, pinned(rooms, room).map(Into::into).collect()))
 }
 
 impl FeatureHandler for Pin {

@@ -1,36 +1,12 @@
 //! Reads particular messages of a conversation: quotes, threads, links and what follows them.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::read_messages::{ReadMessages, SELECTED_MAX};
 
 use crate::chat::access::Permission;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, cost};
-pub use crate::store::Selection;
-use crate::types::id::RoomId;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::wire::session::Why;
 
-/// The maximum number of messages in [`Selection::These`].
-pub const SELECTED_MAX: usize = 100;
-
-/// Requests messages of a room or a direct conversation. Answered by a page.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ReadMessages {
-    /// The conversation.
-    pub room: RoomId,
-    /// Which of its messages.
-    pub selection: Selection,
-}
-
-impl ReadMessages {
-    /// Creates the request.
-    pub const fn new(room: RoomId, selection: Selection) -> Self {
-        Self { room, selection }
-    }
-}
-
-impl Feature for ReadMessages {
-    const EFFECT: Effect = Effect::Reads;
-}
+pub use crate::store::Selection;
 
 impl FeatureHandler for ReadMessages {
     fn cost(&self) -> u64 {

@@ -45,15 +45,15 @@ pub(crate) struct ReadState {
     logs: BTreeMap<Log, (u64, Hlc)>,
 }
 
+/// The key of the last entry read in a log.
+const fn last_of(log: Log, seq: u64, hlc: Hlc) -> Key {
+    Key { hlc, origin: log.origin, seq }
+}
+
 impl Default for ReadState {
     fn default() -> Self {
         Self { since: Key::MIN, logs: BTreeMap::new() }
     }
-}
-
-/// The key of the last entry read in a log.
-const fn last_of(log: Log, seq: u64, hlc: Hlc) -> Key {
-    Key { hlc, origin: log.origin, seq }
 }
 
 impl ReadState {

@@ -1,47 +1,12 @@
 //! Replies. A reply is an ordinary message in its room's timeline that also names its parent and its
 //! thread's root. Quotes are looked up, never copied, so they follow edits and deletions.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::replies::SendReply;
 
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::types::event::TEXT_BYTES_MAX;
-use crate::types::message::{Extras, Reply};
+use crate::types::message::Extras;
 use crate::wire::session::{Level, Request, Send, Target};
-
-/// Sends a reply. It is ordered, retried and acknowledged like [`Send`], and the request's ID for
-/// the change is the message's ID. The parent need not exist, so a reply is not lost if its parent
-/// is deleted meanwhile.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct SendReply {
-    /// The recipient.
-    pub to: Target,
-    /// The text.
-    pub text: String,
-    /// The durability level required before the acknowledgement.
-    pub level: Level,
-    /// What it replies to.
-    pub reply: Reply,
-}
-
-impl SendReply {
-    /// The request that sends this message as a reply.
-    pub fn request(send: Send, reply: Reply) -> Request {
-        let Send { request, to, mid, text, level } = send;
-        let payload = crate::types::to_bytes(&Self { to, text, level, reply });
-        Request::Feature(crate::wire::session::Asked {
-            request,
-            mid,
-            number: Self::NUMBER,
-            what: payload,
-        })
-    }
-}
-
-impl Feature for SendReply {
-    // Messages are deduplicated by their identity, not as changes.
-    const EFFECT: Effect = Effect::Reads;
-}
 
 impl FeatureHandler for SendReply {
     fn cost(&self) -> u64 {
@@ -53,7 +18,7 @@ impl FeatureHandler for SendReply {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let Self { to, text, level, reply } = self.clone();
+        let Self { to, text, level, reply, .. } = self.clone();
         context.send_message(to, text, level, Extras::new(Some(reply), None));
         Ok(())
     }

@@ -3,72 +3,19 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::signals::{SendSignal, Signal, SignalReceived};
 
 use super::replies::message_texts;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
-use crate::chat::features::{
-    Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::node::Node;
-use crate::types::id::{AccountId, EventId, Mid, RoomId};
-use crate::types::message::MessageRef;
+use crate::types::id::{EventId, RoomId};
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Request, Target};
 
 /// The number of its ephemeral event, whose payload is the signal and the access changes that it depends on.
 pub(crate) const SIGNAL_EVENT: u16 = 26;
-
-/// The content of a signal.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Signal {
-    /// Tags without a message.
-    Tags(String),
-    /// A request to an IRC client, such as for its version, or the reply to one.
-    Ctcp {
-        /// Whether it is a reply.
-        is_reply: bool,
-        /// The command and its parameters.
-        text: String,
-    },
-    /// Why the sender is about to delete a message.
-    DeletionReason(MessageRef, String),
-}
-
-/// Sends a signal from a gateway session. Answered by done.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SendSignal {
-    /// The recipient.
-    pub to: Target,
-    /// The signal.
-    pub signal: Signal,
-}
-
-/// Sent to the gateway sessions that receive a conversation's messages, including the sender's.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SignalReceived {
-    /// The conversation.
-    pub room: RoomId,
-    /// The sender.
-    pub from: AccountId,
-    /// Their name.
-    pub nick: String,
-    /// The recipient, in a direct conversation.
-    pub to: Option<AccountId>,
-    /// The ID of the request that sent it.
-    pub mid: Mid,
-    /// When it was sent, in Unix milliseconds.
-    pub time_ms: u64,
-    /// The signal.
-    pub signal: Signal,
-}
-
-impl Tell for SignalReceived {}
-
-impl Feature for SendSignal {
-    const EFFECT: Effect = Effect::Reads;
-}
 
 impl FeatureHandler for SendSignal {
     fn cost(&self) -> u64 {

@@ -1,64 +1,19 @@
 //! Typing indicators. They are ephemeral: servers pass them on and store nothing, and each client
 //! hides one after [`TYPING_LASTS`].
 
-use std::time::Duration;
-
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::timeline::typing::{
+    StartTyping, TYPING_LASTS, TYPING_REPEAT, Typing,
+};
 
 use crate::chat::Chat;
 use crate::chat::access::Permission;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::node::Node;
 use crate::types::id::{AccountId, EventId, RoomId};
 use crate::wire::frame::RawEphemeral;
 
-/// How long an indicator is shown.
-pub const TYPING_LASTS: Duration = Duration::from_secs(5);
-/// How often a client repeats [`StartTyping`] while its user types.
-pub const TYPING_REPEAT: Duration = Duration::from_secs(3);
-
 /// The number of its ephemeral event, whose payload is the access changes that it depends on.
 pub(crate) const TYPING_EVENT: u16 = 7;
-
-/// Announces that the user is typing in a room or an existing direct conversation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct StartTyping {
-    /// The conversation.
-    pub room: RoomId,
-}
-
-impl StartTyping {
-    /// Creates the request.
-    pub const fn new(room: RoomId) -> Self {
-        Self { room }
-    }
-}
-
-/// Another user is typing. Sent to the sessions that receive the conversation's messages.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Typing {
-    /// The conversation.
-    pub room: RoomId,
-    /// The user.
-    pub account: AccountId,
-    /// Their name.
-    pub nick: String,
-}
-
-impl Typing {
-    /// Creates the update.
-    pub const fn new(room: RoomId, account: AccountId, nick: String) -> Self {
-        Self { room, account, nick }
-    }
-}
-
-impl Tell for Typing {}
-
-impl Feature for StartTyping {
-    const EFFECT: Effect = Effect::Reads;
-}
 
 impl FeatureHandler for StartTyping {
     fn cost(&self) -> u64 {
@@ -98,7 +53,7 @@ fn show(chat: &mut Chat, node: &mut Node, room: RoomId, account: AccountId) {
     sessions
         .retain(|id| chat.sessions.takes_typing_of(*id, account) && !chat.is_backlogged(node, *id));
     if !sessions.is_empty() {
-        let typing = Typing { room, account, nick: chat.nick_of(account) };
+        let typing = Typing::new(room, account, chat.nick_of(account));
         chat.send_update(node, sessions, &typing);
     }
 }

@@ -10,10 +10,12 @@
 //! An ambiguous name is not redirected to the private room. Anyone can add a user to a group, so a redirect would be
 //! another way to capture messages.
 
+use chatty_protocol::features::room::policy::{Door, RoomRules};
+
 use super::{Claim, ClaimState, NOW, room_suffix};
 use crate::bugs::bug;
 use crate::chat::register_kinds as kinds;
-use crate::chat::rooms::rules::{DELETED, Door, RoomRules, name_subkey};
+use crate::chat::rooms::rules::{DELETED, name_subkey};
 use crate::chat::rooms::{Refusal, Rooms, bans};
 use crate::store::register::Membership;
 use crate::text;

@@ -11,6 +11,7 @@
 use super::throttle::Familiar;
 use crate::chat::Chat;
 use crate::chat::features::account::app_passwords;
+use crate::chat::features::account::login::with_code::complete_login;
 use crate::chat::features::account::login::{LoggedIn, LoginWithCode};
 use crate::chat::features::account::register::check_device;
 use crate::chat::features::{self, Tell as _};
@@ -240,8 +241,7 @@ impl Chat {
             raw_request: &Request::Feature(raw_request.clone()),
             lookup: MessageLookup::Unknown,
         };
-        login
-            .complete(&mut context, account)
+        complete_login(&login, &mut context, account)
             .map_err(|(code, reason)| refusal(*request, code, reason))?;
         self.record_login(now, account, Some(proof), from);
         Ok(())

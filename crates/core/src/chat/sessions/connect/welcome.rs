@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::attach::{Attaching, NickIntent, Stage};
 use crate::chat::Chat;
 use crate::chat::access::Permission;
-use crate::chat::features::admin::sites::SitesUpdate;
-use crate::chat::features::moderation::removed::Removed;
+use crate::chat::features::admin::sites::sites_update;
+use crate::chat::features::moderation::removed::removed_because;
 use crate::chat::features::room::naming::DELETED_REASON;
 use crate::chat::sessions::gateway::GatewayContext;
 use crate::chat::sessions::request::refuse::SESSION;
@@ -59,7 +59,7 @@ impl Chat {
             if attach.minor >= REMOVALS_SINCE
                 && let Err(denied) = self.check_access(clock_ms, account, *room, Permission::Join)
             {
-                self.send_update(node, vec![id], &Removed::because(*room, &denied));
+                self.send_update(node, vec![id], &removed_because(*room, &denied));
             }
         }
         let welcome = Welcome {
@@ -95,7 +95,7 @@ impl Chat {
             self.send_update(node, vec![id], &listeners);
         }
         if self.sessions.all.get(&id).is_some_and(Session::supports_updates)
-            && let Some(sites) = SitesUpdate::of(node)
+            && let Some(sites) = sites_update(node)
         {
             self.send_update(node, vec![id], &sites);
         }

@@ -6,8 +6,8 @@
 use crate::chat::Chat;
 use crate::chat::access::{self, DirectoryVisibility};
 use crate::chat::features::Tell as _;
-use crate::chat::features::admin::file_status::FileStatus;
-use crate::chat::features::admin::sites::NetworkStatus;
+use crate::chat::features::admin::file_status::file_status;
+use crate::chat::features::admin::sites::network_status;
 use crate::chat::sessions::Phase;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::refuse::busy;
@@ -97,11 +97,11 @@ impl Chat {
             certificate_ends_ms: node.certificate_ends_ms,
         };
         let is_new = self.sessions.all.get(&id).is_some_and(|it| matches!(it.phase, Phase::New));
-        if is_new && let Some(files) = FileStatus::of(&node.broadcast.files) {
+        if is_new && let Some(files) = file_status(&node.broadcast.files) {
             self.answer(node, id, Item::Fact(files.to_fact()));
         }
         if is_new && !status.links.is_empty() {
-            let network = NetworkStatus::of(node);
+            let network = network_status(node);
             self.answer(node, id, Item::Fact(network.to_fact()));
         }
         for (rooms, more) in split_into_chunks(self.room_digests()) {

@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::chat::Chat;
-use crate::chat::features::admin::server_list::ServersUpdate;
-use crate::chat::features::admin::sites::SitesUpdate;
+use crate::chat::features::admin::server_list::{ServersUpdate, servers_update};
+use crate::chat::features::admin::sites::sites_update;
 use crate::chat::features::profiles::watchers::{self, PeopleWatchers};
 use crate::chat::features::{self, Refusal};
 use crate::chat::sessions::request::context::RequestContext;
@@ -189,7 +189,7 @@ impl Chat {
         if std::mem::take(&mut self.sessions.subscriptions.servers) {
             let sessions = Vec::from_iter(self.sessions.following());
             let servers = self.servers_update(node);
-            let sites = SitesUpdate::of(node);
+            let sites = sites_update(node);
             if std::mem::replace(&mut self.handover.has_sites, sites.is_some()) || sites.is_some() {
                 self.send_update(node, sessions.clone(), &sites.unwrap_or_default());
             }
@@ -281,7 +281,7 @@ impl Chat {
 
     /// The servers as this one sees them.
     pub(crate) fn servers_update(&self, node: &Node) -> ServersUpdate {
-        ServersUpdate::of(node.members(), &node.unreachable())
+        servers_update(node.members(), &node.unreachable())
     }
 }
 

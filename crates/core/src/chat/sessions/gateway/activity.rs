@@ -5,6 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::room::policy::{Listing, RoomRules};
+
 use super::GatewayContext;
 use super::users::user;
 use crate::chat::Chat;
@@ -15,7 +17,7 @@ use crate::chat::register_kinds::{ACCOUNT, ASSIGNMENT, IMPORTED_ROOM, ROOM};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::imported_direct::{is_direct, is_dormant, resumed};
 use crate::chat::rooms::modes::privileges;
-use crate::chat::rooms::rules::{FOUNDER, Listing, RoomRules};
+use crate::chat::rooms::rules::FOUNDER;
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::chat::sessions::request::write::Author;
 use crate::store::Entry;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::account::positions::{Cursor, ReplayEnd};
-use crate::chat::features::account::settings::{Setting, Settings};
+use crate::chat::features::account::settings::{Setting, Settings, settings_of};
 use crate::chat::positions::{self, Position, PositionKey};
 use crate::chat::sessions::{Session, Sessions};
 use crate::node::Node;
@@ -71,7 +71,7 @@ pub(crate) fn begin(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) -
 
 /// The settings that a gateway applies for its client.
 pub(crate) fn blocked_users(chat: &Chat, account: AccountId) -> Settings {
-    let mut settings = Settings::of(&chat.rooms, account);
+    let mut settings = settings_of(&chat.rooms, account);
     settings.settings.retain(|setting| matches!(setting, Setting::Ignored(_)));
     settings
 }

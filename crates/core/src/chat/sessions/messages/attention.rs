@@ -3,10 +3,12 @@
 //! Until every server is upgraded, `@channel` is plain text and a reply is shown in its room, so that no ordinary
 //! message is refused.
 
+use chatty_protocol::types::attention::AttentionFields;
+
 use super::mentions::{at_mentions, mentions};
 use crate::chat::access::Permission;
 use crate::chat::features::Refusal;
-use crate::chat::features::room::room_mentions::RoomMentionRule;
+use crate::chat::features::room::room_mentions::room_mention_rule;
 use crate::chat::register_kinds::ACTIVITY_USED;
 use crate::chat::{Chat, activity};
 use crate::node::Node;
@@ -75,13 +77,16 @@ impl Draft<'_> {
                 self.check_recipients(recipients.len())?;
                 let urgent_for = recipients.into_iter().map(|it| (it, chat.nick_of(it))).collect();
                 let is_thread_only = extras.is_thread_only;
-                Ok((mentioned, Attention { is_thread_only, room_mention, urgent_for }))
+                Ok((
+                    mentioned,
+                    AttentionFields { is_thread_only, room_mention, urgent_for }.build(),
+                ))
             }
         }
     }
 
     fn can_mention_room(self, chat: &Chat, now_ms: u64) -> bool {
-        RoomMentionRule::of(&chat.rooms, self.room).is_none_or(|rule| !rule.is_restricted)
+        room_mention_rule(&chat.rooms, self.room).is_none_or(|rule| !rule.is_restricted)
             || chat.check_access(now_ms, self.author, self.room, Permission::SetRoom).is_ok()
     }
 
@@ -117,8 +122,8 @@ impl Draft<'_> {
         besides: &Besides,
         attention: Attention,
     ) -> Result<Vec<u8>, Refusal> {
-        let details = MessageDetails::with_extras(chat.salts.next(), self.extras.clone());
-        let details = MessageDetails { attention, ..details };
+        let mut details = MessageDetails::with_extras(chat.salts.next(), self.extras.clone());
+        details.attention = attention;
         let bytes = details.encode_after(self.body, besides);
         if details.attention.is_urgent() && bytes.len() > BODY_BYTES_MAX {
             let reason = text!(

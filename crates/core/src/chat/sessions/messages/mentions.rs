@@ -4,7 +4,7 @@
 //! The server that accepts the message decides this once, and stores account IDs with it, because
 //! names can change hands later.
 
-use crate::chat::features::account::notifications::NotificationPreferences;
+use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::rooms::Rooms;
 use crate::types::event::MENTIONS_MAX;
 use crate::types::id::AccountId;
@@ -28,9 +28,8 @@ pub(crate) fn mentions(
     is_eligible: impl Fn(&AccountId) -> bool,
 ) -> Vec<AccountId> {
     let who = |name: &str| rooms.account(name).filter(&is_eligible);
-    let without_at = |name: &str| {
-        who(name).filter(|account| !NotificationPreferences::of(rooms, *account).requires_at)
-    };
+    let without_at =
+        |name: &str| who(name).filter(|account| !preferences_of(rooms, *account).requires_at);
     let mut found = explicit_mentions(text, who, without_at);
     // `/me` does not mention a user called "me".
     let (_, text) = Manner::of(text);

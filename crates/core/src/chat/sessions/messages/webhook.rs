@@ -105,7 +105,8 @@ impl RequestContext<'_> {
         let body = Body::Msg(Msg { nick: webhook.nick(), text: text.to_owned() });
         // Beyond the limit, an ordinary message is better than a lost alert.
         let is_urgent = is_urgent && chat.sessions.rates.check_urgent(now.time, account).is_ok();
-        let extras = Extras { is_urgent, ..Extras::default() };
+        let mut extras = Extras::default();
+        extras.is_urgent = is_urgent;
         let draft = Draft { room, author: account, body: &body, extras: &extras };
         let refused = |(code, reason): Refusal| refusal(request, code, reason);
         let (mentions, attention) = draft.resolve(chat, node, now).map_err(refused)?;

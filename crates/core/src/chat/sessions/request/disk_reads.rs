@@ -12,7 +12,7 @@ use crate::chat::Chat;
 use crate::chat::activity::requests::PendingActivity;
 use crate::chat::features::admin::audit::{self, ReadAuditLog};
 use crate::chat::features::admin::cluster_settings::ErasureWarning;
-use crate::chat::features::profiles::ReadImage;
+use crate::chat::features::profiles::read_image;
 use crate::chat::features::{Open, Tell as _, feature};
 use crate::chat::sessions::Sessions;
 use crate::chat::sessions::auth::login::PendingLogin;
@@ -283,7 +283,7 @@ impl Chat {
                 self.answer(
                     node,
                     id,
-                    Item::Fact(ErasureWarning { text: expiring.to_string() }.to_fact()),
+                    Item::Fact(ErasureWarning::new(expiring.to_string()).to_fact()),
                 );
                 self.answer(node, id, Item::Done(Plain { request }));
             }
@@ -291,7 +291,7 @@ impl Chat {
                 audit::finish_read(self, node, now, id, request_id, request, found);
             }
             (ReadPurpose::Image(request, image), Rows::Events(entries)) => {
-                ReadImage::new(image).finish(self, node, id, request, &entries);
+                read_image::finish_read(image, self, node, id, request, &entries);
             }
             (reading, rows) => self.read_failed(node, id, &reading, rows),
         }

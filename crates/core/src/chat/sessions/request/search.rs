@@ -6,6 +6,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use chatty_protocol::features::timeline::search::SearchResultsFields;
+
 use super::context::RequestContext;
 use super::disk_reads::ReadPurpose;
 use crate::chat::Chat;
@@ -13,7 +15,7 @@ use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility}
 use crate::chat::features::members::authors::{self, Authors};
 use crate::chat::features::room::imported_direct::readable_history;
 use crate::chat::features::room::webhooks;
-use crate::chat::features::timeline::search::{HITS_MAX, Search, SearchHit, SearchResults};
+use crate::chat::features::timeline::search::{HITS_MAX, Search, SearchHit};
 use crate::chat::features::{Refusal, Tell as _};
 use crate::chat::register_kinds::ERASED_ACCOUNT;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
@@ -164,7 +166,8 @@ impl PendingSearch {
         }
         let is_complete = self.was_complete && !found.is_cut && chat.is_complete(node, now);
         let mut results =
-            SearchResults { id: self.id, hits: Vec::new(), next: found.next, is_complete };
+            SearchResultsFields { id: self.id, hits: Vec::new(), next: found.next, is_complete }
+                .build();
         let mut bytes = 0;
         for entry in chat.withheld.filter_visible(node, found.lines) {
             let Some(hit) = self.hit(chat, entry) else { continue };

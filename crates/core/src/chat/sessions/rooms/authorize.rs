@@ -7,7 +7,7 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Denied, Permission, Removal};
 use crate::chat::features::Refusal;
-use crate::chat::features::moderation::removed::Removed;
+use crate::chat::features::moderation::removed::removed_because;
 use crate::chat::features::room::policy::RoomRules;
 use crate::chat::features::timeline::conversations::ConversationKind;
 use crate::chat::sessions::request::refuse::{RequestRejection, refusal};
@@ -174,7 +174,7 @@ impl Chat {
                     };
                     let ids: Vec<_> = self.sessions.index.of(account).filter(is_affected).collect();
                     if !ids.is_empty() {
-                        self.send_update(node, ids, &Removed::because(room, &denied));
+                        self.send_update(node, ids, &removed_because(room, &denied));
                     }
                 }
                 self.close_rooms(node, room, account, None, reason);

@@ -1,7 +1,9 @@
 //! What room modes need from the sessions: who is notified of a change, and who set a recent topic.
 
+use chatty_protocol::features::room::modes::TopicDetails;
+
 use crate::chat::Chat;
-use crate::chat::rooms::modes::{self, TopicDetails};
+use crate::chat::rooms::modes;
 use crate::chat::sessions::gateway::activity::sessions_in;
 use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId, SessionId};

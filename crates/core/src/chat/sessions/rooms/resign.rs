@@ -1,10 +1,12 @@
 //! A user who leaves a private room gives up their role in it, and a founder passes the room on.
 
+use chatty_protocol::features::room::policy::{Door, RoomRules};
+
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::chat::register_kinds::ROOM;
-use crate::chat::rooms::rules::{Door, FOUNDER, RoomRules};
+use crate::chat::rooms::rules::FOUNDER;
 use crate::chat::sessions::request::write::{Author, RegisterWrite};
 use crate::node::Node;
 use crate::store::register::{FeatureKey, RegisterKey};

@@ -165,7 +165,7 @@ fn older_server_turns_activity_off() {
     front_end.view = front_end.view.with_activity();
     front_end.pass(0);
     assert_eq!(front_end.screen().activity, None);
-    front_end.receive_message(deck(), super::super::COOK, "soup", chatty_core::id::Mid::new(1));
+    front_end.receive_message(deck(), super::super::COOK, "soup", chatty_protocol::id::Mid::new(1));
     front_end.act(Action::MarkRead(front_end.screen().active.unwrap().entries[0].id));
     front_end.pass(1000);
     assert_eq!(front_end.marked.len(), 1);

@@ -1,6 +1,6 @@
 //! Input that is easy to submit by mistake: long pastes, irreversible commands, and lone hashtags.
 
-use chatty_core::event::TEXT_BYTES_MAX;
+use chatty_protocol::event::TEXT_BYTES_MAX;
 
 use super::*;
 use crate::released::{Act, Kind, Screen, Standing, State};

@@ -1,6 +1,6 @@
 //! `/delete-account`.
 
-use chatty_core::chat::features::account::delete::DeleteAccount;
+use chatty_protocol::features::account::delete::DeleteAccount;
 
 use super::*;
 

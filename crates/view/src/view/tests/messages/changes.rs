@@ -1,12 +1,12 @@
 //! Changing messages, and keeping their copies current.
 
-use chatty_core::chat::features::admin::identities::OwnIdentities;
-use chatty_core::chat::features::timeline::annotations::{
+use chatty_protocol::client::Journal;
+use chatty_protocol::features::admin::identities::OwnIdentities;
+use chatty_protocol::features::timeline::annotations::{
     DeleteMessage, EditMessage, MessagesStale, React,
 };
-use chatty_core::chat::features::timeline::pins::{self, Pin};
-use chatty_core::chat::features::timeline::typing::{StartTyping, Typing};
-use chatty_core::client::Journal;
+use chatty_protocol::features::timeline::pins::{self, Pin};
+use chatty_protocol::features::timeline::typing::{StartTyping, Typing};
 
 use super::*;
 use crate::model::{ComposerMode, MessageStatus, TextSpan};

@@ -1,12 +1,12 @@
 //! Attachments: their tickets, and the user's uploads.
 
-use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
-use chatty_core::chat::features::timeline::files::{
+use chatty_protocol::features::timeline::annotations::{DeleteMessage, EditMessage};
+use chatty_protocol::features::timeline::files::{
     FileAccess, FileTickets, GetFileTickets, SendFile,
 };
-use chatty_core::types::file::{Attachment, FileState, PieceHashes};
-use chatty_core::types::message::Extras;
-use chatty_core::types::strings::hex;
+use chatty_protocol::types::file::{Attachment, FileState, PieceHashes};
+use chatty_protocol::types::message::Extras;
+use chatty_protocol::types::strings::hex;
 
 use super::*;
 use crate::model::{
@@ -44,7 +44,7 @@ impl TestFrontEnd {
         let (request, mid, _) = *self.files.last().unwrap();
         let key = Key { hlc: Hlc::at_ms(MS + 500), origin: Origin::new(9), seq: 500 };
         let (room, level, replicas, to) = (RoomId::public("deck"), Level::Replicated, 2, None);
-        let sent = chatty_core::session::Sent { request, mid, room, key, level, replicas, to };
+        let sent = chatty_protocol::session::Sent { request, mid, room, key, level, replicas, to };
         self.item(Item::Sent(sent));
     }
 
@@ -227,7 +227,7 @@ fn interrupted_upload_is_resumed_by_its_link_or_by_sending_the_file_again() {
 #[test]
 fn long_caption_follows_as_its_own_message() {
     let mut front_end = in_deck(&[]);
-    let caption = "x".repeat(chatty_core::event::TEXT_BYTES_MAX);
+    let caption = "x".repeat(chatty_protocol::event::TEXT_BYTES_MAX);
     front_end.sends_file(&caption);
     assert_eq!((front_end.files[0].2.text.as_str(), &front_end.sent[0].text), (LABEL, &caption));
 }

@@ -1,6 +1,6 @@
 //! Links to messages, and search.
 
-use chatty_core::chat::features::timeline::search::{Search, SearchHit, SearchResults};
+use chatty_protocol::features::timeline::search::{Search, SearchHit, SearchResults};
 
 use super::*;
 use crate::messages::link;

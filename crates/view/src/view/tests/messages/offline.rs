@@ -4,15 +4,15 @@ mod imported;
 
 use std::collections::BTreeMap;
 
-use chatty_core::chat::features::account::favourites::Favourites;
-use chatty_core::chat::features::admin::offline::OfflinePolicy;
-use chatty_core::chat::features::members::member_list::{MembersUpdate, Person, State};
-use chatty_core::chat::features::room::archive::ArchiveStatus;
-use chatty_core::chat::features::room::group::GroupMembers;
-use chatty_core::chat::features::timeline::annotations::{
+use chatty_protocol::features::account::favourites::Favourites;
+use chatty_protocol::features::admin::offline::OfflinePolicy;
+use chatty_protocol::features::members::member_list::{MembersUpdate, Person, State};
+use chatty_protocol::features::room::archive::ArchiveStatus;
+use chatty_protocol::features::room::group::GroupMembers;
+use chatty_protocol::features::timeline::annotations::{
     DeleteMessage, EditMessage, MessagesStale, React,
 };
-use chatty_core::session::{ACTIVITY_SINCE, Asked};
+use chatty_protocol::session::{ACTIVITY_SINCE, Asked};
 
 use super::*;
 use crate::model::PendingChange;

@@ -1,21 +1,21 @@
 //! Adding people, favourites, archived and default rooms, groups, and the panel of pins and files.
 
-use chatty_core::chat::features::account::favourites::{Favourites, SetFavourite};
-use chatty_core::chat::features::account::push::NotifyAllRooms;
-use chatty_core::chat::features::moderation::admit::AdmitUser;
-use chatty_core::chat::features::room::add::{
+use chatty_protocol::event::Join;
+use chatty_protocol::features::account::favourites::{Favourites, SetFavourite};
+use chatty_protocol::features::account::push::NotifyAllRooms;
+use chatty_protocol::features::moderation::admit::AdmitUser;
+use chatty_protocol::features::room::add::{
     AddMember, AddedBy, FindMentionedOutsiders, MentionedOutsiders,
 };
-use chatty_core::chat::features::room::archive::{ArchiveStatus, SetArchived};
-use chatty_core::chat::features::room::defaults::DefaultRooms;
-use chatty_core::chat::features::room::directory::DirectoryMarks;
-use chatty_core::chat::features::room::group::GroupMembers;
-use chatty_core::chat::features::timeline::file_list::{FileList, ListFiles};
-use chatty_core::chat::features::timeline::files::GetFileTickets;
-use chatty_core::chat::features::timeline::pins::{self, ListPins, Pin, PinnedMessages};
-use chatty_core::chat::features::user_ref::UserRef;
-use chatty_core::event::Join;
-use chatty_core::session::{ACTIVITY_SINCE, RoomInfo, RoomList};
+use chatty_protocol::features::room::archive::{ArchiveStatus, SetArchived};
+use chatty_protocol::features::room::defaults::DefaultRooms;
+use chatty_protocol::features::room::directory::DirectoryMarks;
+use chatty_protocol::features::room::group::GroupMembers;
+use chatty_protocol::features::timeline::file_list::{FileList, ListFiles};
+use chatty_protocol::features::timeline::files::GetFileTickets;
+use chatty_protocol::features::timeline::pins::{self, ListPins, Pin, PinnedMessages};
+use chatty_protocol::features::user_ref::UserRef;
+use chatty_protocol::session::{ACTIVITY_SINCE, RoomInfo, RoomList};
 
 use super::files::with_file;
 use super::*;

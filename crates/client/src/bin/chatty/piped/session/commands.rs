@@ -4,8 +4,8 @@ use std::future::Future;
 use std::time::Instant;
 
 use chatty_client::{Failure, Target, sanitize};
-use chatty_core::event::Rank;
-use chatty_core::session::id_and_name;
+use chatty_protocol::event::Rank;
+use chatty_protocol::session::id_and_name;
 
 use super::{Deferred, Outcome, Session};
 use crate::output::printer;
@@ -264,7 +264,7 @@ impl Session {
     }
 
     fn send(&mut self, mut target: Target, text: String) {
-        if let Err(reason) = chatty_core::session::check_text(&text) {
+        if let Err(reason) = chatty_protocol::session::check_text(&text) {
             return self.reject(&reason);
         }
         self.last_id += 1;

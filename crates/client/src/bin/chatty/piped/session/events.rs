@@ -4,8 +4,8 @@ use chatty_client::{
     Activity, Event, Failure, Happening, Level, LostWhy, Message, MessageState, Rejoin, What,
     sanitize,
 };
-use chatty_core::id::RoomId;
-use chatty_core::time::Key;
+use chatty_protocol::id::RoomId;
+use chatty_protocol::time::Key;
 
 use super::{MessageId, Session};
 use crate::output::changes::{ChangeObject, StaleObject};

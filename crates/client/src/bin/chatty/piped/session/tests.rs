@@ -6,21 +6,21 @@ use std::time::Duration;
 
 use bytes::BufMut as _;
 use chatty_client::{Events, IdentityAt, Options};
-use chatty_core::chat::features::room::naming::FindRoom;
-use chatty_core::chat::features::{Close, Feature as _, Open, Topic};
-use chatty_core::event::{Body, Event, Msg, Retention};
-use chatty_core::id::{ClusterId, Mid, Origin, RequestId, RoomId, ServerId, Slot};
-use chatty_core::kit;
-use chatty_core::session::{
-    Code, IDS_SINCE, Item, Line, OpenedRoom, Plain, Pong, Refused, Request, RoomInfo, RoomList,
-    Sent, Shown, TopicIs, Welcome,
-};
-use chatty_core::time::Hlc;
-use chatty_core::wire::Wire as _;
 use chatty_net::pki::SERVER_VALIDITY;
 use chatty_net::{
     Accepted, Authority, Endpoint, FrameReader, FrameWriter, Identity, ServerEndpointConfig,
 };
+use chatty_protocol::event::{Body, Event, Msg, Retention};
+use chatty_protocol::features::room::naming::FindRoom;
+use chatty_protocol::features::{Close, Feature as _, Open, Topic};
+use chatty_protocol::id::{ClusterId, Mid, Origin, RequestId, RoomId, ServerId, Slot};
+use chatty_protocol::kit;
+use chatty_protocol::session::{
+    Code, IDS_SINCE, Item, Line, OpenedRoom, Plain, Pong, Refused, Request, RoomInfo, RoomList,
+    Sent, Shown, TopicIs, Welcome,
+};
+use chatty_protocol::time::Hlc;
+use chatty_protocol::wire::Wire as _;
 use tokio::task::JoinHandle;
 
 use super::*;

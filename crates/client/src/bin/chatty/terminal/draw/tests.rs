@@ -4,9 +4,9 @@
 mod attention;
 mod messages;
 
-use chatty_core::chat::features::members::member_list::{Person, State as Where};
-use chatty_core::event::Rank;
-use chatty_core::id::{AccountId, RoomId, Slot};
+use chatty_protocol::event::Rank;
+use chatty_protocol::features::members::member_list::{Person, State as Where};
+use chatty_protocol::id::{AccountId, RoomId, Slot};
 use chatty_view::{
     ActiveConversation, Author, ConversationSummary, DeliveryState, EntryId, EntryKind,
     HistoryState, Member, MemberList, Presence, Role, ServerStatus, TextSpan, TimelineEntry,

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use chatty_core::event::Rank;
+use chatty_protocol::event::Rank;
 use chatty_view::commands::grammar::{ParsedInput, parse};
 use chatty_view::commands::messages::MessageCommand;
 use chatty_view::{

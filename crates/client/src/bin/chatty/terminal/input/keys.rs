@@ -320,7 +320,7 @@ pub fn latin_letter(c: char) -> char {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::RoomId;
+    use chatty_protocol::id::RoomId;
 
     use super::*;
 

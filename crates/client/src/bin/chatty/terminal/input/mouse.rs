@@ -68,7 +68,7 @@ fn within(area: &Rect, event: MouseEvent) -> Option<(u16, u16)> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::{AccountId, RoomId};
+    use chatty_protocol::id::{AccountId, RoomId};
     use chatty_view::EntryId;
     use crossterm::event::KeyModifiers;
 

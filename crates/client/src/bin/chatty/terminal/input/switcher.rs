@@ -256,7 +256,7 @@ fn match_quality(name: &str, letters: &str) -> Option<MatchQuality> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::{AccountId, RoomId};
+    use chatty_protocol::id::{AccountId, RoomId};
 
     use super::*;
 

@@ -155,7 +155,7 @@ fn clean(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::RoomId;
+    use chatty_protocol::id::RoomId;
 
     use super::*;
 

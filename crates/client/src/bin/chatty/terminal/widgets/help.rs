@@ -1,7 +1,7 @@
 //! The help screen: the commands of the active conversation, or the key bindings. It covers the
 //! whole window, because it is wider than the timeline.
 
-use chatty_core::event::Rank;
+use chatty_protocol::event::Rank;
 use chatty_view::commands::grammar::{ParsedInput, parse};
 use chatty_view::commands::help::{HelpRow, for_rank, specialist_group};
 use crossterm::event::{Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseEventKind};

@@ -1,12 +1,11 @@
 //! Tells users how their account logs in.
 
-use serde::{Deserialize, Serialize};
+use chatty_protocol::features::account::login::status::LoginStatusFields;
+pub use chatty_protocol::features::account::login::status::{GetLoginStatus, LoginStatus};
 
 use crate::chat::features::account::provider::{expiry, has_former_issuer};
 use crate::chat::features::account::second_factor;
-use crate::chat::features::{
-    CommitContext, Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost,
-};
+use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::register_kinds::SECOND_FACTOR;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::cluster_settings::register;
@@ -17,70 +16,34 @@ use crate::node::setting_table::{
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Item;
 
-/// Asks for the [`LoginStatus`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GetLoginStatus {}
-
-/// How an account logs in. Once a second factor or a provider is in use, sessions that follow their account receive this
-/// at the start and after each change.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct LoginStatus {
-    /// The name with which it logs in.
-    pub name: String,
-    /// Whether it has a password that works.
-    pub has_password: bool,
-    /// Whether that needs a code.
-    pub has_second_factor: bool,
-    /// The number of unused recovery codes.
-    pub recovery_codes_left: u32,
-    /// Whether the owner requires a second factor with every password.
-    pub requires_second_factor: bool,
-    /// The name of the chat's sign-on provider, if it has one.
-    pub provider: Option<String>,
-    /// Whether the account logs in through that provider.
-    pub is_linked: bool,
-    /// When its last login there runs out, in Unix milliseconds.
-    pub renew_by_ms: Option<u64>,
-    /// How long such a login lasts, in milliseconds.
-    pub confirmation_ms: u64,
+fn login_status(rooms: &Rooms, account: AccountId) -> LoginStatus {
+    let name = rooms.registered_name(account).map(str::to_owned);
+    let provider = rooms
+        .cluster_setting(SSO_ISSUER)
+        .map(|_| rooms.cluster_setting(SSO_NAME).unwrap_or_else(|| SSO_NAME.default.to_owned()));
+    let has_password = rooms.password(account).is_some();
+    LoginStatusFields {
+        name: name.or_else(|| rooms.nick(account)).unwrap_or_default(),
+        has_password,
+        has_second_factor: has_password && rooms.has_second_factor(account),
+        recovery_codes_left: second_factor::recovery_codes_left(rooms, account),
+        requires_second_factor: rooms.requires_second_factor(),
+        is_linked: provider.is_some()
+            && rooms.is_linked(account)
+            && !has_former_issuer(rooms, account),
+        provider,
+        renew_by_ms: expiry::renew_by_ms(rooms, account),
+        confirmation_ms: expiry::validity_ms(rooms),
+    }
+    .build()
 }
 
-impl Feature for GetLoginStatus {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Tell for LoginStatus {}
-
-impl LoginStatus {
-    fn of(rooms: &Rooms, account: AccountId) -> Self {
-        let name = rooms.registered_name(account).map(str::to_owned);
-        let provider = rooms.cluster_setting(SSO_ISSUER).map(|_| {
-            rooms.cluster_setting(SSO_NAME).unwrap_or_else(|| SSO_NAME.default.to_owned())
-        });
-        let has_password = rooms.password(account).is_some();
-        Self {
-            name: name.or_else(|| rooms.nick(account)).unwrap_or_default(),
-            has_password,
-            has_second_factor: has_password && rooms.has_second_factor(account),
-            recovery_codes_left: second_factor::recovery_codes_left(rooms, account),
-            requires_second_factor: rooms.requires_second_factor(),
-            is_linked: provider.is_some()
-                && rooms.is_linked(account)
-                && !has_former_issuer(rooms, account),
-            provider,
-            renew_by_ms: expiry::renew_by_ms(rooms, account),
-            confirmation_ms: expiry::validity_ms(rooms),
-        }
-    }
-
-    /// The status, if more than a password has ever applied to the account.
-    pub(crate) fn if_in_use(rooms: &Rooms, account: AccountId) -> Option<Self> {
-        let is_in_use = rooms.was_ever_set(SSO_ISSUER)
-            || rooms.was_ever_set(REQUIRE_SECOND_FACTOR)
-            || rooms.feature(SECOND_FACTOR, RoomId::own(account), CURRENT).is_some();
-        is_in_use.then(|| Self::of(rooms, account))
-    }
+/// The status, if more than a password has ever applied to the account.
+pub(crate) fn login_status_if_in_use(rooms: &Rooms, account: AccountId) -> Option<LoginStatus> {
+    let is_in_use = rooms.was_ever_set(SSO_ISSUER)
+        || rooms.was_ever_set(REQUIRE_SECOND_FACTOR)
+        || rooms.feature(SECOND_FACTOR, RoomId::own(account), CURRENT).is_some();
+    is_in_use.then(|| login_status(rooms, account))
 }
 
 impl FeatureHandler for GetLoginStatus {
@@ -89,7 +52,7 @@ impl FeatureHandler for GetLoginStatus {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let status = LoginStatus::of(context.rooms(), context.account());
+        let status = login_status(context.rooms(), context.account());
         context.answer(Item::Fact(status.to_fact()));
         context.done();
         Ok(())

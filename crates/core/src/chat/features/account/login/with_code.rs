@@ -3,56 +3,19 @@
 //! Those changes are logins because they need the same proofs, and because an account that lacks a required second
 //! factor can't attach.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::account::login::with_code::{LoginChange, LoginWithCode};
 
-use super::Login;
-use crate::chat::features::account::provider::{self, Proof, accounts};
-use crate::chat::features::account::second_factor::{self, Attempt, FactorSetup, RETRY_MS};
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, TextField};
+use crate::chat::features::account::provider::{Proof, accounts};
+use crate::chat::features::account::second_factor::{Attempt, RETRY_MS};
+use crate::chat::features::account::{provider, second_factor};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::register_kinds::SECOND_FACTOR;
 use crate::chat::rooms::logins::{CURRENT, CredentialChanges, StoredFactor};
 use crate::store::register::FeatureKey;
 use crate::text;
 use crate::types::id::{AccountId, Mid, RoomId};
-use crate::types::secret::Secret;
 use crate::types::to_bytes;
-use crate::wire::session::{Asked, Why};
-
-/// Like [`Login`], with a code. A retry must use the same change ID.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct LoginWithCode {
-    /// The name, password and device.
-    pub login: Login,
-    /// A one-time code or a recovery code. It is empty for an account without a second factor.
-    pub code: Secret,
-    /// A change to make, which logs out all other devices.
-    pub change: Option<LoginChange>,
-}
-
-/// A change to how an account logs in.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum LoginChange {
-    /// Sets up or replaces the second factor and the recovery codes.
-    Enrol {
-        /// The new factor.
-        setup: FactorSetup,
-        /// Its current code.
-        code: Secret,
-    },
-    /// Turns the second factor off.
-    RemoveFactor,
-    /// Links the account to a user of the provider.
-    LinkProvider {
-        /// The proof of their login there.
-        proof: Secret,
-    },
-}
-
-impl Feature for LoginWithCode {
-    const EFFECT: Effect = Effect::Changes;
-}
+use crate::wire::session::Why;
 
 impl FeatureHandler for LoginWithCode {
     fn cost(&self) -> u64 {
@@ -68,82 +31,65 @@ impl FeatureHandler for LoginWithCode {
     }
 }
 
-impl LoginWithCode {
-    /// A request with these fields.
-    pub const fn new(login: Login, code: Secret, change: Option<LoginChange>) -> Self {
-        Self { login, code, change }
-    }
+/// Completes the login to the account whose stored password matched.
+pub(crate) fn complete_login(
+    login: &LoginWithCode,
+    context: &mut RequestContext<'_>,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    let request = to_bytes(&(context.change_id(), &login.login.device, &login.code, &login.change));
+    let id = Mid::new(context.token_key().sign("chatty 1 login attempts", &request));
+    let changes = apply_login_change(login, context, Attempt { account, id })?;
+    context.log_in_device(account, changes.generation(), &login.login.device)
+}
 
-    /// Decodes it or a plain [`Login`].
-    pub(crate) fn read(request: &Asked) -> Option<Self> {
-        if request.number == Self::NUMBER {
-            let (login, rest) = postcard::take_from_bytes(&request.what).ok()?;
-            return rest.is_empty().then_some(login);
-        }
-        Login::read(request).map(|login| Self::new(login, Secret::default(), None))
-    }
-
-    /// Completes the login to the account whose stored password matched.
-    pub(crate) fn complete(
-        &self,
-        context: &mut RequestContext<'_>,
-        account: AccountId,
-    ) -> Result<(), Refusal> {
-        let request =
-            to_bytes(&(context.change_id(), &self.login.device, &self.code, &self.change));
-        let id = Mid::new(context.token_key().sign("chatty 1 login attempts", &request));
-        let changes = self.apply(context, Attempt { account, id })?;
-        context.log_in_device(account, changes.generation(), &self.login.device)
-    }
-
-    /// Returns the account's credentials as they will be once the change is on disk.
-    fn apply(
-        &self,
-        context: &mut RequestContext<'_>,
-        attempt: Attempt,
-    ) -> Result<CredentialChanges, Refusal> {
-        let (account, rooms) = (attempt.account, context.rooms());
-        let current = rooms.credential_changes(account);
-        if let Some(LoginChange::LinkProvider { proof }) = &self.change {
-            let proof = Proof::open(context, proof)?;
-            proof.check_unrevoked(context, account)?;
-            let found = accounts::resolve(context, proof.identity.subject);
-            if found.is_linked_to(rooms, account) {
-                return Ok(current);
-            }
-            accounts::check_linkable(context, &found, account)?;
-            require_password_in_use(context, account)?;
-            attempt.check_code(context, &self.code)?;
-            let link = accounts::link(context, &found, account, &proof)?;
-            return Ok(CredentialChanges { link, ..current });
-        }
-        require_password_in_use(context, account)?;
-        let age_ms = context.clock_ms().saturating_sub(current.factor.since.ms());
-        if current.factor.id == attempt.id && age_ms < RETRY_MS {
+/// Returns the account's credentials as they will be once the change is on disk.
+fn apply_login_change(
+    login: &LoginWithCode,
+    context: &mut RequestContext<'_>,
+    attempt: Attempt,
+) -> Result<CredentialChanges, Refusal> {
+    let (account, rooms) = (attempt.account, context.rooms());
+    let current = rooms.credential_changes(account);
+    if let Some(LoginChange::LinkProvider { proof }) = &login.change {
+        let proof = Proof::open(context, proof)?;
+        proof.check_unrevoked(context, account)?;
+        let found = accounts::resolve(context, proof.identity.subject);
+        if found.is_linked_to(rooms, account) {
             return Ok(current);
         }
-        let factor: Option<StoredFactor> = match &self.change {
-            Some(LoginChange::Enrol { setup, code }) => {
-                Some(attempt.confirm_setup(context, setup, code, &self.code)?)
-            }
-            Some(LoginChange::RemoveFactor) if rooms.requires_second_factor() => {
-                let reason = text!(
-                    "second-factor-must-stay",
-                    "this chat requires a second factor; you can replace yours, but not turn it off"
-                );
-                return Err((Why::Forbidden, reason));
-            }
-            Some(LoginChange::RemoveFactor) if rooms.has_second_factor(account) => {
-                attempt.check_code(context, &self.code)?;
-                None
-            }
-            _ if rooms.lacks_required_factor(account) => return Err(second_factor::required()),
-            _ => return attempt.check_code(context, &self.code).map(|()| current),
-        };
-        let register = FeatureKey::new(SECOND_FACTOR, RoomId::own(account), CURRENT);
-        let factor = context.change_credential(account, register, attempt.id, &factor)?;
-        Ok(CredentialChanges { factor, ..current })
+        accounts::check_linkable(context, &found, account)?;
+        require_password_in_use(context, account)?;
+        attempt.check_code(context, &login.code)?;
+        let link = accounts::link(context, &found, account, &proof)?;
+        return Ok(CredentialChanges { link, ..current });
     }
+    require_password_in_use(context, account)?;
+    let age_ms = context.clock_ms().saturating_sub(current.factor.since.ms());
+    if current.factor.id == attempt.id && age_ms < RETRY_MS {
+        return Ok(current);
+    }
+    let factor: Option<StoredFactor> = match &login.change {
+        Some(LoginChange::Enrol { setup, code }) => {
+            Some(attempt.confirm_setup(context, setup, code, &login.code)?)
+        }
+        Some(LoginChange::RemoveFactor) if rooms.requires_second_factor() => {
+            let reason = text!(
+                "second-factor-must-stay",
+                "this chat requires a second factor; you can replace yours, but not turn it off"
+            );
+            return Err((Why::Forbidden, reason));
+        }
+        Some(LoginChange::RemoveFactor) if rooms.has_second_factor(account) => {
+            attempt.check_code(context, &login.code)?;
+            None
+        }
+        _ if rooms.lacks_required_factor(account) => return Err(second_factor::required()),
+        _ => return attempt.check_code(context, &login.code).map(|()| current),
+    };
+    let register = FeatureKey::new(SECOND_FACTOR, RoomId::own(account), CURRENT);
+    let factor = context.change_credential(account, register, attempt.id, &factor)?;
+    Ok(CredentialChanges { factor, ..current })
 }
 
 fn require_password_in_use(

@@ -7,8 +7,9 @@ use super::{Proof, ProviderIdentity, hash};
 use crate::bugs::bug;
 use crate::chat::accounts::{ACCOUNT, NAME};
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::admin::suspend::{self, Term};
-use crate::chat::features::profiles::UpdateProfile;
+use crate::chat::features::admin::suspend;
+use crate::chat::features::admin::suspend::Term;
+use crate::chat::features::profiles::imported_field;
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::register_kinds::{
     BANS, LINKED_ACCOUNT, PROFILE, PROVIDER_LINK, PROVIDER_STATE, QUIET, SUSPENDED,
@@ -146,11 +147,8 @@ pub(super) fn confirm(
         inherit_restrictions(context, *earlier, account)?;
     }
     let previous_name = context.rooms().confirmation(account).full_name;
-    let (name, zone) = (Some(identity.full_name.clone()), Some(identity.time_zone.clone()));
-    let name = UpdateProfile { name, ..UpdateProfile::default() }.normalized();
-    let zone = UpdateProfile { time_zone: zone, ..UpdateProfile::default() }.normalized();
-    let full_name = name.ok().and_then(|it| it.name).unwrap_or_default();
-    let zone = zone.ok().and_then(|it| it.time_zone).unwrap_or_default();
+    let full_name = imported_field(ProfileField::Name, &identity.full_name).unwrap_or_default();
+    let zone = imported_field(ProfileField::TimeZone, &identity.time_zone).unwrap_or_default();
     // What the user has chosen here stays.
     for (field, value, replaceable) in [
         (ProfileField::Name, &full_name, previous_name),

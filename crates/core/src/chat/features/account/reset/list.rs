@@ -1,9 +1,12 @@
 //! Listing and revoking the reset links that still work. Only the owner may.
 
-use serde::{Deserialize, Serialize};
+use chatty_protocol::features::account::reset::list::ResetLinkInfoFields;
+pub use chatty_protocol::features::account::reset::list::{
+    ListResetLinks, ResetLinkInfo, RevokeResetLink,
+};
 
 use super::{LINKS, REVOKED, StoredLink};
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::text;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
@@ -11,37 +14,6 @@ use crate::wire::session::{Item, Why};
 
 /// The maximum number of links in a list. The newest are listed.
 const LISTED_MAX: usize = 1000;
-
-/// Requests the links. Answered by a [`ResetLinkInfo`] for each, then `Done`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ListResetLinks {}
-
-/// A reset link, without its secret.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ResetLinkInfo {
-    /// Whose password it resets.
-    pub nick: String,
-    /// The owner who made it, or `None` if it was made on a server.
-    pub by: Option<String>,
-    /// When it expires, in Unix milliseconds.
-    pub expires_ms: u64,
-}
-
-/// Revokes an account's link.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RevokeResetLink(pub AccountId);
-
-impl Tell for ResetLinkInfo {}
-
-impl Feature for ListResetLinks {
-    const EFFECT: Effect = Effect::Reads;
-}
-
-impl Feature for RevokeResetLink {
-    const EFFECT: Effect = Effect::Changes;
-}
 
 impl FeatureHandler for ListResetLinks {
     fn cost(&self) -> u64 {
@@ -62,7 +34,14 @@ impl FeatureHandler for ListResetLinks {
             let link = StoredLink::of(context.rooms(), account)?;
             link.check(context.rooms(), context.clock_ms(), account).ok()?;
             let by = link.by.map(|owner| context.nick_of(owner));
-            Some(ResetLinkInfo { nick: context.nick_of(account), by, expires_ms: link.expires_ms })
+            Some(
+                ResetLinkInfoFields {
+                    nick: context.nick_of(account),
+                    by,
+                    expires_ms: link.expires_ms,
+                }
+                .build(),
+            )
         }));
         links.sort_by_key(|link| std::cmp::Reverse(link.expires_ms));
         links.iter().take(LISTED_MAX).for_each(|link| context.answer(Item::Fact(link.to_fact())));

@@ -2,6 +2,9 @@
 //!
 //! A detail must never hold a secret, a message's text, or anything that is erased with an account, such as a device's name.
 
+use chatty_protocol::features::room::modes::MaskList;
+use chatty_protocol::features::room::policy::{Door, Listing, Writers};
+
 use super::{AuditAction as Action, Draft};
 use crate::chat::accounts::{DeviceAccess, StoredDevice};
 use crate::chat::features::account::api_tokens::ApiTokenId;
@@ -13,14 +16,13 @@ use crate::chat::features::invite::{
     Invitation, InvitationId, Invitee, StoredInvitation, invitation_of_use,
 };
 use crate::chat::register_kinds as kinds;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::cluster_settings;
 use crate::chat::rooms::keys::replacement_register;
 use crate::chat::rooms::logins::{CONFIRMED, Confirmation, StoredFactor, Subject};
-use crate::chat::rooms::masks::{MaskList, StoredMask};
+use crate::chat::rooms::masks::StoredMask;
 use crate::chat::rooms::modes::ModeRegister;
 use crate::chat::rooms::ownership::{Grant, owner};
-use crate::chat::rooms::rules::{self, Door, Listing, Writers, read};
+use crate::chat::rooms::rules::read;
+use crate::chat::rooms::{Rooms, cluster_settings, rules};
 use crate::node::setting_table;
 use crate::types::event::{Body, Change, Kick, Merge, Rank, Retention};
 use crate::types::id::{AccountId, DeviceId, Mid, RoomId};

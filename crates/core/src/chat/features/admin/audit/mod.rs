@@ -4,9 +4,9 @@
 //! - `write.rs`: appending and expiring records
 //! - `read.rs`: the request, and what each reader sees
 
-mod describe;
-mod read;
-mod write;
+pub(crate) mod describe;
+pub(crate) mod read;
+pub(crate) mod write;
 
 pub use crate::types::audit::{AuditAction, AuditCategory};
 pub(crate) use describe::{describe_change, describe_event};

@@ -1,146 +1,43 @@
 //! Reading the audit log.
 
-use serde::{Deserialize, Serialize};
+pub use chatty_protocol::features::admin::audit::read::{
+    AuditEntry, AuditPage, AuditUser, ENTRIES_PER_PAGE, ReadAuditLog,
+};
+use chatty_protocol::features::admin::audit::read::{AuditEntryFields, AuditPageFields};
 
-use super::{AuditAction, AuditCategory};
-use crate::chat::Chat;
-use crate::chat::access::{self, Permission};
+use crate::chat::access::Permission;
 use crate::chat::features::admin::administrators::require_administrator;
-use crate::chat::features::{Effect, Feature, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::owner;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::refusal;
+use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::store::Query;
 use crate::store::audit::{AuditQuery, FoundRecords};
-use crate::text;
 use crate::types::audit::AuditRecord;
 use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
-use crate::types::translatable::Text;
 use crate::wire::session::{Item, Plain};
 
-/// The maximum number of entries in one response.
-pub const ENTRIES_PER_PAGE: usize = 50;
-
-/// Requests an [`AuditPage`]. Only the owner and administrators can.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ReadAuditLog {
-    /// Only actions of this category.
-    pub category: Option<AuditCategory>,
-    /// Only actions by or on this user.
-    pub user: Option<AccountId>,
-    /// The `next` of the previous page.
-    pub before: Option<Key>,
-}
-
-impl ReadAuditLog {
-    /// Creates the request.
-    pub const fn new(
-        category: Option<AuditCategory>,
-        user: Option<AccountId>,
-        before: Option<Key>,
-    ) -> Self {
-        Self { category, user, before }
+fn audit_entry(rooms: &Rooms, id: String, at_ms: u64, record: AuditRecord) -> AuditEntry {
+    let user = |account: AccountId| {
+        let visitor = record.visitor_names.iter().find(|(visitor, _)| *visitor == account);
+        let name = visitor.map(|(_, name)| name.clone()).or_else(|| rooms.author_name(account));
+        AuditUser::new(account, name.unwrap_or_else(|| rooms.display_name(account)))
+    };
+    AuditEntryFields {
+        id,
+        at_ms,
+        actor: record.actor.map(user),
+        target: record.target.map(user),
+        room: record.public_name.or_else(|| Some(rooms.name(record.room?)?.to_owned())),
+        action: record.action,
+        detail: record.detail,
+        until_ms: record.until_ms,
     }
-}
-
-/// A page of the audit log.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct AuditPage {
-    /// The request that it answers.
-    pub request: ReadAuditLog,
-    /// Newest first. There may be none even though more pages follow.
-    pub entries: Vec<AuditEntry>,
-    /// Where to continue, if there may be older entries. It is valid on every server.
-    pub next: Option<Key>,
-    /// False while the server may lack entries from servers that it can't reach.
-    pub is_complete: bool,
-}
-
-/// One action.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct AuditEntry {
-    /// The same on every server.
-    pub id: String,
-    /// When it happened, in Unix milliseconds.
-    pub at_ms: u64,
-    /// An [`AuditAction::code`].
-    pub action: String,
-    /// Who did it, or `None` for a server operator.
-    pub actor: Option<AuditUser>,
-    /// To whom.
-    pub target: Option<AuditUser>,
-    /// The name of the room.
-    pub room: Option<String>,
-    /// A reason, a new value, a server's name or an ID. It may be empty, and is not translated.
-    pub detail: String,
-    /// When the ban, suspension or invitation ends, in Unix milliseconds.
-    pub until_ms: Option<u64>,
-}
-
-/// A user in an entry.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct AuditUser {
-    /// Their account.
-    pub account: AccountId,
-    /// Their current name.
-    pub nick: String,
-}
-
-impl AuditEntry {
-    /// Its category, unless its action is from a newer version.
-    pub fn category(&self) -> Option<AuditCategory> {
-        AuditAction::from_code(&self.action).map(AuditAction::category)
-    }
-
-    /// Who did what to whom, without the times and the detail.
-    pub fn to_text(&self) -> Text {
-        let actor: Text = match &self.actor {
-            Some(user) => user.nick.as_str().into(),
-            None => text!("audit-operator", "A server operator"),
-        };
-        let target = self.target.as_ref().map_or("", |user| user.nick.as_str());
-        let room = self.room.as_ref().map(|name| format!("#{name}")).unwrap_or_default();
-        let Some(action) = AuditAction::from_code(&self.action) else {
-            return format!("{actor}: {} {target} {room}", self.action).trim_end().into();
-        };
-        let code = format!("audit-{}", action.code());
-        Text::new(
-            &code,
-            action.template(),
-            &[("actor", &actor), ("target", &target), ("room", &room)],
-        )
-    }
-
-    fn of(rooms: &Rooms, id: String, at_ms: u64, record: AuditRecord) -> Self {
-        let user = |account: AccountId| {
-            let visitor = record.visitor_names.iter().find(|(visitor, _)| *visitor == account);
-            let name = visitor.map(|(_, name)| name.clone()).or_else(|| rooms.author_name(account));
-            AuditUser { account, nick: name.unwrap_or_else(|| rooms.display_name(account)) }
-        };
-        Self {
-            id,
-            at_ms,
-            actor: record.actor.map(user),
-            target: record.target.map(user),
-            room: record.public_name.or_else(|| Some(rooms.name(record.room?)?.to_owned())),
-            action: record.action,
-            detail: record.detail,
-            until_ms: record.until_ms,
-        }
-    }
-}
-
-impl Tell for AuditPage {}
-
-impl Feature for ReadAuditLog {
-    const EFFECT: Effect = Effect::Reads;
+    .build()
 }
 
 fn moderates(rooms: &Rooms, now_ms: u64, reader: AccountId, room: RoomId) -> bool {
@@ -206,10 +103,15 @@ pub(crate) fn finish_read(
     }
     let entries = (found.records.into_iter())
         .filter(|(.., record)| is_visible(rooms, now_ms, reader, record))
-        .map(|(key, id, record)| AuditEntry::of(rooms, id.to_string(), key.hlc.ms(), record))
+        .map(|(key, id, record)| audit_entry(rooms, id.to_string(), key.hlc.ms(), record))
         .collect();
-    let page =
-        AuditPage { request, entries, next: found.next, is_complete: chat.is_complete(node, now) };
+    let page = AuditPageFields {
+        request,
+        entries,
+        next: found.next,
+        is_complete: chat.is_complete(node, now),
+    }
+    .build();
     chat.answer(node, session, Item::Fact(page.to_fact()));
     chat.answer(node, session, Item::Done(Plain { request: request_id }));
 }

@@ -10,10 +10,10 @@ use crate::chat::Chat;
 use crate::chat::register_kinds::{
     BANS, DELETED_ACCOUNT, ERASED_ACCOUNT, QUIET, ROOM, ROOM_MASKS, ROOM_MODES, VOICED,
 };
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::masks::{self, StoredMask};
-use crate::chat::rooms::modes::{self, Posting};
+use crate::chat::rooms::masks::StoredMask;
+use crate::chat::rooms::modes::Posting;
 use crate::chat::rooms::rules::read;
+use crate::chat::rooms::{Rooms, masks, modes};
 use crate::node::Node;
 use crate::types::event::{Change, Event, Kick, Leave, Role, RoomCreate};
 use crate::types::id::{AccountId, RoomId};

@@ -1,5 +1,6 @@
 //! Changing one of a room's modes.
 
+use chatty_protocol::features::room::policy::{Door, Listing, RoomRules};
 use serde::Serialize;
 
 use super::{
@@ -7,18 +8,18 @@ use super::{
     banned_account, settings,
 };
 use crate::chat::access::Permission;
-use crate::chat::features::fixed_texts;
 use crate::chat::features::moderation::ban::lift_ban;
 use crate::chat::features::moderation::roles::set_rank;
 use crate::chat::features::room::entry::find_as_member;
 use crate::chat::features::room::policy;
 use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
 use crate::chat::register_kinds::{ROOM, ROOM_MASKS, ROOM_MODES, VOICED};
-use crate::chat::rooms::masks::{self, StoredMask};
-use crate::chat::rooms::modes::{self, ModeRegister, Posting};
-use crate::chat::rooms::rules::{Door, JOIN_POLICY, LISTING, Listing, RoomRules, WRITERS};
+use crate::chat::rooms::masks::StoredMask;
+use crate::chat::rooms::modes::{ModeRegister, Posting};
+use crate::chat::rooms::rules::{JOIN_POLICY, LISTING, WRITERS};
+use crate::chat::rooms::{masks, modes};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::event::{Merge, Rank};
@@ -57,7 +58,7 @@ impl FeatureHandler for SetRoomMode {
         let is_set = settings(context.rooms(), room).contains(&self.mode)
             && self.mode != RoomMode::MembersOnly(false);
         if !is_set || !context.is_caught_up() {
-            self.write(context, room)?;
+            write_mode(self, context, room)?;
         }
         context.done();
         Ok(())
@@ -82,58 +83,59 @@ impl FeatureHandler for SetRoomMode {
     }
 }
 
-impl SetRoomMode {
-    fn write(&self, context: &mut RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
-        let posting = Posting::of(context.rooms(), room);
-        match &self.mode {
-            RoomMode::Private(on) => {
-                context.require_writable(RegisterKey::Feature(ROOM, room, JOIN_POLICY))?;
-                // The default listing follows the join policy, so the current one is stored first.
-                let listing = RoomRules::of(context.rooms(), room).listing;
-                if context.rooms().feature(ROOM, room, LISTING).is_none() {
-                    policy::set(context, room, LISTING, Some(listing))?;
-                }
-                if *on {
-                    policy::keep_requester_in(context, room)?;
-                }
-                let join_policy = if *on { Door::Invited } else { Door::Open };
-                policy::set(context, room, JOIN_POLICY, Some(join_policy))
+fn write_mode(
+    request: &SetRoomMode,
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+) -> Result<(), Refusal> {
+    let posting = Posting::of(context.rooms(), room);
+    match &request.mode {
+        RoomMode::Private(on) => {
+            context.require_writable(RegisterKey::Feature(ROOM, room, JOIN_POLICY))?;
+            // The default listing follows the join policy, so the current one is stored first.
+            let listing = RoomRules::of(context.rooms(), room).listing;
+            if context.rooms().feature(ROOM, room, LISTING).is_none() {
+                policy::set(context, room, LISTING, Some(listing))?;
             }
-            RoomMode::Hidden(on) => {
-                let listing = if *on { Listing::Hidden } else { Listing::Listed };
-                policy::set(context, room, LISTING, Some(listing))
+            if *on {
+                policy::keep_requester_in(context, room)?;
             }
-            RoomMode::Moderated(on) => {
-                set_posting(context, room, Posting { moderated: *on, ..posting })
-            }
-            RoomMode::MembersOnly(on) => {
-                set_posting(context, room, Posting { members_only: Some(*on), ..posting })
-            }
-            RoomMode::TopicLocked(on) => store(context, room, ModeRegister::TopicLocked, on),
-            RoomMode::Key(Some(key)) if key == HIDDEN_KEY || !is_word(key) => {
-                let reason = text!(
-                    "room-key-invalid",
-                    "a key must be one word without commas, and can't be * or start with a colon"
-                );
-                Err((Why::Invalid, reason))
-            }
-            RoomMode::Key(key) => store(context, room, ModeRegister::Key, key),
-            RoomMode::Limit(Some(0)) => Err((
-                Why::Invalid,
-                text!("member-limit-zero", "the member limit must be at least 1"),
-            )),
-            RoomMode::Limit(limit) => store(context, room, ModeRegister::Limit, limit),
-            RoomMode::Moderator(nick, on) => {
-                let account = member_named(context, room, nick)?;
-                set_moderator(context, room, account, *on)
-            }
-            RoomMode::Voice(nick, on) => {
-                let account = member_named(context, room, nick)?;
-                set_voice(context, room, account, *on)
-            }
-            RoomMode::Mask(list, mask, true) => add_mask(context, room, *list, mask),
-            RoomMode::Mask(list, mask, false) => remove_mask(context, room, *list, mask),
+            let join_policy = if *on { Door::Invited } else { Door::Open };
+            policy::set(context, room, JOIN_POLICY, Some(join_policy))
         }
+        RoomMode::Hidden(on) => {
+            let listing = if *on { Listing::Hidden } else { Listing::Listed };
+            policy::set(context, room, LISTING, Some(listing))
+        }
+        RoomMode::Moderated(on) => {
+            set_posting(context, room, Posting { moderated: *on, ..posting })
+        }
+        RoomMode::MembersOnly(on) => {
+            set_posting(context, room, Posting { members_only: Some(*on), ..posting })
+        }
+        RoomMode::TopicLocked(on) => store(context, room, ModeRegister::TopicLocked, on),
+        RoomMode::Key(Some(key)) if key == HIDDEN_KEY || !is_word(key) => {
+            let reason = text!(
+                "room-key-invalid",
+                "a key must be one word without commas, and can't be * or start with a colon"
+            );
+            Err((Why::Invalid, reason))
+        }
+        RoomMode::Key(key) => store(context, room, ModeRegister::Key, key),
+        RoomMode::Limit(Some(0)) => {
+            Err((Why::Invalid, text!("member-limit-zero", "the member limit must be at least 1")))
+        }
+        RoomMode::Limit(limit) => store(context, room, ModeRegister::Limit, limit),
+        RoomMode::Moderator(nick, on) => {
+            let account = member_named(context, room, nick)?;
+            set_moderator(context, room, account, *on)
+        }
+        RoomMode::Voice(nick, on) => {
+            let account = member_named(context, room, nick)?;
+            set_voice(context, room, account, *on)
+        }
+        RoomMode::Mask(list, mask, true) => add_mask(context, room, *list, mask),
+        RoomMode::Mask(list, mask, false) => remove_mask(context, room, *list, mask),
     }
 }
 

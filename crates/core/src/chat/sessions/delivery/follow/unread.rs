@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use crate::chat::features::account::settings::Settings;
+use crate::chat::features::account::settings::settings_of;
 use crate::chat::features::timeline::conversations::{Conversation, ConversationKind, ReadUpto};
 use crate::chat::history_cache::{Reader, Unread};
 use crate::chat::{Chat, activity};
@@ -23,7 +23,7 @@ const LOGS_SENT_MAX: usize = 64;
 impl Chat {
     /// An account with its current settings.
     pub(super) fn reader(&self, account: AccountId) -> Arc<Reader> {
-        Arc::new(self.tails.reader(account, &Settings::of(&self.rooms, account)))
+        Arc::new(self.tails.reader(account, &settings_of(&self.rooms, account)))
     }
 
     /// Resends the unread counts that an account's new settings affect.

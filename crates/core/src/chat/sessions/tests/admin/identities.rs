@@ -28,6 +28,7 @@ use crate::chat::room_import::{
 use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::{self, with_disk};
 use crate::config::Limits;
+use crate::kit::with;
 use crate::types::event::{Body, Identity, Msg, Rank};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::strings::name::check_direction;
@@ -327,7 +328,7 @@ fn holder_edits_deletes_and_is_found_as_the_author_of_old_messages() {
     assert!(cluster.submit(&robert, &DeleteMessage::new(anns)).starts_with("Forbidden"));
     cluster.send(&robert, &world::room("tea"), "word 5");
 
-    cluster.succeeds(&olga, &Search { from: Some("robert".into()), ..Search::new("word".into()) });
+    cluster.succeeds(&olga, &with!(Search::new("word".into()), from = Some("robert".into())));
     let hits = cluster.update::<SearchResults>().hits;
     let texts = Vec::from_iter(hits.iter().filter_map(|hit| hit.line.event.text()));
     assert_eq!(texts, ["word 5", "word 4"]);

@@ -14,6 +14,7 @@ use crate::chat::features::timeline::annotations::React;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Close, Open};
 use crate::kit;
+use crate::kit::with;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::image::sample_gif;
@@ -21,7 +22,7 @@ use crate::wire::session::{CloseMode, Item, Mode, Target};
 use crate::wire::transfer::RefusalCode;
 
 fn named(name: &str) -> UpdateProfile {
-    UpdateProfile { name: Some(name.into()), ..UpdateProfile::default() }
+    with!(UpdateProfile::default(), name = Some(name.into()))
 }
 
 fn photo(mark: &str) -> SetPhoto {
@@ -85,7 +86,7 @@ fn fields_changed_on_both_sides_of_a_partition_merge_and_a_status_expires() {
     let end_ms = cluster.servers.now.wall_ms + 9000;
     let status = Some(UserStatus::new("🌴".into(), "Away".into(), Some(end_ms)));
     let update =
-        UpdateProfile { title: Some("Cook".into()), status: status.clone(), ..Default::default() };
+        with!(UpdateProfile::default(), title = Some("Cook".into()), status = status.clone());
     cluster.succeeds(&phone, &update);
     cluster.heal();
     cluster.converged();
@@ -128,7 +129,7 @@ fn names_cannot_pass_for_another_user_or_a_tag() {
         assert!(cluster.submit(&eve, &named(name)).starts_with("Invalid: a name"), "{name}");
     }
     let status = Some(UserStatus::new("bot".into(), String::new(), None));
-    let refusal = cluster.submit(&eve, &UpdateProfile { status, ..named("Eve") });
+    let refusal = cluster.submit(&eve, &with!(named("Eve"), status));
     assert!(refusal.contains("one standard emoji"), "{refusal}");
     assert_eq!(cluster.profile(&eve, &eve).name, "CI Bot");
 }
@@ -139,7 +140,7 @@ fn directory_matches_the_starts_of_words_in_any_script() {
     for (nick, name) in [("zoe", "Ánna Weiß"), ("ann", "Zed Hanna"), ("taro", "山田太郎")] {
         cluster.member(1, nick, name, "tea");
     }
-    cluster.succeeds(&olga, &UpdateProfile { title: Some("Chief cook".into()), ..named("") });
+    cluster.succeeds(&olga, &with!(named(""), title = Some("Chief cook".into())));
     for (query, expected) in [
         ("", "zoe olga ann taro"),
         ("@Ann", "ann zoe"),

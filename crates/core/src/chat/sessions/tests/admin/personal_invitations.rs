@@ -13,6 +13,7 @@ use crate::chat::features::profiles::{GetProfiles, ProfileList, UpdateProfile};
 use crate::chat::room_import::{ImportedRoom, ImportedRoomKind, ImportedUser};
 use crate::chat::sessions::tests::world::{guest, numbered_request};
 use crate::io::{ClientSource, GuestPolicy, Input};
+use crate::kit::with;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RequestId, RoomId};
 use crate::types::secret::Secret;
@@ -218,12 +219,12 @@ fn profile_is_added_later_fills_only_unset_fields_and_is_erased_with_its_identit
     cluster.import_person(&ann_lee());
     assert_eq!(cluster.converged(), before);
 
-    cluster.succeeds(&annie, &UpdateProfile { name: Some("Annie".into()), ..Default::default() });
+    cluster.succeeds(&annie, &with!(UpdateProfile::default(), name = Some("Annie".into())));
     cluster.succeeds(&olga, &AssignIdentity::new(ann(), Some(annie.account)));
     assert_eq!(cluster.name_and_title(&annie, annie.account), "Annie/Navigator");
     assert_eq!(cluster.name_and_title(&annie, ann()), "Ann Lee/Navigator");
     assert_eq!([eve.account, ann()].map(|it| cluster.name_and_title(&eve, it)), ["/", ""]);
-    cluster.succeeds(&annie, &UpdateProfile { title: Some(String::new()), ..Default::default() });
+    cluster.succeeds(&annie, &with!(UpdateProfile::default(), title = Some(String::new())));
     assert_eq!(cluster.name_and_title(&annie, annie.account), "Annie/");
     cluster.succeeds(&olga, &ListIdentities::default());
     assert_eq!(cluster.update::<IdentityList>().identities[0].details.contact.email, EMAIL);

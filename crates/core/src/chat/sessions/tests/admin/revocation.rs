@@ -1,5 +1,7 @@
 //! Listing and revoking invitations, links that stay ended, link previews, and the chat's name.
 
+use chatty_protocol::features::admin::chat_name::ChatInfoFields;
+
 use super::owner::{DAY_MS, once, owned, pass, submit};
 use crate::chat::features::admin::appoint::Appoint;
 use crate::chat::features::admin::chat_name::{ChatInfo, GetChatInfo, SetChatName};
@@ -21,7 +23,7 @@ use crate::chat::sessions::tests::room::invitations::invite;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
-use crate::kit::Disk;
+use crate::kit::{Disk, with};
 use crate::store::LoadedState;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, LinkId, RoomId, SessionId, Slot};
@@ -347,7 +349,7 @@ fn only_the_owner_names_the_chat_and_connected_users_are_notified() {
     let mut setup = Setup::new();
     let Setup { ann, bob, .. } = setup;
     let named = |name: &str| SetChatName { name: name.into() };
-    let unnamed = ChatInfo { name: None, is_owner: false, can_invite: true };
+    let unnamed = ChatInfoFields { name: None, is_owner: false, can_invite: true }.build();
     assert_eq!(
         updates_of::<ChatInfo>(&mut setup.world, bob, &FollowAccount {}),
         std::slice::from_ref(&unnamed)
@@ -361,14 +363,14 @@ fn only_the_owner_names_the_chat_and_connected_users_are_notified() {
 
     setup.succeeds(ann, &named("  The \n Ship "));
     setup.world.pass_ms(1000);
-    let ship = ChatInfo { name: Some("The Ship".into()), ..unnamed };
+    let ship = with!(unnamed, name = Some("The Ship".into()));
     assert_eq!(received(&mut setup.world, bob).pop(), Some(ship.clone()));
     setup.set_chat_role(Rank::Member);
     setup.world.pass_ms(1000);
-    assert_eq!(received(&mut setup.world, bob).pop(), Some(ChatInfo { can_invite: false, ..ship }));
+    assert_eq!(received(&mut setup.world, bob).pop(), Some(with!(ship, can_invite = false)));
 
     setup.succeeds(ann, &named(""));
-    let of_owner = ChatInfo { name: None, is_owner: true, can_invite: true };
+    let of_owner = ChatInfoFields { name: None, is_owner: true, can_invite: true }.build();
     assert_eq!(updates_of::<ChatInfo>(&mut setup.world, ann, &GetChatInfo {}), [of_owner]);
 }
 
@@ -403,7 +405,7 @@ fn clients_and_servers_of_the_last_release_understand_a_created_invitation() {
     let old = InvitationIs { secret: Secret::of(b"tea"), links: vec![Secret::new("link")] };
     let read = CreatedInvitation::read(&old.to_fact()).unwrap();
     assert_eq!((&read.secret, &read.links, &read.info), (&old.secret, &old.links, &None));
-    let new = CreatedInvitation { info: Some(InvitationInfo::default()), ..read };
+    let new = with!(read, info = Some(InvitationInfo::default()));
     assert_eq!(InvitationIs::read(&new.to_fact()), Some(old));
 }
 

@@ -2,7 +2,7 @@
 
 use super::cluster::{Cluster, User};
 use crate::chat::features::account::delete::DeleteAccount;
-use crate::chat::features::account::favourites::{Favourites, SetFavourite};
+use crate::chat::features::account::favourites::{Favourites, SetFavourite, favourites_of};
 use crate::chat::features::room::add::AddMember;
 use crate::chat::features::room::archive::SetArchived;
 use crate::chat::features::room::defaults::{DefaultRooms, SetDefaultRoom};
@@ -77,7 +77,7 @@ fn deletion_erases_favourites_and_overrides_changes_across_a_partition() {
     cluster.succeeds(&ann, &SetFavourite::new(news, true));
     cluster.pass(1500);
     cluster.succeeds(&ann, &SetFavourite::new(news, false));
-    assert_eq!(Favourites::of(&cluster.converged(), ann.account), Some(Favourites::new(vec![tea])));
+    assert_eq!(favourites_of(&cluster.converged(), ann.account), Some(Favourites::new(vec![tea])));
     cluster.received = cluster.take(&ann);
     assert_eq!(cluster.update::<Favourites>().rooms, [tea]);
 
@@ -88,7 +88,7 @@ fn deletion_erases_favourites_and_overrides_changes_across_a_partition() {
     cluster.heal();
     let rooms = cluster.converged();
     assert_eq!(
-        (Favourites::of(&rooms, ann.account), rooms.is_member(tea, ann.account)),
+        (favourites_of(&rooms, ann.account), rooms.is_member(tea, ann.account)),
         (None, false)
     );
 }

@@ -101,7 +101,7 @@ fn token_ends_with_the_device_that_created_it() {
     assert!(world.transcript(ends).concat().contains("BadToken: this API token ended"));
     assert!(!world.transcript(stays).concat().contains("BadToken"));
     assert_eq!(
-        query(&mut world, laptop, &ListApiTokens {}),
+        query(&mut world, laptop, &ListApiTokens::default()),
         Some(ApiTokenList::new(vec![retained.info]))
     );
 }

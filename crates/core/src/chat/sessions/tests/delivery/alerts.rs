@@ -23,6 +23,7 @@ use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
 use crate::kit;
+use crate::kit::with;
 use crate::types::attention::Attention;
 use crate::types::event::{Besides, Body, Event, Identity, Msg};
 use crate::types::id::{EventId, LinkId, Log, Mid, Origin};
@@ -49,7 +50,7 @@ fn watching(servers: u8) -> Team {
     let mut team = Team::of(world);
     let bob = team.bob;
     subscribe(&mut team, bob);
-    team.succeeds(bob, &WatchActivity {});
+    team.succeeds(bob, &WatchActivity::default());
     team
 }
 
@@ -131,14 +132,14 @@ fn only_urgent_messages_pass_quiet_hours_unless_silenced_and_none_passes_a_block
     let time_zone = TimeZone::new("Asia/Kolkata".into(), vec![(0, 330)]);
     let minute = time_zone.minute_of_day(team.world.now.wall_ms);
     let quiet_hours = Some((minute, (minute + 3) % DAY_MINUTES));
-    let quiet = NotificationPreferences { quiet_hours, time_zone, ..Default::default() };
+    let quiet = with!(NotificationPreferences::default(), quiet_hours, time_zone);
     team.prefer(bob, quiet.clone());
     assert_eq!(post(&mut team, "@bob"), NOTHING);
     let message = team.send(ann, &urgent("@bob"));
     assert_eq!(notified(&mut team), ["alert @bob 0", "push @bob 0"]);
     team.succeeds(bob, &acknowledge(message));
 
-    team.prefer(bob, NotificationPreferences { silences_urgent: true, ..quiet });
+    team.prefer(bob, with!(quiet, silences_urgent = true));
     team.send(ann, &urgent("@bob"));
     assert_eq!(notified(&mut team), NOTHING);
     assert_eq!(reminded(&mut team), ["alert @bob 1", "push @bob 1"], "quiet hours are over");
@@ -207,8 +208,8 @@ fn receive_mention(team: &mut Team, age_ms: u64, is_urgent: bool, access: Vec<Ev
     let body = Body::Msg(Msg { nick: "ann".into(), text: "@bob".into() });
     let besides = Besides { mentions: vec![team.bob.account], access, ..Besides::default() };
     let urgent_for = Vec::from_iter(is_urgent.then(|| (team.bob.account, "bob".into())));
-    let attention = Attention { urgent_for, ..Attention::default() };
-    let bytes = MessageDetails { attention, ..Default::default() }.encode_after(&body, &besides);
+    let attention = with!(Attention::default(), urgent_for);
+    let bytes = with!(MessageDetails::default(), attention).encode_after(&body, &besides);
     let ms = team.world.now.wall_ms - age_ms;
     let event = first_event(ms, team.ann.account, body);
     team.world.receive_events([Event { room: tea(), mid: Mid::at(ms, 1), body: bytes, ..event }]);

@@ -63,14 +63,14 @@ fn key_and_subscriptions_need_push_and_valid_input() {
     let mut world = enabled();
     let (ann, _) = world.guest("ann");
     let key = Item::Fact(PushKey::new(vec![4, 2]).to_fact());
-    assert_eq!(*request(&mut world, ann, &GetPushKey {})[0], key);
+    assert_eq!(*request(&mut world, ann, &GetPushKey::default())[0], key);
     let (mut unlisted, mut short) = (subscribe(1), subscribe(1));
     unlisted.subscription.endpoint = "https://other.example/1".into();
     short.subscription.auth.pop();
     assert!(refusal(&mut world, ann, &unlisted).contains("other.example is not allowed"));
     assert!(refusal(&mut world, ann, &short).contains("auth must have 16 bytes"));
     world.replica.chat.pushes.settings = None;
-    assert!(refusal(&mut world, ann, &GetPushKey {}).contains("turned off"));
+    assert!(refusal(&mut world, ann, &GetPushKey::default()).contains("turned off"));
     assert!(refusal(&mut world, ann, &subscribe(1)).contains("turned off"));
 }
 

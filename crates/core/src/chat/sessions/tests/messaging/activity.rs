@@ -18,6 +18,7 @@ use crate::chat::retention::{erase_now, write_cutoff};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::kit;
+use crate::kit::with;
 use crate::types::event::{Besides, Body, Identity, Msg};
 use crate::types::id::{AccountId, Mid, RoomId, SessionId};
 use crate::types::message::{Extras, Reply};
@@ -51,7 +52,7 @@ impl Team {
     /// The same, with bob watching their Activity.
     fn watched() -> (Self, [User; 3]) {
         let (mut team, users) = Self::new();
-        team.call(users[1], &WatchActivity {});
+        team.call(users[1], &WatchActivity::default());
         (team, users)
     }
 
@@ -79,10 +80,7 @@ impl Team {
         self.post(
             by,
             text,
-            Extras {
-                is_thread_only: true,
-                ..Extras::new(Some(Reply::to(root.into(), None)), None)
-            },
+            with!(Extras::new(Some(Reply::to(root.into(), None)), None), is_thread_only = true),
         )
     }
 
@@ -223,7 +221,7 @@ fn older_data_is_indexed_in_the_background_and_follows_its_read_marker() {
     let list = ListActivity::new(1, ActivityFilter::All, None, 9);
     let early = team.page(bob, &list);
     assert_eq!((early.items.len(), early.is_complete), (0, false));
-    team.call(bob, &WatchActivity {});
+    team.call(bob, &WatchActivity::default());
     team.0.pass_ms(5000);
     assert_eq!(team.state(bob).unread.len(), 1);
     let late = team.page(bob, &list);

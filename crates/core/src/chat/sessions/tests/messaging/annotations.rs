@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::chat::features::timeline::annotations::{
     ClearReaction, DeleteMessage, EditMessage, React,
 };
-use crate::chat::features::timeline::pins::{Pin, PinCount, Place};
+use crate::chat::features::timeline::pins::{Pin, Place, pin_count};
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::typing::{StartTyping, Typing};
@@ -177,9 +177,9 @@ fn deleting_a_pinned_message_unpins_it() {
     let message = lobby.send(lobby.bob, 1, "rules", None);
     let (room, author, mid) = (message.room, message.account, message.mid);
     lobby.submit(lobby.ann, &Pin { room, author, line: mid, place: Place::Up });
-    assert_eq!(PinCount::of(&lobby.world.replica.chat.rooms, room).lines, 1);
+    assert_eq!(pin_count(&lobby.world.replica.chat.rooms, room).lines, 1);
     lobby.submit(lobby.bob, &DeleteMessage::new(message));
-    assert_eq!(PinCount::of(&lobby.world.replica.chat.rooms, room).lines, 0);
+    assert_eq!(pin_count(&lobby.world.replica.chat.rooms, room).lines, 0);
 }
 
 #[test]

@@ -1,8 +1,12 @@
 //! What a server records about a new message: mentions of the whole room, urgency and thread-only replies.
 
+use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::timeline::urgent::SendMessageFields;
+
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::notifications::{
     DAY_MINUTES, NotificationPreferences, OFFSETS_MAX, SetNotificationPreferences, TimeZone,
+    stored_preferences,
 };
 use crate::chat::features::moderation::quiet::SetReadOnly;
 use crate::chat::features::room::room_mentions::{RoomMentionRule, SetRoomMentions};
@@ -13,13 +17,13 @@ use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Feature, Tell, room_updates};
 use crate::chat::register_kinds::ACTIVITY_USED;
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::members::Switch;
 use crate::chat::sessions::request::rate_limit::URGENT_BURST;
 use crate::chat::sessions::tests::admin::owner::{once, submit};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::{Input, Peer};
 use crate::kit;
+use crate::kit::with;
 use crate::store::{LoadedState, Query, Rows};
 use crate::types::attention::{ACKNOWLEDGEMENT, Attention, RoomMention};
 use crate::types::event::{Identity, MENTIONS_MAX, TEXT_BYTES_MAX};
@@ -49,7 +53,7 @@ pub(crate) fn tea() -> RoomId {
 }
 
 pub(crate) fn plain(text: &str) -> SendMessage {
-    SendMessage {
+    SendMessageFields {
         to: room("tea"),
         text: text.into(),
         level: Level::Stored,
@@ -58,14 +62,15 @@ pub(crate) fn plain(text: &str) -> SendMessage {
         is_thread_only: false,
         is_urgent: false,
     }
+    .build()
 }
 
 pub(crate) fn urgent(text: &str) -> SendMessage {
-    SendMessage { is_urgent: true, ..plain(text) }
+    with!(plain(text), is_urgent = true)
 }
 
 pub(crate) fn in_thread(root: Identity, text: &str) -> SendMessage {
-    SendMessage { reply: Some(Reply::to(root.into(), None)), is_thread_only: true, ..plain(text) }
+    with!(plain(text), reply = Some(Reply::to(root.into(), None)), is_thread_only = true)
 }
 
 pub(crate) fn acknowledge(message: Identity) -> React {
@@ -166,8 +171,8 @@ fn file_names_direct_messages_and_users_names_mention_no_room() {
     let mut team = Team::new();
     join(&mut team.world, "all");
     let file = Attachment::new("@channel .txt", 0, b"", &PieceHashes::of(b""));
-    let upload = SendMessage { file: Some(Box::new(file.clone())), ..plain(&file.text_with("")) };
-    let direct = SendMessage { to: account(team.bob.account), ..plain("@channel") };
+    let upload = with!(plain(&file.text_with("")), file = Some(Box::new(file.clone())));
+    let direct = with!(plain("@channel"), to = account(team.bob.account));
     for message in [upload, direct, plain("@all")] {
         assert_eq!(team.details(team.ann, &message).attention, Attention::default());
     }
@@ -181,11 +186,11 @@ fn urgent_message_is_for_participants_mentioned_with_an_at_sign_or_the_other_per
     let line = team.try_send(ann, &urgent("cat: ask @bob, @ann or @eve")).unwrap();
     assert_eq!(line.event.details().attention.urgent_for, [(bob.account, "bob".into())]);
     assert_eq!(line.event.besides().mentions, [bob.account, cat.account]);
-    let to = |user: User| SendMessage { to: account(user.account), ..urgent("@cat") };
+    let to = |user: User| with!(urgent("@cat"), to = account(user.account));
     assert_eq!(team.details(ann, &to(bob)).attention.urgent_for, [(bob.account, "bob".into())]);
 
     let written = team.world.written.len();
-    let elsewhere = SendMessage { to: room("new"), ..urgent("@bob") };
+    let elsewhere = with!(urgent("@bob"), to = room("new"));
     for message in [urgent("bob: help"), urgent("@channel @eve @ann"), elsewhere] {
         assert!(team.try_send(ann, &message).unwrap_err().ends_with("as in @name"));
     }
@@ -244,7 +249,7 @@ fn with_an_older_server_only_urgent_messages_are_refused() {
 fn user_who_requires_an_at_sign_is_not_mentioned_without_it() {
     let mut team = Team::new();
     let Team { ann, bob, cat, .. } = team;
-    team.prefer(cat, NotificationPreferences { requires_at: true, ..Default::default() });
+    team.prefer(cat, with!(NotificationPreferences::default(), requires_at = true));
     let mut mentions = |text| team.try_send(ann, &plain(text)).unwrap().event.besides().mentions;
     assert_eq!(mentions("cat: bob has a cat"), [bob.account]);
     assert_eq!(mentions("bob has a @cat"), [cat.account, bob.account]);
@@ -254,10 +259,9 @@ fn user_who_requires_an_at_sign_is_not_mentioned_without_it() {
 fn preferences_are_validated_shared_with_devices_and_erased_with_the_account() {
     let mut team = Team::new();
     let bob = team.bob;
-    let hours = |hours| NotificationPreferences { quiet_hours: Some(hours), ..Default::default() };
-    let zone = |name: &str, offsets| NotificationPreferences {
-        time_zone: TimeZone::new(name.into(), offsets),
-        ..Default::default()
+    let hours = |hours| with!(NotificationPreferences::default(), quiet_hours = Some(hours));
+    let zone = |name: &str, offsets| {
+        with!(NotificationPreferences::default(), time_zone = TimeZone::new(name.into(), offsets))
     };
     for invalid in [
         hours((60, 60)),
@@ -281,7 +285,7 @@ fn preferences_are_validated_shared_with_devices_and_erased_with_the_account() {
 
     let is_stored = |team: &Team| {
         let rooms = Rooms::load(&team.world.disk.as_ref().unwrap().load());
-        NotificationPreferences::stored(&rooms, bob.account).is_some()
+        stored_preferences(&rooms, bob.account).is_some()
     };
     assert!(is_stored(&team));
     once(&mut team.world, bob.session, 999, &DeleteAccount::new(bob.account, false));

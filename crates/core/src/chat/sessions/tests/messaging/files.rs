@@ -20,7 +20,7 @@ use crate::chat::sessions::tests::connect::accounts::{
 };
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
-use crate::kit::{self, later};
+use crate::kit::{self, later, with};
 use crate::store::files::{FileLookup, look_up};
 use crate::types::event::{Identity, Retention, TEXT_BYTES_MAX};
 use crate::types::file::{Attachment, FileState, PieceHashes};
@@ -187,7 +187,7 @@ fn usage_counts_a_resent_file_once_survives_a_restart_and_ends_with_deletion() {
 #[test]
 fn false_label_and_unsafe_name_are_refused() {
     let mut setup = Setup::new();
-    let hostile = Attachment { name: "../x".into(), ..file(1) };
+    let hostile = with!(file(1), name = "../x".into());
     for (text, file, expected) in [
         (file(2).text_with(""), file(1), "the text must start with the file's label"),
         (hostile.text_with(""), hostile, "the file's name contains a path"),

@@ -11,6 +11,7 @@ use crate::chat::sessions::tests::delivery::withheld::{RemoteWriter, closed};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
+use crate::kit::with;
 use crate::store::Rows;
 use crate::store::register::FeatureKey;
 use crate::types::event::{Identity, Merge};
@@ -87,7 +88,7 @@ fn hits_are_newest_first_with_their_room_and_matches() {
     send(&mut world, ann, room("tea"), "Le Café");
     send(&mut world, ann, room("tea"), "coffee");
     send(&mut world, ann, account(bob.account), "cafeteria?");
-    let results = search(&mut world, bob.session, &Search { id: 7, ..search_for("cafe") }).unwrap();
+    let results = search(&mut world, bob.session, &with!(search_for("cafe"), id = 7)).unwrap();
     assert_eq!((results.id, results.next, results.is_complete), (7, None, true));
     let hits = results.hits.iter().map(|hit| {
         (hit.room_name.as_deref(), &hit.line.event.text().unwrap()[hit.matches[0].clone()])
@@ -102,20 +103,20 @@ fn filters_restrict_the_conversation_author_and_time() {
     let second = send(&mut world, bob, room("tea"), "x2").mid.unix_ms();
     send(&mut world, ann, account(bob.account), "x3");
     let cases: [(Search, &[&str]); 9] = [
-        (Search { from: Some("me".into()), ..search_for("") }, &["x2"]),
-        (Search { from: Some("@ann".into()), ..search_for("") }, &["x3", "x1"]),
-        (Search { within: Some(room("tea")), ..search_for("x") }, &["x2", "x1"]),
-        (Search { within: Some(Target::Nick("ann".into())), ..search_for("x") }, &["x3"]),
-        (Search { within: Some(account(ann.account)), ..search_for("x") }, &["x3"]),
-        (Search { from: Some("ann".into()), ..search_for("") }, &["x3", "x1"]),
-        (Search { since_ms: Some(second), ..search_for("x") }, &["x3", "x2"]),
-        (Search { until_ms: Some(second), ..search_for("x") }, &["x1"]),
-        (Search { since_ms: Some(u64::MAX), until_ms: Some(0), ..search_for("x") }, &[]),
+        (with!(search_for(""), from = Some("me".into())), &["x2"]),
+        (with!(search_for(""), from = Some("@ann".into())), &["x3", "x1"]),
+        (with!(search_for("x"), within = Some(room("tea"))), &["x2", "x1"]),
+        (with!(search_for("x"), within = Some(Target::Nick("ann".into()))), &["x3"]),
+        (with!(search_for("x"), within = Some(account(ann.account))), &["x3"]),
+        (with!(search_for(""), from = Some("ann".into())), &["x3", "x1"]),
+        (with!(search_for("x"), since_ms = Some(second)), &["x3", "x2"]),
+        (with!(search_for("x"), until_ms = Some(second)), &["x1"]),
+        (with!(search_for("x"), since_ms = Some(u64::MAX), until_ms = Some(0)), &[]),
     ];
     for (request, expected) in cases {
         assert_eq!(found(&mut world, bob, &request), expected, "{request:?}");
     }
-    for request in [search_for(""), Search { within: Some(room("tea")), ..search_for("?!") }] {
+    for request in [search_for(""), with!(search_for("?!"), within = Some(room("tea")))] {
         assert_eq!(search(&mut world, bob.session, &request), Err(Code::Invalid));
     }
 }
@@ -128,8 +129,8 @@ fn pages_continue_until_the_last_hit() {
         let to = if n % 2 == 0 { room("tea") } else { account(bob.account) };
         send(&mut world, ann, to, &format!("x{n}"));
     }
-    let first = search(&mut world, bob.session, &Search { limit: 2, ..search_for("x") }).unwrap();
-    let rest = Search { limit: 2, before: first.next, ..search_for("x") };
+    let first = search(&mut world, bob.session, &with!(search_for("x"), limit = 2)).unwrap();
+    let rest = with!(search_for("x"), limit = 2, before = first.next);
     let second = search(&mut world, bob.session, &rest).unwrap();
     assert_eq!([texts(&first), texts(&second)], [["x4", "x3"], ["x2", "x1"]]);
     assert_eq!(second.next, None);
@@ -140,7 +141,7 @@ fn outsider_finds_only_listed_public_rooms_and_unlisted_ones_that_they_name() {
     let (mut world, [ann, bob, eve]) = tea();
     send(&mut world, ann, room("tea"), "plan");
     send(&mut world, ann, account(bob.account), "plan b");
-    let named = Search { within: Some(room("tea")), ..search_for("plan") };
+    let named = with!(search_for("plan"), within = Some(room("tea")));
     assert_eq!(found(&mut world, eve, &search_for("plan")), ["plan"]);
 
     set_room(&mut world, ann, Door::Open, Listing::Hidden);
@@ -150,14 +151,14 @@ fn outsider_finds_only_listed_public_rooms_and_unlisted_ones_that_they_name() {
     for listing in [Listing::Hidden, Listing::Listed] {
         set_room(&mut world, ann, Door::Invited, listing);
         let [secret, absent] = ["plan", "absent"].map(|query| {
-            search(&mut world, eve.session, &Search { limit: 1, ..search_for(query) }).unwrap()
+            search(&mut world, eve.session, &with!(search_for(query), limit = 1)).unwrap()
         });
         assert_eq!(secret, absent);
         assert!(search(&mut world, eve.session, &named).is_err());
         assert_eq!(found(&mut world, bob, &search_for("plan")), ["plan b", "plan"]);
     }
     let theirs = crate::wire::session::by_id(RoomId::direct(ann.account, bob.account), "bob");
-    let by_id = Search { within: Some(Target::Room(theirs)), ..search_for("plan") };
+    let by_id = with!(search_for("plan"), within = Some(Target::Room(theirs)));
     assert!(search(&mut world, eve.session, &by_id).is_err());
 }
 
@@ -221,7 +222,7 @@ fn withheld_message_is_neither_a_hit_nor_a_reason_for_another_page() {
     for text in ["gone", "gone at last"] {
         world.input(Input::Frame(LinkId(2), two.message(text, vec![three.last()])));
     }
-    let results = search(&mut world, bob, &Search { limit: 1, ..search_for("gone") }).unwrap();
+    let results = search(&mut world, bob, &with!(search_for("gone"), limit = 1)).unwrap();
     assert_eq!(results, SearchResults::default());
 
     world.input(Input::Frame(LinkId(3), ban));

@@ -38,6 +38,7 @@ use crate::chat::sessions::tests::connect::accounts::{
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
+use crate::kit::with;
 use crate::types::event::{Identity, Rank};
 use crate::types::id::{DeviceId, Mid, RequestId, RoomId, SessionId};
 use crate::types::secret::Secret;
@@ -283,7 +284,7 @@ const USES: &[Row] = &[
         it.call(it.user, &ReadMessages::new(club(), Selection::These(vec![it.message.into()])))
     }),
     ("search", |it| {
-        it.call(it.user, &Search { within: Some(room("club")), ..Search::new("secret".into()) })
+        it.call(it.user, &with!(Search::new("secret".into()), within = Some(room("club"))))
     }),
     ("pins", |it| it.call(it.user, &ListPins { room: club() })),
     ("files", |it| it.call(it.user, &GetFileTickets::new(club(), vec![it.message.into()]))),
@@ -295,7 +296,7 @@ const USES: &[Row] = &[
     ("activity", |it| it.lists(ActivityFilter::All)),
     ("saved", |it| it.lists(ActivityFilter::Saved)),
     ("unread items", |it| {
-        it.query(it.user, &WatchActivity {})
+        it.query(it.user, &WatchActivity::default())
             .is_some_and(|update: ActivityUpdate| !update.rooms.is_empty())
     }),
     ("threads", |it| it.call(it.user, &GetThreads::new(club(), vec![it.message.into()]))),

@@ -2,6 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::timeline::files::SendFileFields;
+use chatty_protocol::features::timeline::replies::SendReplyFields;
+use chatty_protocol::features::timeline::urgent::SendMessageFields;
+
 use crate::chat::features::account::api_tokens::{CreateApiToken, ListApiTokens, RevokeApiToken};
 use crate::chat::features::account::certificate::{AddCertificate, Fingerprint};
 use crate::chat::features::account::check_name::CheckName;
@@ -90,12 +94,13 @@ use crate::chat::features::timeline::typing::{StartTyping, Typing};
 use crate::chat::features::timeline::urgent::{GetMissingSites, SendMessage};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
-    Close, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, NUMBERS, Nick, Open, Role,
+    Close, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, Nick, Open, Role,
     Tell as _, Topic, TopicLine, Who,
 };
 use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
+use crate::kit::with;
 use crate::types::attention::ACKNOWLEDGEMENT;
 use crate::types::event::{Rank, Retention};
 use crate::types::file::{Attachment, PieceHashes};
@@ -137,18 +142,26 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
     let (message, own) = (secret.in_room(room), MessageRef::new(eve.account, mid).in_room(room));
     let reply = |to: &str| {
         let (to, text) = (Target::Room(to.into()), "what?".into());
-        numbered_request(n, &SendReply { to, text, level, reply: Reply::to(secret, None) })
+        numbered_request(
+            n,
+            &SendReplyFields { to, text, level, reply: Reply::to(secret, None) }.build(),
+        )
     };
     let file = Attachment::new("a.txt", 0, b"", &PieceHashes::of(b""));
-    let upload = SendFile { to: to.clone(), text: file.text_with(""), level, reply: None, file };
-    let message_with = |is_urgent| SendMessage {
-        to: Target::Room(name()),
-        text: "@ann, what?".into(),
-        level,
-        reply: Some(Reply::to(secret, None)),
-        file: None,
-        is_thread_only: true,
-        is_urgent,
+    let upload =
+        SendFileFields { to: to.clone(), text: file.text_with(""), level, reply: None, file }
+            .build();
+    let message_with = |is_urgent| {
+        SendMessageFields {
+            to: Target::Room(name()),
+            text: "@ann, what?".into(),
+            level,
+            reply: Some(Reply::to(secret, None)),
+            file: None,
+            is_thread_only: true,
+            is_urgent,
+        }
+        .build()
     };
     let selections = [
         Selection::These(vec![secret]),
@@ -231,19 +244,19 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &Search::new("words".into())),
         numbered_request(
             n,
-            &Search { within: Some(Target::Room(name())), ..Search::new("words".into()) },
+            &with!(Search::new("words".into()), within = Some(Target::Room(name()))),
         ),
         numbered_request(n, &DeleteAccount::new(eve.account, true)),
         numbered_request(n, &DeleteAccount::new(secret.author, true)),
         numbered_request(n, &upload),
         numbered_request(n, &CheckUpload::new(1)),
         numbered_request(n, &GetFileTickets::new(room, vec![secret])),
-        numbered_request(n, &GetPushKey {}),
+        numbered_request(n, &GetPushKey::default()),
         numbered_request(n, &SubscribePush::new(Subscription::new(name(), Vec::new(), Vec::new()))),
         numbered_request(n, &UnsubscribePush::new(name())),
         numbered_request(n, &SetNotifyAll::new(room, Switch::On)),
         numbered_request(n, &CreateApiToken::new("bot".into())),
-        numbered_request(n, &ListApiTokens {}),
+        numbered_request(n, &ListApiTokens::default()),
         numbered_request(n, &SetClusterSetting::new(name(), None, false)),
         numbered_request(n, &ListClusterSettings {}),
         numbered_request(n, &SetAdministrator::new(Default::default(), true)),
@@ -254,11 +267,8 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &FindAuthors::all("nobody")),
         numbered_request(n, &ClearReaction::new(message, "👍".into())),
         numbered_request(n, &RevokeResetLink(Default::default())),
-        numbered_request(n, &ListResetLinks {}),
-        numbered_request(
-            n,
-            &WatchChange { mid: Default::default(), key: crate::types::time::Key::MIN },
-        ),
+        numbered_request(n, &ListResetLinks::default()),
+        numbered_request(n, &WatchChange::new(Default::default(), crate::types::time::Key::MIN)),
         numbered_request(n, &AddCertificate(Fingerprint([1; 32]))),
         numbered_request(
             n,
@@ -321,7 +331,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &ReadTime::List),
         numbered_request(n, &ReadTime::Advance(room, WALL_MS)),
         numbered_request(n, &ReadLatest),
-        numbered_request(n, &WatchActivity {}),
+        numbered_request(n, &WatchActivity::default()),
         numbered_request(n, &ListActivity::new(1, ActivityFilter::All, None, 50)),
         numbered_request(n, &GetThreads::new(room, vec![secret])),
         numbered_request(n, &SetFlags::new(room, vec![FlagChange::Save(secret, true)])),
@@ -346,7 +356,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
                 Selection::After { key: Key::MIN, limit: 10 },
             ),
         ),
-        numbered_request(n, &ListAllRooms {}),
+        numbered_request(n, &ListAllRooms::default()),
         numbered_request(n, &profiles::GetProfiles::new(Vec::new(), vec![name()])),
         numbered_request(n, &profiles::SearchPeople::new(name(), None, 10)),
         numbered_request(n, &profiles::UpdateProfile::default()),
@@ -431,7 +441,7 @@ fn responses_to(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
     let (room, to) = (RoomId::public(DEN), Target::Room(DEN.into()));
     let (text, reply) = ("Secret reply".into(), Reply::to(secret, None));
     world.exchange(ann, |n| {
-        numbered_request(n, &SendReply { to, text, level: Level::Stored, reply })
+        numbered_request(n, &SendReplyFields { to, text, level: Level::Stored, reply }.build())
     });
     world.exchange(ann, |n| {
         numbered_request(n, &EditMessage::new(secret.in_room(room), "Secret edit".into()))
@@ -490,7 +500,7 @@ fn every_request_kind_is_covered() {
         _ => None,
     };
     let numbers: BTreeSet<u16> = all.iter().filter_map(number).collect();
-    let known: BTreeSet<u16> = NUMBERS.iter().copied().collect();
+    let known: BTreeSet<u16> = crate::chat::features::numbers().into_iter().collect();
     assert_eq!(numbers, known, "what is new in `features!` has to be in `tries`");
 }
 

@@ -19,6 +19,7 @@ use crate::chat::features::{
 };
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
+use crate::kit::with;
 use crate::types::event::Rank;
 use crate::types::id::{RequestId, RoomId, SessionId};
 use crate::wire::session::{Attach, CLIENT_MINOR, CloseMode, Item, Mode, Request, Target, Why};
@@ -137,7 +138,7 @@ fn outsider_can_neither_read_nor_post_past_key_or_mask() {
         assert_eq!(sets(world, ann, mode), Ok(()));
         assert!(world.transcript(eve).iter().any(|line| line.starts_with("out of tea: ann")));
         let name = || "tea".to_owned();
-        let search = Search { within: Some(room("tea")), ..Search::new("hello".into()) };
+        let search = with!(Search::new("hello".into()), within = Some(room("tea")));
         let of = Target::Room(name());
         let attempts = [
             opens(world, eve, Mode::Watch),

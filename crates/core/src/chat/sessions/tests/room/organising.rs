@@ -23,12 +23,12 @@ use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, R
 use crate::chat::features::timeline::conversations::{ConversationsUpdate, FollowAccount};
 use crate::chat::features::timeline::pins::{ListPins, Pin, PinnedMessages, Place};
 use crate::chat::features::timeline::search::{Search, SearchResults};
-use crate::chat::features::timeline::urgent::SendMessage;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Feature, Kick, ListRooms, Nick, Tell, Topic};
 use crate::chat::sessions::tests::admin::owner::{once, pass, submit};
 use crate::chat::sessions::tests::messaging::attention::{Team, User, plain, tea};
 use crate::chat::sessions::tests::world::*;
+use crate::kit::with;
 use crate::types::file::{Attachment, PieceHashes};
 use crate::types::id::RequestId;
 use crate::wire::session::{Attach, CLIENT_MINOR, Mode};
@@ -227,7 +227,7 @@ fn archived_room_refuses_every_write_until_it_is_unarchived() {
             response(
                 &mut team,
                 ann,
-                &SendMessage { file: Some(file.clone().into()), ..plain(&file.text_with("")) },
+                &with!(plain(&file.text_with("")), file = Some(file.clone().into())),
             ),
             response(&mut team, ann, &EditMessage::new(message, "hours".into())),
             response(&mut team, ann, &React::new(message, "👍".into(), true)),
@@ -260,8 +260,8 @@ fn archived_room_can_be_found_read_and_searched_and_its_messages_deleted() {
     assert_eq!(response(&mut team, bob, &ListPins { room: tea() }), "page bob: minutes");
     let listed = team.world.exchange(bob.session, |n| ListRooms { request: RequestId(n) }.into());
     assert!(!listed.concat().contains("tea"), "{listed:?}");
-    assert!(response(&mut team, bob, &ListAllRooms {}).contains("tea"));
-    assert_eq!(query::<DirectoryMarks>(&mut team, bob, &ListAllRooms {}).archived, [tea()]);
+    assert!(response(&mut team, bob, &ListAllRooms::default()).contains("tea"));
+    assert_eq!(query::<DirectoryMarks>(&mut team, bob, &ListAllRooms::default()).archived, [tea()]);
     assert_eq!(
         query::<SearchResults>(&mut team, bob, &Search::new("minutes".into())).hits.len(),
         1

@@ -1,5 +1,7 @@
 //! Webhooks: who manages them, what they can do, and when they stop.
 
+use chatty_protocol::features::account::settings::Switch;
+
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::push::SubscribePush;
 use crate::chat::features::admin::suspend::{Suspend, Term};
@@ -14,7 +16,6 @@ use crate::chat::features::room::webhooks::{
 use crate::chat::features::timeline::annotations::DeleteMessage;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Feature, History, Kick, Role, Tell};
-use crate::chat::rooms::members::Switch;
 use crate::chat::sessions::messages::webhook::WEBHOOK_BURST;
 use crate::chat::sessions::request::rate_limit::URGENT_BURST;
 use crate::chat::sessions::tests::admin::owner::{once, owned, submit};

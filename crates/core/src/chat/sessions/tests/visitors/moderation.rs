@@ -1,5 +1,7 @@
 //! Ways around being read-only or suspended.
 
+use chatty_protocol::features::account::settings::Switch;
+
 use super::cluster::Cluster;
 use crate::chat::features::Role;
 use crate::chat::features::admin::owner::ClaimOwnership;
@@ -7,7 +9,6 @@ use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::moderation::quiet::SetReadOnly;
 use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::rooms::members::Switch;
 use crate::chat::sessions::tests::admin::owner::pass;
 use crate::types::event::Rank;
 use crate::types::id::RoomId;

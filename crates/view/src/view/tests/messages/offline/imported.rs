@@ -1,8 +1,8 @@
 //! Imported direct messages, also on a device that works offline.
 
-use chatty_core::chat::features::account::settings::{Setting, Settings};
-use chatty_core::chat::features::room::group::GroupMembers;
-use chatty_core::chat::features::room::imported_direct::{DirectState, ImportedDirect};
+use chatty_protocol::features::account::settings::{Setting, Settings};
+use chatty_protocol::features::room::group::GroupMembers;
+use chatty_protocol::features::room::imported_direct::{DirectState, ImportedDirect};
 
 use super::*;
 

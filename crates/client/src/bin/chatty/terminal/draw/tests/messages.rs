@@ -224,7 +224,7 @@ fn no_user_text_becomes_an_escape_sequence_at_any_size() {
 
 #[test]
 fn file_is_shown_with_its_caption_and_state() {
-    use chatty_core::types::file::{Attachment, PieceHashes};
+    use chatty_protocol::types::file::{Attachment, PieceHashes};
     use chatty_view::{FileStatus, FileSummary, Upload};
 
     let running = fixture!(Upload { sent_bytes: 480_000 });

@@ -38,11 +38,11 @@ fn history_follows_assignments_and_members() {
     cluster.old_message(&old, "bob", "then");
     cluster.assign(&olga, "ann", &ann);
     cluster.succeeds(&ann, &FollowAccount {});
-    assert!(cluster.submit(&ann, &ListAllRooms {}).contains("old"));
+    assert!(cluster.submit(&ann, &ListAllRooms::default()).contains("old"));
     cluster.import(0, &[&old]);
     assert_eq!(reported(&mut cluster, &ann), DirectState::Waiting);
     assert_eq!(cluster.update::<GroupMembers>().others, [(identity("bob"), "bob".into())]);
-    assert!(!cluster.submit(&ann, &ListAllRooms {}).contains("old"));
+    assert!(!cluster.submit(&ann, &ListAllRooms::default()).contains("old"));
     let events = cluster.events();
     cluster.import(2, &[&old]);
     assert_eq!(cluster.events(), events);

@@ -4,6 +4,7 @@ use super::*;
 use crate::chat::features::account::app_passwords::{AppPassword, CreateAppPassword};
 use crate::chat::features::account::approval::*;
 use crate::chat::features::account::devices::RevokeDevice;
+use crate::kit::with;
 use crate::types::token::Token;
 
 pub(super) fn approved(cluster: &mut Cluster, by: &User, secret: u8) -> User {
@@ -67,7 +68,7 @@ fn app_password_replaces_the_code_until_it_is_revoked() {
     refused(cluster.enter(1, &as_user("bob")), "wrong name or password");
     let irc = cluster.enter(1, &as_user("ann")).unwrap();
     assert!(cluster.submit(&irc, &CreateAppPassword::new("more".into())).contains("can't do that"));
-    let takeover = LoginWithCode { login: as_user("ann"), ..cluster.enrolment("ann") };
+    let takeover = with!(cluster.enrolment("ann"), login = as_user("ann"));
     refused(cluster.enter(1, &takeover), "wrong name or password");
     cluster.succeeds(&ann, &revocation(&irc));
     assert!(cluster.was_disconnected(&irc));

@@ -11,6 +11,7 @@ use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::profiles::UpdateProfile;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::rooms::profiles::ProfileField;
+use crate::kit::with;
 use crate::node::setting_table::{SSO_ADMIN_GROUP, SSO_ISSUER, Setting};
 use crate::replica::Replica;
 use crate::types::time::Now;
@@ -80,8 +81,7 @@ fn account_follows_the_subject_and_gets_its_profile() {
     (who.user_name, who.is_admin) = ("renamed".into(), false);
     for (name, shown) in [("Olga A", "Olga A"), ("Olga B", "Olga B"), ("Olga C", "Oli")] {
         if shown != name {
-            cluster
-                .succeeds(&user, &UpdateProfile { name: Some(shown.into()), ..Default::default() });
+            cluster.succeeds(&user, &with!(UpdateProfile::default(), name = Some(shown.into())));
         }
         who.full_name = name.into();
         assert_eq!(cluster.choose(2, &who, AccountChoice::Existing).unwrap().account, user.account);

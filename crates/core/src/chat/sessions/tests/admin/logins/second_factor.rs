@@ -4,6 +4,7 @@ use super::*;
 use crate::chat::features::account::login::{GetLoginStatus, LoginStatus};
 use crate::chat::features::account::password::ChangePassword;
 use crate::chat::features::admin::cluster_settings::SetClusterSetting;
+use crate::kit::with;
 use crate::types::token::TokenKey;
 
 fn with_code(code: &str) -> LoginWithCode {
@@ -65,7 +66,7 @@ fn password_change_keeps_the_factor_and_removal_needs_a_code() {
     let ann = cluster.with_factor("ann");
     cluster.succeeds(&ann, &password_change());
     cluster.succeeds(&ann, &GetLoginStatus {});
-    let removal = |login| LoginWithCode { change: Some(LoginChange::RemoveFactor), ..login };
+    let removal = |login: LoginWithCode| with!(login, change = Some(LoginChange::RemoveFactor));
     refused(cluster.enter(1, &removal(with_code(""))), "needs a code");
     cluster.enter(1, &removal(next_code(&cluster))).unwrap();
     cluster.enter(2, &login("ann")).unwrap();
@@ -130,6 +131,6 @@ fn requirement_leaves_only_enrolment() {
     refused(cluster.resume(2, &ann), "requires a second factor");
     refused(cluster.enter(2, &login("ann")), "requires a second factor");
     cluster.enter(2, &cluster.enrolment("ann")).unwrap();
-    let removal = LoginWithCode { change: Some(LoginChange::RemoveFactor), ..recovery(0) };
+    let removal = with!(recovery(0), change = Some(LoginChange::RemoveFactor));
     refused(cluster.enter(2, &removal), "not turn it off");
 }

@@ -143,7 +143,7 @@ pub(super) const SECRETS: &[SingleUse] = &[
         survives: ROOM_LOSSES,
         create: api_token,
         is_listed: |it| {
-            Some(!it.query::<ApiTokenList>(it.bob, &ListApiTokens {})?.tokens.is_empty())
+            Some(!it.query::<ApiTokenList>(it.bob, &ListApiTokens::default())?.tokens.is_empty())
         },
         works: |it, token| it.attach(token.reveal().as_bytes()),
     },
@@ -295,7 +295,9 @@ pub(super) const SECRETS: &[SingleUse] = &[
             let account = it.world.replica.chat.rooms.account("ann").unwrap();
             it.query::<ResetLink>(it.phone, &MakeResetLink { account }).unwrap().secret
         },
-        is_listed: |it| Some(it.query::<ResetLinkInfo>(it.bob, &ListResetLinks {}).is_some()),
+        is_listed: |it| {
+            Some(it.query::<ResetLinkInfo>(it.bob, &ListResetLinks::default()).is_some())
+        },
         works: |it, secret| {
             let (session, password) = (it.world.session(), Secret::new(PASSWORD));
             it.query::<LoggedIn>(

@@ -1,0 +1,121 @@
+//! The macros with which `chatty-protocol` declares requests and updates. They work only in that crate.
+
+use proc_macro::TokenStream;
+use proc_macro2::TokenStream as Tokens;
+use quote::{format_ident, quote};
+use syn::parse::{Parse, ParseStream};
+use syn::{Data, DeriveInput, Field, Ident, LitInt, Token, parse_macro_input};
+
+/// The arguments of a declaration: a number and some words.
+struct Arguments {
+    number: LitInt,
+    words: Vec<Ident>,
+}
+
+impl Parse for Arguments {
+    fn parse(input: ParseStream<'_>) -> syn::Result<Self> {
+        let (number, mut words) = (input.parse()?, Vec::new());
+        while input.parse::<Option<Token![,]>>()?.is_some() {
+            words.push(input.parse()?);
+        }
+        Ok(Self { number, words })
+    }
+}
+
+/// Declares a request: `#[request(NUMBER, EFFECT)]`, where the effect is `Reads` or `Changes`. Add `follows_messages` if it
+/// may refer to a message that is still in the client's outbox.
+#[proc_macro_attribute]
+pub fn request(arguments: TokenStream, item: TokenStream) -> TokenStream {
+    let Arguments { number, words } = parse_macro_input!(arguments);
+    let item: DeriveInput = parse_macro_input!(item);
+    let (effect, follows_messages) = match words.as_slice() {
+        [effect] => (effect, false),
+        [effect, option] if option == "follows_messages" => (effect, true),
+        _ => return error(&number, "expected `NUMBER, EFFECT`, and optionally `follows_messages`"),
+    };
+    let (name, numbered) = (&item.ident, numbered(&item, &number));
+    TokenStream::from(quote! {
+        #numbered
+        impl crate::features::Feature for #name {
+            const EFFECT: crate::features::Effect = crate::features::Effect::#effect;
+            const FOLLOWS_MESSAGES: bool = #follows_messages;
+        }
+    })
+}
+
+/// Declares an update: `#[update(NUMBER)]`. With `custom_encoding`, the type implements `Tell` itself.
+#[proc_macro_attribute]
+pub fn update(arguments: TokenStream, item: TokenStream) -> TokenStream {
+    let Arguments { number, words } = parse_macro_input!(arguments);
+    let item: DeriveInput = parse_macro_input!(item);
+    let (name, numbered) = (&item.ident, numbered(&item, &number));
+    match words.as_slice() {
+        [] => quote!(#numbered impl crate::features::Tell for #name {}).into(),
+        [option] if option == "custom_encoding" => numbered.into(),
+        _ => error(&number, "expected `NUMBER`, and optionally `custom_encoding`"),
+    }
+}
+
+/// The item with its number, and with what the reference tables say about it.
+fn numbered(item: &DeriveInput, number: &LitInt) -> Tokens {
+    let name = &item.ident;
+    let docs = item.attrs.iter().filter(|attribute| attribute.path().is_ident("doc"));
+    let docs = docs.filter_map(|doc| Some(&doc.meta.require_name_value().ok()?.value));
+    quote! {
+        #item
+        impl crate::features::Numbered for #name {
+            const WIRE_NUMBER: u16 = #number;
+        }
+        #[cfg(test)]
+        impl #name {
+            pub(crate) const DOC: &[&str] = &[#(#docs),*];
+        }
+    }
+}
+
+/// Derives `new`, which takes every field in order.
+#[proc_macro_derive(New)]
+pub fn derive_new(item: TokenStream) -> TokenStream {
+    let item: DeriveInput = parse_macro_input!(item);
+    let (name, (fields, types)) = (&item.ident, fields(&item));
+    TokenStream::from(quote! {
+        impl #name {
+            /// Creates it from its fields.
+            pub const fn new(#(#fields: #types),*) -> Self {
+                Self { #(#fields),* }
+            }
+        }
+    })
+}
+
+/// Derives `NameFields`, through which the server's crates write a `#[non_exhaustive]` struct as a literal:
+/// `NameFields { … }.build()`. It is not part of the public API.
+#[proc_macro_derive(Fields)]
+pub fn derive_fields(item: TokenStream) -> TokenStream {
+    let item: DeriveInput = parse_macro_input!(item);
+    let (name, (fields, types)) = (&item.ident, fields(&item));
+    let twin = format_ident!("{name}Fields");
+    TokenStream::from(quote! {
+        #[doc(hidden)]
+        pub struct #twin {
+            #(pub #fields: #types,)*
+        }
+
+        impl #twin {
+            #[inline]
+            pub fn build(self) -> #name {
+                #name { #(#fields: self.#fields),* }
+            }
+        }
+    })
+}
+
+/// The names and types of a struct's fields.
+fn fields(item: &DeriveInput) -> (Vec<&Option<Ident>>, Vec<&syn::Type>) {
+    let Data::Struct(data) = &item.data else { return Default::default() };
+    data.fields.iter().map(|Field { ident, ty, .. }| (ident, ty)).unzip()
+}
+
+fn error(number: &LitInt, message: &str) -> TokenStream {
+    syn::Error::new(number.span(), message).to_compile_error().into()
+}

@@ -1,0 +1,336 @@
+//! The steps before an attach: logging in, waiting for approval, and checking a new name.
+//!
+//! The password is kept only until a server has exchanged it for a token or rejected it. If it is
+//! rejected, the client continues with its previous account, if any.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::io::{ClientEvent, Conn, Failure, LostWhy, Output};
+use super::journal::Journal;
+use super::refetch::Refetches;
+use super::rooms::Rooms;
+use super::{Client, Phase};
+use crate::features::account::approval::AwaitApproval;
+use crate::features::account::check_name::CheckName;
+use crate::features::account::login::{LoggedIn, Login};
+use crate::features::account::reset::ResetPassword;
+use crate::features::refusal_detail::RefusalDetail;
+use crate::features::{Feature, Tell as _};
+use crate::text;
+use crate::types::id::{AccountId, RequestId};
+use crate::types::time::Time;
+use crate::types::token::Token;
+use crate::types::vector::Vector;
+use crate::wire::session::{Asked, Code, FEATURES_SINCE, Fact, Refused, Request, Why};
+
+/// How often a new device asks whether it has been approved.
+const APPROVAL_INTERVAL: Duration = Duration::from_secs(2);
+/// How long a new device waits for approval.
+const APPROVAL_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// A login that no server has accepted or rejected yet.
+#[derive(Clone, Debug)]
+pub(super) struct PendingLogin {
+    request: Asked,
+    /// The only account that the login may lead to, if it must not switch accounts.
+    account: Option<AccountId>,
+    /// When to ask the current server again.
+    repeat_at: Option<Time>,
+    /// When to stop waiting for approval.
+    expires_at: Option<Time>,
+    /// The addresses of the servers that don't know the request.
+    outdated_servers: BTreeSet<String>,
+}
+
+impl PendingLogin {
+    pub(super) fn next_deadline(&self) -> Option<Time> {
+        self.repeat_at.into_iter().chain(self.expires_at).min()
+    }
+}
+
+/// Whether a request is one of the logins that predate second factors and providers.
+const fn is_password_only(number: u16) -> bool {
+    number == Login::NUMBER || number == ResetPassword::NUMBER
+}
+
+impl Client {
+    /// Logs in at the next server that answers. If this switches accounts, all open rooms are
+    /// dropped. A rejection is reported as a [`ClientEvent::Notice`], or ends the client if it has
+    /// no token to fall back on.
+    ///
+    /// # Errors
+    /// Fails if a message is not yet replicated and would be sent by the wrong account, or if the
+    /// server is too old.
+    pub fn log_in(&mut self, now: Time, login: Login) -> Result<(), Failure> {
+        self.log_in_with(now, &login)
+    }
+
+    /// Abandons a pending login. The client returns to its previous account, or ends if it has none.
+    pub fn cancel_login(&mut self, now: Time) {
+        if self.login.take().is_none() {
+            return;
+        }
+        if self.token.is_empty() {
+            self.on_detach(now);
+        } else {
+            self.reconnect(now);
+        }
+    }
+
+    /// Whether a login has been neither accepted nor rejected yet.
+    pub const fn is_logging_in(&self) -> bool {
+        self.login.is_some()
+    }
+
+    /// Why the latest login was rejected, if it was.
+    pub const fn login_refusal(&self) -> Option<Why> {
+        self.login_refusal
+    }
+
+    /// Sets a new password with a reset link, and logs in to that account. Otherwise like [`Self::log_in`].
+    ///
+    /// # Errors
+    /// As [`Self::log_in`].
+    pub fn reset_password(&mut self, now: Time, reset: &ResetPassword) -> Result<(), Failure> {
+        self.log_in_with(now, reset)
+    }
+
+    /// Makes no account if the configured name is taken, instead of accepting it with a suffix. The client then ends
+    /// with [`NAME_IN_USE`](crate::features::account::check_name::NAME_IN_USE).
+    #[must_use]
+    pub fn checking_name(mut self) -> Self {
+        self.checks_name = self.token.is_empty() && self.nick.is_some();
+        self
+    }
+
+    /// Sends the name check if one is due, and returns whether it did.
+    pub(super) fn send_name_check(&mut self, conn: Conn) -> bool {
+        let Some(name) = self.nick.clone().filter(|_| self.checks_name) else { return false };
+        let request = CheckName { name }.before_attach(self.request_id());
+        self.send(conn, request);
+        true
+    }
+
+    /// Like [`Self::log_in`], for any request that is answered by [`LoggedIn`]. An [`AwaitApproval`] is repeated, across
+    /// failovers, until it is approved, and fails with [`Why::Expired`] after ten minutes.
+    ///
+    /// # Errors
+    /// As [`Self::log_in`].
+    pub fn log_in_with<F: Feature>(&mut self, now: Time, feature: &F) -> Result<(), Failure> {
+        if self.outbox.len() > 0 && !self.waits_for_login::<F>() {
+            let reason = text!(
+                "login-outbox-pending",
+                "your last message has not been replicated yet; try again in a moment"
+            );
+            return Err(Failure::Refused(Code::Busy, self.texts.note(reason)));
+        }
+        self.start_login(now, feature, None)
+    }
+
+    /// Like [`Self::log_in_with`], but stays with the current token's account, so messages may be pending. A login to
+    /// another account counts as rejected with [`Why::Conflict`].
+    ///
+    /// # Errors
+    /// Fails if the server is too old. Without a token, as [`Self::log_in`].
+    pub fn reauthenticate<F: Feature>(&mut self, now: Time, feature: &F) -> Result<(), Failure> {
+        match Token::unverified(&self.token).map(|token| token.account).or(self.account) {
+            None => self.log_in_with(now, feature),
+            account => self.start_login(now, feature, account),
+        }
+    }
+
+    fn start_login<F: Feature>(
+        &mut self,
+        now: Time,
+        feature: &F,
+        account: Option<AccountId>,
+    ) -> Result<(), Failure> {
+        match &self.phase {
+            Phase::Ended => return Err(Failure::Ended),
+            Phase::Attached(session) if session.minor < FEATURES_SINCE => {
+                let server = &session.server;
+                let reason = format!(
+                    "{server} does not support passwords: it runs an older version; upgrade it"
+                );
+                return Err(Failure::Refused(Code::Unknown, reason));
+            }
+            _ => {}
+        }
+        // The id stays the same at each server, so that a change is recognised when it is retried.
+        let (mid, payload) = (self.new_mid(now), crate::types::to_bytes(feature));
+        self.login = Some(PendingLogin {
+            request: Asked { request: RequestId(0), mid, number: F::NUMBER, what: payload },
+            account,
+            repeat_at: None,
+            expires_at: (F::NUMBER == AwaitApproval::NUMBER).then(|| now + APPROVAL_TIMEOUT),
+            outdated_servers: BTreeSet::new(),
+        });
+        self.login_refusal = None;
+        self.checks_name = false;
+        self.reconnect(now);
+        Ok(())
+    }
+
+    /// Drops the current connection without blaming its server, and returns whether there was one.
+    fn hang_up(&mut self) -> bool {
+        let conn = match &self.phase {
+            Phase::Attached(session) => {
+                self.outbox.lost();
+                session.conn
+            }
+            Phase::Dialing { conn, .. } | Phase::Attaching { conn, .. } => *conn,
+            Phase::Disconnected | Phase::Ended => return false,
+        };
+        self.outputs.push_back(Output::Hangup(conn));
+        self.requests.lost();
+        self.rereads.lost();
+        self.phase = Phase::Disconnected;
+        true
+    }
+
+    fn reconnect(&mut self, now: Time) {
+        if self.hang_up() {
+            self.dial(now);
+        }
+    }
+
+    /// Whether all pending messages were restored from the journal and may need this login to be sent. They are then sent
+    /// after it, if they belong to that account.
+    fn waits_for_login<F: Feature>(&self) -> bool {
+        let is_all = |left: &Journal| left.messages().len() == self.outbox.len();
+        // A token may be paused until the user logs in at their provider or sets up a second factor.
+        let may_resume = !is_password_only(F::NUMBER);
+        (self.token.is_empty() || may_resume) && self.config.journal.as_ref().is_some_and(is_all)
+    }
+
+    /// Sends the pending login, if any, and returns whether it did.
+    pub(super) fn send_login(&mut self, conn: Conn) -> bool {
+        let Some(login) = &mut self.login else { return false };
+        login.repeat_at = None;
+        let login = login.request.clone();
+        let request = self.request_id();
+        self.send(conn, Request::Feature(Asked { request, ..login }));
+        true
+    }
+
+    /// Asks for approval again, or gives up, if either is due.
+    pub(super) fn on_login_timeout(&mut self, now: Time) {
+        let Some(login) = &mut self.login else { return };
+        if login.expires_at.is_some_and(|at| at <= now) {
+            let text = text!(
+                "approval-timed-out",
+                "this device was not approved within ten minutes; try again with a new code"
+            );
+            let message = self.texts.note(text);
+            self.fail_login(Why::Expired, Code::Expired, message);
+            self.reconnect(now);
+        } else if login.repeat_at.take_if(|at| *at <= now).is_some()
+            && let Phase::Attaching { conn, addr, until, .. } = &mut self.phase
+        {
+            *until = now + self.dialer.attach_timeout(addr).max(self.dialled.0 * 2);
+            let conn = *conn;
+            self.send_login(conn);
+        }
+    }
+
+    /// Handles an update that arrives before the attach.
+    pub(super) fn on_update_before_attach(&mut self, now: Time, conn: Conn, update: &Fact) {
+        self.refused_for = RefusalDetail::read(update).or(self.refused_for);
+        let Some(LoggedIn { account, token }) = LoggedIn::read(update) else { return };
+        let Some(login) = self.login.take() else { return };
+        if login.account.is_some_and(|expected| expected != account) {
+            let message = self
+                .texts
+                .note(text!("login-other-account", "that login belongs to another account"));
+            self.fail_login(Why::Conflict, Code::Conflict, message);
+            return self.attach_now(now, conn);
+        }
+        if self.end_if_journal_is_foreign(conn, account) {
+            return;
+        }
+        if login.account.or(self.account) != Some(account) {
+            self.switch_account(account);
+        }
+        self.token = token;
+        // Use the account's own name.
+        self.nick = None;
+        self.attach_now(now, conn);
+    }
+
+    /// Discards all state that belonged to the previous account.
+    fn switch_account(&mut self, account: AccountId) {
+        if self.account.is_some() {
+            self.outbox.note_account(account);
+            // Requests of the previous account must not be applied to this one.
+            for (ticket, _) in self.requests.drain() {
+                self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
+            }
+        }
+        self.rooms = Rooms::new(self.config.remembered);
+        self.rereads = Refetches::default();
+        for cursor in [&mut self.cursor, &mut self.base, &mut self.attached_with] {
+            *cursor = Vector::new();
+        }
+        self.named_at = None;
+        self.assigned_nick = String::new();
+    }
+
+    /// Handles a login that was rejected or could not be checked.
+    pub(super) fn on_login_refused(&mut self, now: Time, conn: Conn, refused: Refused) {
+        let reason = self.take_reason(&refused);
+        let (Some(login), Phase::Attaching { addr, until, .. }) =
+            (&mut self.login, &mut self.phase)
+        else {
+            return;
+        };
+        match refused.code {
+            _ if reason == Why::ApprovalPending => {
+                *until = now + APPROVAL_INTERVAL;
+                login.repeat_at = Some(*until);
+                login.outdated_servers.clear();
+            }
+            // Another server may be able to check it.
+            Code::Busy | Code::NotReady | Code::ClockSkew | Code::Storage => {
+                self.fail_over(now, LostWhy::Unable(refused.code, refused.reason));
+            }
+            // An older server closes the connection. Give up once the dialer returns to one.
+            Code::Protocol if !is_password_only(login.request.number) => {
+                if !login.outdated_servers.insert(addr.clone()) {
+                    let text = text!(
+                        "server-outdated-for",
+                        "this server is too old for {label}; upgrade it",
+                        label = "this kind of login"
+                    );
+                    let message = self.texts.note(text);
+                    self.fail_login(Why::UnknownRequest, Code::Unknown, message);
+                }
+                self.fail_over(now, LostWhy::Leaving);
+            }
+            code => {
+                self.fail_login(reason, code, refused.reason);
+                self.attach_now(now, conn);
+            }
+        }
+    }
+
+    /// Reports that the login has failed, and ends the client if it has no account to return to.
+    fn fail_login(&mut self, reason: Why, code: Code, message: String) {
+        (self.login, self.login_refusal) = (None, Some(reason));
+        if self.token.is_empty() {
+            self.hang_up();
+            self.end_reason = Some(reason);
+            self.end(Some(Failure::Refused(code, message)));
+        } else {
+            self.emit(ClientEvent::Notice(message));
+        }
+    }
+
+    /// Attaches over a connection that has already carried a request.
+    pub(super) fn attach_now(&mut self, now: Time, conn: Conn) {
+        let Phase::Attaching { addr, until, .. } = &mut self.phase else { return };
+        *until = now + self.dialer.attach_timeout(addr);
+        let attach = self.attach();
+        self.send(conn, Request::Attach(attach));
+    }
+}

@@ -1,0 +1,304 @@
+//! The requests that an application can make besides sending messages, their wire encoding, and
+//! their responses.
+
+use std::fmt;
+
+use crate::features::members::authors::FindAuthors;
+use crate::features::{
+    Close, Effect, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, Nick, Open, Role,
+    Topic, Who,
+};
+use crate::types::event::{Rank, Retention};
+use crate::types::id::{Mid, RequestId, RoomId};
+use crate::types::time::Key;
+use crate::wire::session::{
+    AUTHORS_SINCE, Asked, CloseMode, FEATURES_SINCE, JOINS_SINCE, Mode, Named, Page, Participants,
+    Plain, Request, RoomList, RoomOpened, Status, Target, TopicIs,
+};
+
+use super::room_ref::RoomRef;
+
+/// A request from the application.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Ask {
+    /// Opens a room and returns its most recent entries.
+    Open {
+        /// The room's name.
+        room: String,
+        /// How many entries to return.
+        last: u32,
+        /// Whether to join permanently or only for this session.
+        mode: Mode,
+    },
+    /// Closes or leaves a room.
+    Close {
+        /// The room's name.
+        room: String,
+        /// Whether to leave the room or only close it in this session.
+        mode: CloseMode,
+    },
+    /// Reads a page of history.
+    History {
+        /// The conversation to read.
+        of: Target,
+        /// Only entries before this key are returned. `None` returns the newest.
+        before: Option<Key>,
+        /// The maximum number of entries.
+        limit: u32,
+    },
+    /// Lists the rooms.
+    Rooms,
+    /// Lists a room's members.
+    Who {
+        /// The room's name.
+        room: String,
+    },
+    /// Returns the server's view of the cluster.
+    Status,
+    /// Gets (`None`) or sets a room's topic.
+    Topic {
+        /// The room's name.
+        room: String,
+        /// The new topic.
+        text: Option<String>,
+    },
+    /// Kicks a user from a room.
+    Kick {
+        /// The room's name.
+        room: String,
+        /// The user to kick.
+        nick: String,
+        /// The reason, which may be empty.
+        reason: String,
+    },
+    /// Grants or removes the moderator role.
+    Role {
+        /// The room's name.
+        room: String,
+        /// The user whose role changes.
+        nick: String,
+        /// The new role.
+        rank: Rank,
+    },
+    /// Sets a room's retention policy.
+    Keep {
+        /// The room's name.
+        room: String,
+        /// The policy.
+        keep: Retention,
+    },
+    /// Changes the user's name.
+    Nick {
+        /// The new name.
+        nick: String,
+    },
+    /// Marks messages as shown.
+    Mark {
+        /// The room and key of each message.
+        shown: Vec<(RoomId, Key)>,
+    },
+}
+
+/// Any request that the client can send.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum OutgoingRequest {
+    /// A request from the first release.
+    Ask(Ask),
+    /// A mutating request from the first release, with its idempotency id.
+    Change(Ask, Mid),
+    /// A feature request, with its idempotency id.
+    Feature {
+        /// Which request; see [`Feature::NUMBER`].
+        number: u16,
+        mid: Mid,
+        payload: Vec<u8>,
+        effect: Effect,
+    },
+}
+
+/// Omits a feature request's payload, which may contain a password.
+impl fmt::Debug for OutgoingRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Ask(legacy_request) => write!(f, "Ask({legacy_request:?})"),
+            Self::Change(legacy_request, mid) => write!(f, "Change({legacy_request:?}, {mid})"),
+            Self::Feature { number, mid, .. } => write!(f, "Feature({number}, {mid})"),
+        }
+    }
+}
+
+impl OutgoingRequest {
+    pub(super) fn feature<F: Feature>(feature: &F, mid: Mid) -> Self {
+        let payload = crate::types::to_bytes(feature);
+        Self::Feature { number: F::NUMBER, mid, payload, effect: F::EFFECT }
+    }
+
+    /// Sets the timestamp in the request's id.
+    pub(super) const fn set_timestamp(&mut self, clock_ms: u64) {
+        if let Self::Change(_, mid) | Self::Feature { mid, .. } = self {
+            *mid = Mid::at(clock_ms, mid.bits());
+        }
+    }
+
+    /// Encodes the request for a server of version `minor`, addressed to `room`.
+    pub(super) fn request(&self, request: RequestId, room: Option<RoomId>, minor: u16) -> Request {
+        match self {
+            Self::Ask(legacy_request) => {
+                legacy_request.with_room_id(room, minor).request(request, None)
+            }
+            Self::Change(legacy_request, mid) => {
+                let mid = (minor >= legacy_request.change_id_since()).then_some(*mid);
+                legacy_request.with_room_id(room, minor).request(request, mid)
+            }
+            Self::Feature { number, mid, payload, .. } => {
+                if *number == FindAuthors::NUMBER
+                    && minor < AUTHORS_SINCE
+                    && let Ok(FindAuthors { name, .. }) = postcard::from_bytes(payload)
+                {
+                    return Who { request, room: format!("@{name}") }.into();
+                }
+                let (number, mid, payload) = (*number, *mid, payload.clone());
+                Request::Feature(Asked { request, mid, number, what: payload })
+            }
+        }
+    }
+
+    pub(super) fn is_mutation(&self) -> bool {
+        match self {
+            Self::Feature { effect, .. } => *effect == Effect::Changes,
+            outgoing => outgoing.as_legacy().is_some_and(Ask::is_mutation),
+        }
+    }
+
+    /// Returns the first-release request, if this is one.
+    pub(super) const fn as_legacy(&self) -> Option<&Ask> {
+        match self {
+            Self::Ask(legacy_request) | Self::Change(legacy_request, _) => Some(legacy_request),
+            Self::Feature { .. } => None,
+        }
+    }
+}
+
+/// Encodes a first-release change, with its id if the server accepts one.
+fn change(legacy_request: impl LegacyRequest, request: RequestId, mid: Option<Mid>) -> Request {
+    match mid {
+        Some(mid) => legacy_request.with_mid(request, mid),
+        None => legacy_request.into(),
+    }
+}
+
+impl Ask {
+    /// Returns a copy that identifies the room in the form that a server of version `minor`
+    /// accepts.
+    fn with_room_id(&self, room: Option<RoomId>, minor: u16) -> Self {
+        let mut legacy_request = self.clone();
+        if let Some(name) = legacy_request.room_mut() {
+            *name = RoomRef { name: name.as_str(), room }.encode(minor);
+        }
+        legacy_request
+    }
+
+    fn request(self, request: RequestId, mid: Option<Mid>) -> Request {
+        match self {
+            Self::Open { room, last, mode } => {
+                change(Open { request, room, last, mode }, request, mid)
+            }
+            Self::Close { room, mode } => change(Close { request, room, mode }, request, mid),
+            Self::History { of, before, limit } => History { request, of, before, limit }.into(),
+            Self::Rooms => ListRooms { request }.into(),
+            Self::Who { room } => Who { request, room }.into(),
+            Self::Status => Request::Status(Plain { request }),
+            Self::Topic { room, text } => change(Topic { request, room, text }, request, mid),
+            Self::Kick { room, nick, reason } => {
+                change(Kick { request, room, nick, reason }, request, mid)
+            }
+            Self::Role { room, nick, rank } => {
+                change(Role { request, room, nick, rank }, request, mid)
+            }
+            Self::Keep { room, keep } => change(Keep { request, room, keep }, request, mid),
+            Self::Nick { nick } => change(Nick { request, nick }, request, mid),
+            Self::Mark { shown } => Mark { request, shown }.into(),
+        }
+    }
+
+    /// Whether this is a change that carries an idempotency id.
+    pub(super) const fn has_change_id(&self) -> bool {
+        self.is_mutation() && !matches!(self, Self::Mark { .. })
+    }
+
+    /// The first minor version in which servers accept this request's id.
+    const fn change_id_since(&self) -> u16 {
+        match self {
+            Self::Open { .. } | Self::Close { .. } => JOINS_SINCE,
+            _ => FEATURES_SINCE,
+        }
+    }
+
+    /// The name of the room that the request refers to.
+    pub(super) const fn room_mut(&mut self) -> Option<&mut String> {
+        match self {
+            Self::Open { room, .. }
+            | Self::Close { room, .. }
+            | Self::History { of: Target::Room(room), .. }
+            | Self::Who { room }
+            | Self::Topic { room, .. }
+            | Self::Kick { room, .. }
+            | Self::Role { room, .. }
+            | Self::Keep { room, .. } => Some(room),
+            Self::History { .. }
+            | Self::Rooms
+            | Self::Status
+            | Self::Nick { .. }
+            | Self::Mark { .. } => None,
+        }
+    }
+
+    /// Whether the request modifies state.
+    const fn is_mutation(&self) -> bool {
+        match self {
+            Self::Open { mode, .. } => matches!(mode, Mode::Join),
+            Self::Close { mode, .. } => matches!(mode, CloseMode::Leave),
+            Self::Topic { text, .. } => text.is_some(),
+            Self::Kick { .. }
+            | Self::Role { .. }
+            | Self::Keep { .. }
+            | Self::Nick { .. }
+            | Self::Mark { .. } => true,
+            Self::History { .. } | Self::Rooms | Self::Who { .. } | Self::Status => false,
+        }
+    }
+}
+
+/// The response to an [`Ask`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// The request succeeded.
+    Done,
+    /// A room is open.
+    Opened(RoomOpened),
+    /// A page of history.
+    Page(Page),
+    /// The rooms.
+    Rooms(RoomList),
+    /// A room's members.
+    Who(Participants),
+    /// The user's name.
+    Named(Named),
+    /// The topic.
+    Topic(TopicIs),
+    /// The server's view of the cluster.
+    Status(Box<Status>),
+}
+
+impl Answer {
+    /// Appends the next part of a multi-part response.
+    pub(super) fn extend(&mut self, part: Self) {
+        match (self, part) {
+            (Self::Rooms(list), Self::Rooms(part)) => list.rooms.extend(part.rooms),
+            (Self::Who(list), Self::Who(part)) => list.people.extend(part.people),
+            (Self::Status(status), Self::Status(part)) => status.rooms.extend(part.rooms),
+            // A part of a different type is a server bug. The last one wins.
+            (whole, part) => *whole = part,
+        }
+    }
+}

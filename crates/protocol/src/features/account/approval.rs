@@ -1,0 +1,71 @@
+//! Logging in a new device by approving it on another.
+//!
+//! The new device's ID is a hash of a secret that only it knows, and its code is the start of that ID. So the code
+//! grants nothing, and any server can issue the token. Nothing is stored before the approval.
+
+use chatty_derive::{New, request, update};
+use serde::{Deserialize, Serialize};
+
+use crate::types::id::DeviceId;
+use crate::types::secret::Secret;
+use crate::types::{first_sixteen, to_bytes};
+
+/// Five bits each.
+#[doc(hidden)]
+pub const CODE_CHARS: usize = 12;
+
+/// Asks for the token of a device. Sent before the attach, and answered by [`LoggedIn`](super::login::LoggedIn). Until
+/// the device is approved, it is refused with [`Why::ApprovalPending`], and the client repeats it.
+#[request(154, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct AwaitApproval {
+    secret: Secret,
+    #[doc(hidden)]
+    pub device: String,
+}
+
+/// Asks which device shows a code. Answered by [`WaitingDevice`], then done.
+#[request(155, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct FindApproval {
+    #[doc(hidden)]
+    pub code: String,
+}
+
+/// Logs the device that shows a code in to the requester's account. Answered by done.
+#[request(156, Changes)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct ApproveDevice {
+    #[doc(hidden)]
+    pub code: String,
+}
+
+/// A device that waits for approval.
+#[update(101)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct WaitingDevice {
+    /// What it calls itself.
+    pub name: String,
+}
+
+impl AwaitApproval {
+    /// From bytes of a cryptographic random number generator, and the device's name.
+    pub fn new(random: [u8; 32], device: String) -> Self {
+        Self { secret: Secret::of(&random), device }
+    }
+
+    /// The code to enter on the other device.
+    pub fn code(&self) -> String {
+        let id = Secret::of(&self.id().bits().to_be_bytes());
+        Secret::new(&id.reveal()[..CODE_CHARS]).in_groups().to_ascii_uppercase()
+    }
+
+    #[doc(hidden)]
+    pub fn id(&self) -> DeviceId {
+        let hash = blake3::derive_key("chatty 1 approved devices", &to_bytes(self));
+        DeviceId::new(first_sixteen(&hash.into()))
+    }
+}

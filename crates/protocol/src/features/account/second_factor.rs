@@ -1,0 +1,72 @@
+//! Time-based one-time passwords (RFC 6238) and recovery codes. They are set up and checked during a
+//! [login](super::login::LoginWithCode).
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use totp_rs::{Builder, Totp};
+
+use crate::types::secret::Secret;
+
+#[doc(hidden)]
+pub const RECOVERY_CODES: u8 = 10;
+const RECOVERY_CODE_BYTES: usize = 10;
+const KEY_BYTES: usize = 20;
+
+/// A new second factor. The client makes it, so that no server keeps state before the user has confirmed it.
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct FactorSetup([u8; 32]);
+
+impl FactorSetup {
+    /// From bytes of a cryptographic random number generator.
+    pub const fn new(random: [u8; 32]) -> Self {
+        Self(random)
+    }
+
+    #[doc(hidden)]
+    pub fn key_bytes(&self) -> Vec<u8> {
+        blake3::derive_key("chatty 1 TOTP key", &self.0)[..KEY_BYTES].to_vec()
+    }
+
+    /// The key in base 32, to type into an authenticator app.
+    pub fn key(&self) -> String {
+        totp_rs::Secret::from(self.key_bytes()).to_base32()
+    }
+
+    /// The `otpauth://` address for a QR code.
+    pub fn uri(&self, chat_name: &str, user: &str) -> String {
+        let escape = |byte: u8| match byte {
+            b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'.' | b'-' => char::from(byte).to_string(),
+            // Apps split the label at a colon, even an escaped one.
+            b':' => "_".into(),
+            _ => format!("%{byte:02X}"),
+        };
+        let [issuer, user] = [chat_name, user].map(|it| String::from_iter(it.bytes().map(escape)));
+        format!("otpauth://totp/{issuer}:{user}?secret={}&issuer={issuer}", self.key())
+    }
+
+    /// The codes that each replace the app once.
+    pub fn recovery_codes(&self) -> Vec<String> {
+        let key = blake3::derive_key("chatty 1 recovery codes", &self.0);
+        let code =
+            |n| Secret::of(&blake3::keyed_hash(&key, &[n]).as_bytes()[..RECOVERY_CODE_BYTES]);
+        (0..RECOVERY_CODES).map(|n| code(n).in_groups()).collect()
+    }
+
+    /// The code that an authenticator app shows at a time.
+    pub fn code_at(&self, unix_ms: u64) -> Secret {
+        Secret::new(totp(self.key_bytes()).generate(unix_ms / 1000).to_string())
+    }
+}
+
+impl fmt::Debug for FactorSetup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("FactorSetup")
+    }
+}
+
+/// SHA-1, six digits and steps of 30 seconds, of which the previous and the next are accepted too.
+#[doc(hidden)]
+pub fn totp(key: Vec<u8>) -> Totp {
+    Builder::new().with_secret(key).with_skew(1).build_noncompliant()
+}

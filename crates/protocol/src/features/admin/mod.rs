@@ -1,0 +1,20 @@
+//! Features for the cluster's owner and administrators, and information about the cluster.
+
+pub mod account_list;
+pub mod administrators;
+pub mod appoint;
+pub mod audit;
+pub mod census;
+pub mod chat_name;
+pub mod cluster_settings;
+pub mod file_status;
+pub mod free_name;
+pub mod health;
+pub mod identities;
+pub mod offline;
+pub mod owner;
+pub mod roster;
+pub mod sites;
+pub mod server_list;
+pub mod suspend;
+pub mod tcp_addresses;

@@ -1,0 +1,66 @@
+//! Claiming the identity that a personal invitation carries.
+//!
+//! Using the link only offers the identity, because the user must confirm which account gets it. Claiming it takes a
+//! majority, like a password reset: the server writes a claim, of which the earliest counts, and assigns the identity
+//! once that is final and the link is still valid.
+
+use chatty_derive::{Fields, New, request, update};
+use serde::{Deserialize, Serialize};
+
+use crate::features::Feature;
+use crate::types::id::{Mid, RequestId};
+use crate::types::secret::Secret;
+use crate::types::to_bytes;
+use crate::wire::session::{Asked, Request};
+
+/// Whom a personal invitation is for. It precedes the `Done` of [`UseInvitation`](super::UseInvitation).
+#[update(109)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Fields)]
+#[non_exhaustive]
+pub struct IdentityOffer {
+    /// Their nickname in the other chat.
+    pub nick: String,
+    /// Their full name; empty if unknown.
+    pub full_name: String,
+    /// How many public rooms they were in.
+    pub public_rooms: u32,
+    /// How many private rooms and direct conversations they were in.
+    pub private_rooms: u32,
+}
+
+/// Looks at a link without using it, also before the attach. Answered by an [`IdentityOffer`] if it is a valid personal
+/// invitation, then `Done`.
+#[request(164, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct GetIdentityOffer {
+    #[doc(hidden)]
+    pub secret: Secret,
+}
+
+/// Assigns a personal invitation's identity to the requester. Answered by `Done`.
+#[request(165, Changes)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct ClaimIdentity {
+    #[doc(hidden)]
+    pub secret: Secret,
+}
+
+impl GetIdentityOffer {
+    /// The request as sent before the attach.
+    pub fn before_attach(&self, request: RequestId) -> Request {
+        let (mid, what) = (Mid::default(), to_bytes(self));
+        Request::Feature(Asked { request, mid, number: Self::NUMBER, what })
+    }
+}
+
+impl IdentityOffer {
+    /// `Ann Lee (@ann)`, or else the nickname.
+    pub fn label(&self) -> String {
+        match &*self.full_name {
+            "" => self.nick.clone(),
+            name => format!("{name} (@{})", self.nick),
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! The declarations of features: the requests that users can make, and the updates that they receive.
+//!
+//! A request is a type with the attribute `#[request(NUMBER, EFFECT)]`, and an update one with `#[update(NUMBER)]`. A
+//! number is never reused. The core has a handler for each request, in a file of the same name.
+//!
+//! Messages and requests about the session or server (attach, ping) are not features. They are in [`crate::wire`].
+
+pub mod account;
+pub mod admin;
+pub mod members;
+pub mod moderation;
+pub mod profiles;
+pub mod room;
+pub mod timeline;
+pub mod durability;
+pub mod invite;
+pub mod refusal_detail;
+pub mod text_code;
+#[doc(hidden)]
+pub mod fixed_texts;
+pub mod user_ref;
+mod legacy;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::types::to_bytes;
+use crate::wire::session::Fact;
+
+pub use account::nick::Nick;
+pub use legacy::{LegacyRequest, request_id, unread};
+pub use members::who::Who;
+pub use moderation::kick::Kick;
+pub use moderation::roles::Role;
+pub use room::directory::ListRooms;
+pub use room::open::{Close, Open};
+pub use room::set_retention::Keep;
+pub use room::topic::{Topic, TopicLine};
+pub use timeline::history::History;
+pub use timeline::mark_read::Mark;
+
+/// A type that is declared with `#[request]` or `#[update]`.
+pub trait Numbered {
+    /// The number.
+    const WIRE_NUMBER: u16;
+}
+
+/// A request that clients send by number. A change that is retried after a failover is applied
+/// once.
+pub trait Feature: Numbered + Serialize + DeserializeOwned {
+    /// Its number in [`Asked`].
+    const NUMBER: u16 = Self::WIRE_NUMBER;
+    /// Whether it reads or changes state.
+    const EFFECT: Effect;
+    /// Whether a client sends it only after its earlier messages, because it may refer to one.
+    const FOLLOWS_MESSAGES: bool = false;
+}
+
+/// An update that a feature sends to clients.
+pub trait Tell: Numbered + Serialize + DeserializeOwned {
+    /// Its number in [`Fact`].
+    const NUMBER: u16 = Self::WIRE_NUMBER;
+
+    /// Encodes it for the wire.
+    fn to_fact(&self) -> Fact {
+        Fact { number: Self::NUMBER, what: to_bytes(self) }
+    }
+
+    /// Decodes it, or returns `None` for another update. Trailing fields from newer servers are
+    /// ignored.
+    fn read(update: &Fact) -> Option<Self> {
+        if update.number != Self::NUMBER {
+            return None;
+        }
+        postcard::take_from_bytes(&update.what).ok().map(|(decoded, _)| decoded)
+    }
+}
+
+/// Whether a request changes state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Effect {
+    /// It is read-only.
+    Reads,
+    /// It changes state.
+    Changes,
+}
+
+macro_rules! effect {
+    ($($request:ty),*) => {
+        /// Whether the request with this number changes state.
+        #[doc(hidden)]
+        #[deny(unreachable_patterns, reason = "two requests have the same number")]
+        pub const fn effect(number: u16) -> Effect {
+            match number {
+                $(<$request>::NUMBER => <$request>::EFFECT,)*
+                History::NUMBER | Who::NUMBER => Effect::Reads,
+                _ => Effect::Changes,
+            }
+        }
+    };
+}
+with_requests!(effect);

@@ -1,0 +1,32 @@
+//! Default rooms, which newcomers join when they first load their conversation list.
+//!
+//! A user is a newcomer to a default room if their account is newer than the owner's choice, and they have never been
+//! in it. Nothing else is stored about them, and a leave is permanent.
+
+use chatty_derive::{New, request, update};
+use serde::{Deserialize, Serialize};
+
+use crate::types::id::RoomId;
+
+/// The maximum number of default rooms.
+pub const DEFAULT_ROOMS_MAX: usize = 20;
+
+/// Makes a room a default room or an ordinary one, as the owner.
+#[request(143, Changes)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct SetDefaultRoom {
+    /// The room.
+    pub room: RoomId,
+    /// Its new state.
+    pub is_default: bool,
+}
+
+/// The default rooms. Once the owner has chosen any, this is sent to all followers initially and on each change.
+#[update(93)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct DefaultRooms {
+    /// The rooms, in the order in which they were chosen.
+    pub rooms: Vec<RoomId>,
+}

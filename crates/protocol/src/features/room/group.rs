@@ -1,0 +1,47 @@
+//! Creates a private group in one step: a private room with the given members.
+//!
+//! Unlike other rooms, its ID is not derived from its name. Otherwise two groups of the same name,
+//! created concurrently or on two sides of a partition, would merge and expose each other's
+//! messages. So would a join by that name on a server that does not know the group yet.
+//!
+//! For the same reason the response waits until the linked servers have received the group. If the
+//! requester moved to another server earlier and posted to its name, they would create a public
+//! room there.
+//!
+//! Nobody is added to a group by a user they ignore. The refusal does not give this reason, but
+//! must name the user so that the requester knows whom to leave out.
+
+use chatty_derive::{New, request, update};
+use serde::{Deserialize, Serialize};
+
+use crate::features::user_ref::UserRef;
+use crate::types::id::{AccountId, RoomId};
+
+/// The maximum number of initial members besides the creator. More can be admitted later.
+pub const GROUP_MAX: usize = 30;
+
+/// Creates a group and responds by opening it for the requester. All users become members
+/// immediately. If the requester already created one with the same name and members, that one is
+/// opened.
+#[request(22, Changes)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateGroup {
+    /// Its name, or `None` to derive one from its members' names.
+    pub name: Option<String>,
+    /// The members besides the requester. A named group may start with none.
+    pub people: Vec<UserRef>,
+}
+
+/// The members of a group that was created without a name, by whom clients name it. It precedes the group in the
+/// conversation list.
+#[update(97)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct GroupMembers {
+    /// The group.
+    pub room: RoomId,
+    /// The members besides the recipient, and their nicknames. Empty if it has become an ordinary room: it was renamed
+    /// or made public, or has more than [`GROUP_MAX`] others. An imported group also lists the identities of those who are
+    /// not in it.
+    pub others: Vec<(AccountId, String)>,
+}

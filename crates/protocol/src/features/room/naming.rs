@@ -1,0 +1,56 @@
+//! Creating, renaming, deleting and finding rooms by name.
+//!
+//! A renamed room keeps its ID and is still found by its old names; `chat/rooms/naming.rs` resolves
+//! them. Each name is a separate register, so both of two concurrent renames find the room. Names
+//! and deletion markers are never erased, because a server that missed them would resurrect the
+//! room.
+//!
+//! Deleting a room requires all servers to be linked, so that nobody keeps posting in it unaware.
+//! Messages sent elsewhere at that moment are deleted too, because the retention cutoff is set
+//! slightly ahead of all clocks. The name is unavailable until that time has passed, or an
+//! in-flight message would recreate the room.
+
+use chatty_derive::request;
+use serde::{Deserialize, Serialize};
+
+use crate::types::id::RoomId;
+
+/// The maximum number of names that a room can ever have besides its original one.
+pub const NAMES_MAX: usize = 64;
+/// The reason given to a room's members when it is deleted.
+pub const DELETED_REASON: &str = "the room was deleted";
+
+/// Renames a room. Each old name finds it until another room takes that name.
+#[request(23, Changes)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RenameRoom {
+    /// The room.
+    pub room: RoomId,
+    /// The new name.
+    pub name: String,
+}
+
+/// Deletes a room and all its messages. Using its name later creates a different room.
+#[request(11, Changes)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeleteRoom {
+    /// The room.
+    pub room: RoomId,
+}
+
+/// Creates a room, even if the name is an old name of another room.
+#[request(26, Changes)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MakeRoom {
+    /// Its name.
+    pub name: String,
+}
+
+/// Looks up a room by name. Answered by a [`RoomList`](crate::wire::session::RoomList) with one
+/// entry.
+#[request(27, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FindRoom {
+    /// The name, in any spelling.
+    pub name: String,
+}

@@ -1,0 +1,50 @@
+//! The request that posts a webhook's message. The HTTP gateway sends it for `POST /hooks/SECRET`.
+
+use chatty_derive::{New, request};
+use serde::{Deserialize, Serialize};
+
+use crate::types::id::Mid;
+use crate::types::secret::Secret;
+
+/// Posts a message as a webhook. It is sent before the attach, and answered by `Sent` once the
+/// message is replicated, or stored if that takes too long. A duplicate may be answered by `Done`.
+// Messages are deduplicated by their identity, not as changes.
+#[request(67, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct PostWebhook {
+    /// The end of the webhook's URL.
+    pub secret: Secret,
+    /// The text. If it is empty, the secret is only checked, and the answer is `Done`.
+    pub text: String,
+    /// How to recognize a retry. Without this, each request posts a message.
+    pub retry: Option<RetryIds>,
+}
+
+/// The message IDs that are derived from a sender's idempotency key. If the webhook has a message
+/// with any of them, nothing is posted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RetryIds {
+    /// The ID for a new message.
+    pub current: Mid,
+    /// The IDs that an earlier attempt may have had in the periods before and after this one.
+    pub adjacent: [Mid; 2],
+}
+
+impl RetryIds {
+    /// Takes the IDs of three consecutive periods.
+    pub const fn new([previous, current, next]: [Mid; 3]) -> Self {
+        Self { current, adjacent: [previous, next] }
+    }
+}
+
+/// Like [`PostWebhook`], for a message that is [urgent](crate::types::message::Extras::is_urgent). Beyond the limit on
+/// urgent messages, it is posted as an ordinary one.
+#[request(129, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct PostUrgentWebhook {
+    /// The message.
+    pub post: PostWebhook,
+}

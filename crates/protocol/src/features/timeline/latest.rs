@@ -1,0 +1,9 @@
+//! The latest message of each of a user's conversations.
+
+use chatty_derive::request;
+use serde::{Deserialize, Serialize};
+
+/// Asks for the latest message of each open room and each direct conversation. Answered by a page.
+#[request(98, Reads)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReadLatest;

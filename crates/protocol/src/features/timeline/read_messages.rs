@@ -1,0 +1,22 @@
+//! Reads particular messages of a conversation: quotes, threads, links and what follows them.
+
+use chatty_derive::{New, request};
+use serde::{Deserialize, Serialize};
+
+use crate::types::id::RoomId;
+
+pub use crate::types::selection::Selection;
+
+/// The maximum number of messages in [`Selection::These`].
+pub const SELECTED_MAX: usize = 100;
+
+/// Requests messages of a room or a direct conversation. Answered by a page.
+#[request(49, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct ReadMessages {
+    /// The conversation.
+    pub room: RoomId,
+    /// Which of its messages.
+    pub selection: Selection,
+}

@@ -1,0 +1,36 @@
+//! Typing indicators. They are ephemeral: servers pass them on and store nothing, and each client
+//! hides one after [`TYPING_LASTS`].
+
+use std::time::Duration;
+
+use chatty_derive::{New, request, update};
+use serde::{Deserialize, Serialize};
+
+use crate::types::id::{AccountId, RoomId};
+
+/// How long an indicator is shown.
+pub const TYPING_LASTS: Duration = Duration::from_secs(5);
+/// How often a client repeats [`StartTyping`] while its user types.
+pub const TYPING_REPEAT: Duration = Duration::from_secs(3);
+
+/// Announces that the user is typing in a room or an existing direct conversation.
+#[request(50, Reads)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct StartTyping {
+    /// The conversation.
+    pub room: RoomId,
+}
+
+/// Another user is typing. Sent to the sessions that receive the conversation's messages.
+#[update(32)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct Typing {
+    /// The conversation.
+    pub room: RoomId,
+    /// The user.
+    pub account: AccountId,
+    /// Their name.
+    pub nick: String,
+}

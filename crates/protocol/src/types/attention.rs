@@ -1,0 +1,101 @@
+//! How a message asks for attention: whether it stays in its thread, mentions the whole room, or is urgent.
+//!
+//! This follows everything else in a message, after a byte that no UTF-8 text contains. Released programs take it for
+//! invalid tags or for bytes after the file, and ignore it.
+
+use chatty_derive::Fields;
+use serde::{Deserialize, Serialize};
+
+use crate::types::id::AccountId;
+use crate::types::message::MessageDetails;
+use crate::types::text::{MentionMatcher, Span, spans};
+
+/// Separates it from a message's tags.
+pub(super) const SEPARATOR: u8 = 0xff;
+
+/// The reaction that acknowledges an urgent message.
+pub const ACKNOWLEDGEMENT: &str = "✅";
+
+/// What the accepting server recorded about a message. Edits don't change it. Add new fields last.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize, Fields)]
+#[non_exhaustive]
+pub struct Attention {
+    /// Whether it is a reply that the web app and the terminal show only in its thread.
+    pub is_thread_only: bool,
+    /// Whether it mentions the whole room.
+    pub room_mention: Option<RoomMention>,
+    /// The users who must acknowledge it, with their names at the time. Empty unless it is urgent.
+    pub urgent_for: Vec<(AccountId, String)>,
+}
+
+impl Attention {
+    /// Whether the message is urgent.
+    pub const fn is_urgent(&self) -> bool {
+        !self.urgent_for.is_empty()
+    }
+
+    /// Whether this user must acknowledge the message.
+    pub fn is_urgent_for(&self, account: AccountId) -> bool {
+        self.urgent_for.iter().any(|(recipient, _)| *recipient == account)
+    }
+}
+
+impl MessageDetails {
+    /// Whether the message is urgent for this user, and they have not acknowledged it.
+    pub fn awaits_acknowledgement(&self, account: AccountId) -> bool {
+        let mut reactions = self.annotations.iter().flat_map(|state| &state.reactions);
+        self.attention.is_urgent_for(account)
+            && !reactions.any(|it| it.emoji == ACKNOWLEDGEMENT && it.includes(account))
+    }
+}
+
+/// A mention of a whole room. The order of the variants is stored on disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum RoomMention {
+    /// `@here`: notifies the members who are connected, and is not in their Activity.
+    Here,
+    /// `@channel`, `@all` or `@everyone`: notifies all members.
+    Channel,
+}
+
+impl RoomMention {
+    /// The names that follow the `@`.
+    pub const NAMES: [(&str, Self); 4] = [
+        ("channel", Self::Channel),
+        ("all", Self::Channel),
+        ("everyone", Self::Channel),
+        ("here", Self::Here),
+    ];
+
+    /// The widest such mention in a text, outside code and links. A user who has one of the names keeps it.
+    pub fn find(text: &str, is_user: impl Fn(&str) -> bool) -> Option<Self> {
+        if !text.contains('@') {
+            return None;
+        }
+        let matcher = MentionMatcher::new("", [], Self::NAMES.map(|(name, _)| name));
+        let meaning = |span: Span| {
+            let Span::Name(word) = span else { return None };
+            let word = word.strip_prefix('@')?;
+            let (name, mention) =
+                Self::NAMES.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(word))?;
+            (!is_user(name)).then_some(mention)
+        };
+        spans(text, &matcher).into_iter().filter_map(meaning).max()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn room_mention_needs_an_at_sign_outside_code_and_yields_to_users() {
+        let find = |text| RoomMention::find(text, |name| name == "all");
+        assert_eq!(find("@here tea, @Everyone!"), Some(RoomMention::Channel));
+        assert_eq!(find("@here and @all"), Some(RoomMention::Here));
+        for text in ["this channel @ noon", "`@channel`", "me@here.org", "@channels", "@all"] {
+            assert_eq!(find(text), None, "{text}");
+        }
+    }
+}

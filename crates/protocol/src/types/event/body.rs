@@ -1,0 +1,315 @@
+//! Event bodies.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Rank, Retention};
+use crate::types::id::{AccountId, EventId, Generation, Origin, ServerId, Slot};
+use crate::types::message_style::Manner;
+use crate::types::vector::Vector;
+
+/// The maximum length of a message's text, in bytes.
+pub const TEXT_BYTES_MAX: usize = 16 * 1024;
+/// The maximum size of an event's body in bytes: a text plus the names around it.
+pub const BODY_BYTES_MAX: usize = TEXT_BYTES_MAX + 1024;
+/// The maximum number of accounts that a message may mention.
+pub const MENTIONS_MAX: usize = 16;
+/// The maximum number of access changes that a message may depend on.
+pub const ACCESS_MAX: usize = 16;
+
+macro_rules! bodies {
+    ($($(#[$doc:meta])* $number:literal $name:ident { $($(#[$fdoc:meta])* $field:ident: $type:ty),* $(,)? })*) => {
+        /// The decoded body of an event.
+        #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+        pub enum Body {
+            $($(#[$doc])* $name($name),)*
+        }
+
+        $(
+            $(#[$doc])*
+            #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+            pub struct $name {
+                $($(#[$fdoc])* pub $field: $type,)*
+            }
+
+            impl $name {
+                /// The number written in [`Event::kind`](super::Event::kind).
+                pub const KIND: u16 = $number;
+            }
+
+            impl From<$name> for Body {
+                fn from(body: $name) -> Self {
+                    Self::$name(body)
+                }
+            }
+        )*
+
+        impl Body {
+            /// Every kind number this version knows, with its name.
+            pub const KINDS: &[(u16, &str)] = &[$(($number, stringify!($name)),)*];
+
+            /// The number written in [`Event::kind`](super::Event::kind).
+            pub const fn kind(&self) -> u16 {
+                match self { $(Self::$name(_) => $number,)* }
+            }
+
+            /// The bytes written in [`Event::body`](super::Event::body).
+            pub fn encode(&self) -> Vec<u8> {
+                match self {
+                    $(Self::$name(body) => crate::types::to_bytes(body),)*
+                }
+            }
+
+            /// Decodes a body. Returns `None` for an unknown kind or malformed bytes.
+            pub fn decode(kind: u16, bytes: &[u8]) -> Option<Self> {
+                match kind {
+                    $($number => postcard::from_bytes(bytes).ok().map(Self::$name),)*
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+
+bodies! {
+    /// The first event of every log, which identifies its server. It is written together with the
+    /// run's first other event.
+    1 Boot {
+        /// The disk.
+        server: ServerId,
+        /// The server's name in the configuration.
+        slot: Slot,
+        /// The generation of its certificate.
+        generation: Generation,
+        /// The previous run on this disk, and how much of its log the disk held at startup.
+        prev: Option<(Origin, u64)>,
+        /// Where it listens.
+        addr: String,
+    }
+    /// A message to a room.
+    2 Msg {
+        /// The sender's name at the time.
+        nick: String,
+        /// The text: 1 to [`TEXT_BYTES_MAX`] bytes.
+        text: String,
+    }
+    /// A direct message to one user.
+    3 Direct {
+        /// The sender's name at the time.
+        nick: String,
+        /// The recipient.
+        to: AccountId,
+        /// The recipient's name at the time.
+        to_nick: String,
+        /// The text.
+        text: String,
+    }
+    /// The actor joined the room.
+    4 Join {
+        /// The actor's name.
+        nick: String,
+    }
+    /// The actor left the room.
+    5 Leave {
+        /// The actor's name.
+        nick: String,
+    }
+    /// The actor kicked a user from the room.
+    6 Kick {
+        /// The actor's name.
+        nick: String,
+        /// Who was kicked.
+        account: AccountId,
+        /// The kicked user's name.
+        account_nick: String,
+        /// The reason, which may be empty.
+        reason: String,
+    }
+    /// The actor granted or removed the moderator role.
+    7 Role {
+        /// The actor's name.
+        nick: String,
+        /// The user whose role changed.
+        account: AccountId,
+        /// That user's name.
+        account_nick: String,
+        /// The new role.
+        role: Rank,
+    }
+    /// The room's topic.
+    8 Topic {
+        /// The actor's name.
+        nick: String,
+        /// The topic; may be empty.
+        text: String,
+    }
+    /// Creates the room. The actor of the event with the smallest key is its founder.
+    9 RoomCreate {
+        /// The name as its creator wrote it.
+        name: String,
+    }
+    /// The actor changed their name.
+    10 Nick {
+        /// The requested name.
+        nick: String,
+        /// The name shown before; empty for a new account.
+        before: String,
+    }
+    /// The actor's read marker in a conversation. Under
+    /// [`RoomId::unattended`](crate::types::id::RoomId::unattended), it records what was delivered
+    /// to unattended clients.
+    11 Mark {
+        /// What was read.
+        seen: Vector,
+    }
+    /// Sets the room's retention policy.
+    12 Keep {
+        /// The actor's name.
+        nick: String,
+        /// The policy.
+        keep: Retention,
+    }
+    /// Advances the room's retention cutoff: messages with ids up to this time have expired.
+    /// Written by a server, not by a user.
+    13 Floor {
+        /// The cutoff in Unix milliseconds.
+        ms: u64,
+    }
+}
+
+/// The kind and the bytes of an event's body.
+#[doc(hidden)]
+pub struct EncodedBody(pub u16, pub Vec<u8>);
+
+impl From<&Body> for EncodedBody {
+    fn from(body: &Body) -> Self {
+        Self(body.kind(), body.encode())
+    }
+}
+
+impl Kick {
+    /// Encodes the kick that accompanies a ban. A flag follows its fields, which older programs ignore.
+    #[doc(hidden)]
+    pub fn as_ban(&self) -> EncodedBody {
+        EncodedBody(Self::KIND, crate::types::to_bytes(&(self, true)))
+    }
+}
+
+impl Leave {
+    /// Encodes a leave with a reason. It follows the fields, where older programs ignore it.
+    #[doc(hidden)]
+    pub fn with_reason(&self, reason: &str) -> EncodedBody {
+        let mut bytes = crate::types::to_bytes(self);
+        if !reason.is_empty() {
+            bytes.extend(crate::types::to_bytes(&reason));
+        }
+        EncodedBody(Self::KIND, bytes)
+    }
+}
+
+impl super::Event {
+    /// The reason of a leave, which is empty if it has none.
+    #[doc(hidden)]
+    pub fn leave_reason(&self) -> String {
+        postcard::from_bytes::<(Leave, String)>(&self.body).map(|(_, it)| it).unwrap_or_default()
+    }
+
+    /// Whether this is a kick that accompanies a ban. Older servers do not mark those.
+    pub fn is_ban(&self) -> bool {
+        self.kind == Kick::KIND
+            && matches!(postcard::from_bytes::<(Kick, bool)>(&self.body), Ok((_, true)))
+    }
+}
+
+/// Optional fields that follow those of a [`Msg`] or a [`Direct`]. Programs of the first release
+/// ignore trailing bytes, so messages grow at the end. Newer fields follow these, in
+/// [`MessageDetails`](crate::types::message::MessageDetails).
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub struct Besides {
+    /// The mentioned accounts, up to [`MENTIONS_MAX`], as resolved by the accepting server.
+    pub mentions: Vec<AccountId>,
+    /// For a direct message or one in a private room: the latest access changes known to the
+    /// accepting server, up to [`ACCESS_MAX`]. A server withholds the message until it has all of
+    /// them.
+    pub access: Vec<EventId>,
+    /// Whether it is an ordinary message, an action or a notice.
+    pub manner: Manner,
+}
+
+impl Besides {
+    /// The bytes appended to the [`Body`] in [`Event::body`](super::Event::body).
+    pub fn encode(&self) -> Vec<u8> {
+        let mut bytes = crate::types::to_bytes(&self.mentions);
+        let is_plain = self.manner == Manner::Said;
+        if !(self.access.is_empty() && is_plain) {
+            bytes.extend(crate::types::to_bytes(&self.access));
+        }
+        if !is_plain {
+            bytes.extend(crate::types::to_bytes(&self.manner));
+        }
+        bytes
+    }
+
+    /// Decodes the fields. The input may end after any field or continue past the last.
+    pub(crate) fn decode(bytes: &[u8]) -> Self {
+        let Ok((mut mentions, rest)) = postcard::take_from_bytes::<Vec<AccountId>>(bytes) else {
+            return Self::default();
+        };
+        mentions.truncate(MENTIONS_MAX);
+        let (mut access, rest) =
+            postcard::take_from_bytes::<Vec<EventId>>(rest).unwrap_or_default();
+        access.truncate(ACCESS_MAX);
+        // An unknown manner is treated as an ordinary message, whose text keeps its prefix.
+        let manner = postcard::from_bytes(rest).unwrap_or_default();
+        Self { mentions, access, manner }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::Event;
+    use super::super::tests::event;
+    use super::*;
+    use crate::types::id::Log;
+
+    #[test]
+    fn mentions_follow_the_body_compatibly() {
+        let body = Body::Msg(Msg { nick: "ann".into(), text: "@bob tea?".into() });
+        let besides = Besides { mentions: vec![AccountId::new(7)], ..Besides::default() };
+        let plain = Event { body: body.encode(), ..event(1) };
+        let naming = Event { body: [body.encode(), besides.encode()].concat(), ..event(1) };
+        let newer = Event { body: [naming.body.clone(), vec![9, 9]].concat(), ..event(1) };
+        for event in [&plain, &naming, &newer] {
+            assert_eq!(event.body().as_ref(), Some(&body));
+        }
+        let read = [plain, naming.clone(), newer].map(|event| event.besides());
+        assert_eq!(read, [Besides::default(), besides.clone(), besides]);
+        assert_eq!(Event { kind: Topic::KIND, ..naming }.besides(), Besides::default());
+    }
+
+    #[test]
+    fn access_changes_follow_the_mentions() {
+        let body = Body::Msg(Msg { nick: "ann".into(), text: "tea?".into() });
+        let kick = EventId { log: Log::of(Origin::new(9)), seq: 300 };
+        let besides = Besides { access: vec![kick], ..Besides::default() };
+        let event = Event { body: [body.encode(), besides.encode()].concat(), ..event(1) };
+        assert_eq!((event.body(), event.besides()), (Some(body), besides));
+        let many = Besides { access: vec![kick; ACCESS_MAX + 1], ..Besides::default() };
+        assert_eq!(Besides::decode(&many.encode()).access.len(), ACCESS_MAX);
+    }
+
+    #[test]
+    fn manner_follows_the_access_changes() {
+        let (nick, text) = (String::from("ann"), String::from("/me waves"));
+        let (to, to_nick) = (AccountId::new(7), String::from("bob"));
+        let direct = Direct { nick: nick.clone(), to, to_nick, text: text.clone() };
+        let kick = EventId { log: Log::of(Origin::new(9)), seq: 300 };
+        for (body, access) in
+            [(Body::Msg(Msg { nick, text }), vec![kick]), (Body::Direct(direct), vec![])]
+        {
+            let besides = Besides { access, manner: Manner::Done, ..Besides::default() };
+            let bytes = [body.encode(), besides.encode()].concat();
+            let event = Event { kind: body.kind(), body: bytes, ..event(1) };
+            assert_eq!((event.body(), event.besides()), (Some(body), besides));
+        }
+    }
+}

@@ -1,0 +1,573 @@
+//! What clients see of a message besides its text: what it replies to, its file, and its edit, deletion,
+//! reactions and replies.
+//!
+//! A server sends each message with its current text and [`Annotations`], so clients that know
+//! nothing of edits still read correct history. Later changes arrive as [`MessageUpdate`]s. Each
+//! carries the message's whole current state, so a client never has to merge changes.
+
+use std::sync::Arc;
+
+use chatty_derive::{Fields, update};
+use serde::{Deserialize, Serialize};
+
+use crate::types::attention::{self, Attention};
+use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
+use crate::types::file::Attachment;
+use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::message_style::Manner;
+use crate::types::time::Key;
+use crate::types::to_bytes;
+
+/// The maximum number of different emoji on a message.
+pub const EMOJI_PER_MESSAGE_MAX: usize = 20;
+/// How many users are named for each emoji.
+pub const REACTORS_NAMED: usize = 10;
+
+/// The kind of an event that carries a [`MessageUpdate`] through a server's delivery queues. Such an
+/// event has the key of its cause and the identity of its message. It is never stored.
+#[doc(hidden)]
+pub const UPDATE: u16 = u16::MAX;
+/// Like [`UPDATE`], for a second update with the same key, such as that of a thread's root.
+#[doc(hidden)]
+pub const SECOND_UPDATE: u16 = u16::MAX - 1;
+
+/// The text of a message whose edit is withheld.
+const WITHHELD_TEXT: &str = "…";
+
+/// Identifies a message within its room or direct conversation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MessageRef {
+    /// The ID that its sender gave it.
+    pub mid: Mid,
+    /// Its sender.
+    pub author: AccountId,
+}
+
+impl MessageRef {
+    /// The message that `author` sent with this ID.
+    pub const fn new(author: AccountId, mid: Mid) -> Self {
+        Self { mid, author }
+    }
+
+    /// Its identity, given its room.
+    pub const fn in_room(self, room: RoomId) -> Identity {
+        Identity { room, account: self.author, mid: self.mid }
+    }
+}
+
+impl From<Identity> for MessageRef {
+    fn from(identity: Identity) -> Self {
+        Self::new(identity.account, identity.mid)
+    }
+}
+
+/// What a message replies to, in the same room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Reply {
+    /// The quoted message.
+    pub parent: MessageRef,
+    /// The first message of the thread.
+    pub root: MessageRef,
+}
+
+impl Reply {
+    /// A reply to `parent`, which itself replies to `parents_reply`, if to anything.
+    pub fn to(parent: MessageRef, parents_reply: Option<Self>) -> Self {
+        Self { parent, root: parents_reply.map_or(parent, |reply| reply.root) }
+    }
+}
+
+/// What a sender adds to a message besides its text.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Extras {
+    /// What it replies to.
+    pub reply: Option<Reply>,
+    /// Its file. The text must then be [`Attachment::text_with`] a caption.
+    pub file: Option<Box<Attachment>>,
+    /// See [`MessageDetails::tags`]. Only gateways send this and the next, and they have no journal.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub tags: String,
+    /// Whether a prefix such as `/me ` is ordinary text.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub is_literal: bool,
+    /// Whether it is a reply that the web app and the terminal show only in its thread.
+    #[serde(skip)]
+    pub is_thread_only: bool,
+    /// Whether it notifies the users whom it mentions with `@`, or its recipient, until they acknowledge it.
+    #[serde(skip)]
+    pub is_urgent: bool,
+}
+
+impl Extras {
+    /// Creates them.
+    pub fn new(reply: Option<Reply>, file: Option<Attachment>) -> Self {
+        Self { reply, file: file.map(Box::new), ..Self::default() }
+    }
+
+    /// Whether the message is plain text, which every server accepts.
+    pub const fn is_empty(&self) -> bool {
+        self.reply.is_none() && self.file.is_none() && !self.needs_activity()
+    }
+
+    /// Whether the message needs a server from [`ACTIVITY_SINCE`](crate::wire::session::ACTIVITY_SINCE) on.
+    pub const fn needs_activity(&self) -> bool {
+        self.is_thread_only || self.is_urgent
+    }
+}
+
+/// The latest edit of a message.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Fields)]
+#[non_exhaustive]
+pub struct Edit {
+    /// The edit's ID. Of two edits, the one with the greater ID wins.
+    pub mid: Mid,
+    /// When it was made, in Unix milliseconds.
+    pub time_ms: u64,
+    /// The new text. For a message with a file, this is only the caption.
+    pub text: String,
+}
+
+impl Edit {
+    /// When the author edited the message. `None` if only the repair of an import has changed the text, in which case
+    /// `time_ms` is 0.
+    pub const fn edited_ms(&self) -> Option<u64> {
+        if self.time_ms == 0 { None } else { Some(self.time_ms) }
+    }
+}
+
+/// The users who reacted to a message with one emoji.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Reaction {
+    /// The emoji.
+    pub emoji: String,
+    /// The first [`REACTORS_NAMED`] users, with their names at the time.
+    pub users: Vec<(AccountId, String)>,
+    /// Short hashes of the other users, by which each can recognize their own reaction.
+    others: Vec<[u8; 4]>,
+}
+
+impl Reaction {
+    /// The reaction of these users, earliest first.
+    pub fn new<'a>(emoji: &str, users: impl IntoIterator<Item = (AccountId, &'a str)>) -> Self {
+        let mut users = users.into_iter();
+        let named = users.by_ref().take(REACTORS_NAMED);
+        let named = named.map(|(account, nick)| (account, nick.to_owned())).collect();
+        let others = users.map(|(account, _)| short_hash(account)).collect();
+        Self { emoji: emoji.to_owned(), users: named, others }
+    }
+
+    /// How many users reacted.
+    pub const fn count(&self) -> usize {
+        self.users.len() + self.others.len()
+    }
+
+    /// Whether this user reacted.
+    pub fn includes(&self, account: AccountId) -> bool {
+        self.users.iter().any(|(user, _)| *user == account)
+            || self.others.contains(&short_hash(account))
+    }
+
+    /// Removes a user's reaction.
+    pub fn remove(&mut self, account: AccountId) {
+        self.users.retain(|(user, _)| *user != account);
+        self.others.retain(|hash| *hash != short_hash(account));
+    }
+}
+
+fn short_hash(account: AccountId) -> [u8; 4] {
+    blake3::hash(&account.to_bytes()).as_bytes().first_chunk().copied().unwrap_or_default()
+}
+
+/// Everything that has happened to a message since it was sent.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize, Fields)]
+#[non_exhaustive]
+pub struct Annotations {
+    /// Whether it was deleted. If so, all other fields are empty.
+    pub is_deleted: bool,
+    /// Its latest edit.
+    pub edit: Option<Edit>,
+    /// Its reactions, earliest first.
+    pub reactions: Vec<Reaction>,
+    /// The number of replies in the thread that it starts.
+    pub replies: u32,
+    /// The access changes that a server must know before it shows these, and the event that last
+    /// added one.
+    #[doc(hidden)]
+    pub access: Option<(Key, Vec<EventId>)>,
+}
+
+impl Annotations {
+    /// The state of a deleted message.
+    pub fn deleted() -> Self {
+        Self { is_deleted: true, ..Self::default() }
+    }
+}
+
+/// The fields that follow [`Besides`] in a message. Add new ones last.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MessageDetails {
+    /// Random bytes, so that the hash of an erased message doesn't reveal a short text.
+    pub(crate) salt: [u8; 16],
+    /// What it replies to.
+    pub reply: Option<Reply>,
+    /// Its current state. The server adds it when it sends the message, and never stores it here.
+    pub annotations: Option<Annotations>,
+    /// Its file. It is encoded after the other fields, and only if there is one.
+    #[serde(skip)]
+    pub file: Option<Box<Attachment>>,
+    /// What a gateway added for its own clients. If there is any, it takes the file's place, after a
+    /// zero byte. No file starts with that, because its name is never empty.
+    #[serde(skip)]
+    pub tags: String,
+    /// How it asks for attention. Unless it is the default, it follows the file or the tags.
+    #[serde(skip)]
+    pub attention: Attention,
+}
+
+impl MessageDetails {
+    /// The details of a new message.
+    pub const fn new(salt: [u8; 16], reply: Option<Reply>) -> Self {
+        let attention =
+            Attention { is_thread_only: false, room_mention: None, urgent_for: Vec::new() };
+        Self { salt, reply, annotations: None, file: None, tags: String::new(), attention }
+    }
+
+    /// The details of a new message that may have a file.
+    pub fn with_extras(salt: [u8; 16], extras: Extras) -> Self {
+        let attention = Attention { is_thread_only: extras.is_thread_only, ..Attention::default() };
+        Self { file: extras.file, tags: extras.tags, attention, ..Self::new(salt, extras.reply) }
+    }
+
+    /// The message's text without its file's label.
+    pub fn caption<'a>(&self, text: &'a str) -> &'a str {
+        self.file.as_ref().map_or(text, |file| file.caption(text))
+    }
+
+    /// The bytes of a whole message: its body, followed by `besides` and these details.
+    pub fn encode_after(&self, body: &Body, besides: &Besides) -> Vec<u8> {
+        let Besides { mentions, access, manner } = besides;
+        // Serializing plain data into a vector cannot fail.
+        let mut bytes = postcard::to_extend(&(mentions, access, manner, self), body.encode())
+            .unwrap_or_default();
+        bytes.extend(self.file.iter().flat_map(to_bytes));
+        let has_attention = self.attention != Attention::default();
+        if !self.tags.is_empty() || has_attention {
+            bytes.push(0);
+            bytes.extend_from_slice(self.tags.as_bytes());
+        }
+        if has_attention {
+            bytes.push(attention::SEPARATOR);
+            bytes.extend(to_bytes(&self.attention));
+        }
+        bytes
+    }
+}
+
+/// What a user did to a message.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum MessageAction {
+    /// They edited it.
+    Edited,
+    /// They deleted it.
+    Deleted,
+    /// They added or removed a reaction.
+    Reacted {
+        /// The emoji.
+        emoji: String,
+        /// Whether it was added.
+        added: bool,
+    },
+}
+
+/// The action that caused an update.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UpdateCause {
+    /// Who acted.
+    pub account: AccountId,
+    /// Their name at the time.
+    pub nick: String,
+    /// The action's ID.
+    pub mid: Mid,
+    /// When they acted, in Unix milliseconds.
+    pub time_ms: u64,
+    /// What they did.
+    pub action: MessageAction,
+}
+
+/// A message's new state. The client may not have the message.
+#[update(30)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MessageUpdate {
+    /// The message.
+    pub message: Identity,
+    /// Its whole state, which replaces the one that the client has. A deletion is final, and an edit
+    /// never replaces one with a greater ID.
+    pub annotations: Annotations,
+    /// The action to report. `None` if it was reported before or is outdated, or if only the number
+    /// of replies changed.
+    pub cause: Option<UpdateCause>,
+    /// The access changes that a server must know before it sends this.
+    pub(crate) access: Vec<EventId>,
+}
+
+impl MessageUpdate {
+    /// An update without a cause.
+    pub const fn new(message: Identity, annotations: Annotations) -> Self {
+        Self { message, annotations, cause: None, access: Vec::new() }
+    }
+
+    /// Wraps it in an event of kind [`UPDATE`] or [`SECOND_UPDATE`] with this key.
+    #[doc(hidden)]
+    pub fn to_event(&self, kind: u16, key: Key) -> Arc<Event> {
+        let Identity { room, account: actor, mid } = self.message;
+        let (seq, hlc, body) = (key.seq, key.hlc, to_bytes(self));
+        Arc::new(Event { seq, hlc, wall_ms: 0, room, actor, mid, kind, body })
+    }
+
+    fn set_annotations(&mut self, annotations: &Annotations) {
+        self.annotations.clone_from(annotations);
+        self.cause.take_if(|cause| match cause.action {
+            MessageAction::Edited => annotations.edit.as_ref().is_none_or(|e| e.mid != cause.mid),
+            MessageAction::Deleted => false,
+            MessageAction::Reacted { .. } => annotations.is_deleted,
+        });
+    }
+}
+
+impl Event {
+    /// A message's text and the bytes that follow its body.
+    fn text_and_rest(&self) -> Option<(&str, &[u8])> {
+        match self.kind {
+            Msg::KIND => postcard::take_from_bytes::<(&str, &str)>(&self.body)
+                .map(|((_, text), rest)| (text, rest))
+                .ok(),
+            Direct::KIND => postcard::take_from_bytes::<(&str, AccountId, &str, &str)>(&self.body)
+                .map(|((.., text), rest)| (text, rest))
+                .ok(),
+            _ => None,
+        }
+    }
+
+    /// A message's text. `None` for other kinds.
+    pub fn text(&self) -> Option<&str> {
+        self.text_and_rest().map(|(text, _)| text)
+    }
+
+    /// The optional trailing fields of a message. Empty for other kinds.
+    pub fn besides(&self) -> Besides {
+        self.text_and_rest().map_or_else(Besides::default, |(_, rest)| Besides::decode(rest))
+    }
+
+    /// What a message replies to, and its current state. Empty for other kinds.
+    pub fn details(&self) -> MessageDetails {
+        type Trailing = (Vec<AccountId>, Vec<EventId>, u32, MessageDetails);
+        let Some((text, rest)) = self.text_and_rest() else { return MessageDetails::default() };
+        let ((.., mut details), mut rest) =
+            postcard::take_from_bytes::<Trailing>(rest).unwrap_or_default();
+        if rest.first().is_some_and(|first| *first != 0) {
+            (details.file, rest) = postcard::take_from_bytes(rest)
+                .map_or((None, &[][..]), |(file, rest)| (Some(file), rest));
+        }
+        if let [0, rest @ ..] = rest {
+            let mut parts = rest.splitn(2, |byte| *byte == attention::SEPARATOR);
+            let tags = parts.next().unwrap_or_default();
+            details.tags.push_str(str::from_utf8(tags).unwrap_or_default());
+            let attention = parts.next().and_then(|bytes| postcard::from_bytes(bytes).ok());
+            details.attention = attention.unwrap_or_default();
+        }
+        let text = details.caption(text);
+        if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
+            text.clone_into(&mut edit.text);
+        }
+        details
+    }
+
+    /// The message as it is after these annotations, which must not be a deletion. Other kinds are
+    /// returned unchanged.
+    #[must_use]
+    pub fn with_annotations(&self, annotations: &Annotations) -> Self {
+        let mut annotations = annotations.clone();
+        let held = self.details().annotations.unwrap_or_default();
+        let mid = |edit: &Option<Edit>| edit.as_ref().map(|edit| edit.mid);
+        if mid(&held.edit) > mid(&annotations.edit) {
+            // The newer edit stays, and so do the access changes that withhold it.
+            (annotations.edit, annotations.access) = (held.edit, held.access);
+        }
+        // The body has the text, so it is not sent twice.
+        let text = annotations.edit.as_mut().map(|edit| std::mem::take(&mut edit.text));
+        self.rewritten(text, Some(annotations))
+    }
+
+    /// The message without anything that its annotations reveal.
+    #[doc(hidden)]
+    pub fn with_annotations_withheld(&self) -> Self {
+        let edit = self.details().annotations.and_then(|held| held.edit);
+        self.rewritten(edit.map(|_| WITHHELD_TEXT.to_owned()), None)
+    }
+
+    fn rewritten(&self, new_text: Option<String>, annotations: Option<Annotations>) -> Self {
+        let Some(mut body) = self.body() else { return self.clone() };
+        let (Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. })) = &mut body else {
+            return self.clone();
+        };
+        let mut besides = self.besides();
+        let mut details = MessageDetails { annotations, ..self.details() };
+        if let Some(mut new_text) = new_text {
+            if let Some(file) = &details.file {
+                new_text = file.text_with(&new_text);
+            }
+            besides.manner = Manner::of(&new_text).0;
+            // They may repeat the old text.
+            details.tags.clear();
+            *text = new_text;
+        }
+        Self { body: details.encode_after(&body, &besides), ..*self }
+    }
+
+    /// Whether it carries a [`MessageUpdate`].
+    #[doc(hidden)]
+    pub const fn is_update(&self) -> bool {
+        matches!(self.kind, UPDATE | SECOND_UPDATE)
+    }
+
+    /// The update that it carries.
+    pub fn update(&self) -> Option<MessageUpdate> {
+        self.is_update().then(|| postcard::from_bytes(&self.body).ok()).flatten()
+    }
+
+    /// The message that it is, or that it updates.
+    #[doc(hidden)]
+    pub fn subject(&self) -> Option<Identity> {
+        let updated = Identity { room: self.room, account: self.actor, mid: self.mid };
+        self.identity().or(self.is_update().then_some(updated))
+    }
+
+    /// The annotations in a message or an update, and the access changes that it names itself.
+    #[doc(hidden)]
+    pub fn annotations_and_access(&self) -> (Option<Annotations>, Vec<EventId>) {
+        match self.update() {
+            Some(update) => (Some(update.annotations), update.access),
+            None => (self.details().annotations, self.besides().access),
+        }
+    }
+
+    /// The access changes that a message or an update names, including those of its annotations.
+    #[doc(hidden)]
+    pub fn access_dependencies(&self) -> Vec<EventId> {
+        let (annotations, mut access) = self.annotations_and_access();
+        access.extend(
+            annotations.and_then(|state| state.access).into_iter().flat_map(|(_, all)| all),
+        );
+        access
+    }
+
+    /// A message or an update with these annotations. A deleted message becomes an update.
+    pub(crate) fn refreshed(&self, key: Key, annotations: &Annotations) -> Arc<Self> {
+        if let Some(mut update) = self.update() {
+            update.set_annotations(annotations);
+            return update.to_event(self.kind, key);
+        }
+        match self.identity().filter(|_| annotations.is_deleted) {
+            Some(message) => {
+                let update = MessageUpdate::new(message, Annotations::deleted());
+                MessageUpdate { access: self.besides().access, ..update }.to_event(UPDATE, key)
+            }
+            None => Arc::new(self.with_annotations(annotations)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::id::Origin;
+    use crate::types::time::Hlc;
+
+    fn message(text: &str, reply: Option<Reply>) -> Event {
+        let body = Body::Msg(Msg { nick: "ann".into(), text: text.into() });
+        let besides = Besides { mentions: vec![AccountId::new(7)], ..Besides::default() };
+        let body = MessageDetails::new([9; 16], reply).encode_after(&body, &besides);
+        let (room, actor, mid) = (RoomId::new(1), AccountId::new(2), Mid::new(3));
+        Event { seq: 1, hlc: Hlc::at_ms(5), wall_ms: 5, room, actor, mid, kind: Msg::KIND, body }
+    }
+
+    fn edited(mid: u128, text: &str) -> Annotations {
+        let edit = Edit { mid: Mid::new(mid), time_ms: 6, text: text.into() };
+        Annotations { edit: Some(edit), ..Annotations::default() }
+    }
+
+    #[test]
+    fn edited_message_has_only_its_current_text() {
+        let reply = Some(Reply::to(MessageRef::new(AccountId::new(4), Mid::new(1)), None));
+        let event = message("secret", reply).with_annotations(&edited(2, "/me waves"));
+        assert!(!String::from_utf8_lossy(&event.body).contains("secret"));
+        let body = Body::Msg(Msg { nick: "ann".into(), text: "/me waves".into() });
+        assert_eq!(event.body(), Some(body));
+        let besides = event.besides();
+        assert_eq!((besides.manner, besides.mentions), (Manner::Done, vec![AccountId::new(7)]));
+        let details = event.details();
+        assert_eq!((details.reply, details.annotations), (reply, Some(edited(2, "/me waves"))));
+    }
+
+    #[test]
+    fn tags_are_kept_by_a_reaction_and_removed_by_an_edit() {
+        let plain = message("secret", None);
+        let details = MessageDetails { tags: "original=secret".into(), ..plain.details() };
+        let body = details.encode_after(&plain.body().unwrap(), &plain.besides());
+        let event = Event { body, ..plain };
+        assert_eq!(event.details(), details);
+        assert_eq!(event.with_annotations(&Annotations::default()).details().tags, details.tags);
+        let event = event.with_annotations(&edited(2, "public"));
+        assert!(!String::from_utf8_lossy(&event.body).contains("secret"));
+    }
+
+    #[test]
+    fn attention_survives_an_edit_and_is_ignored_by_the_released_decoder() {
+        let reply = Some(Reply::to(MessageRef::new(AccountId::new(4), Mid::new(1)), None));
+        let plain = message("tea", reply);
+        let urgent_for = vec![(AccountId::new(7), "bob".into())];
+        let attention = Attention { is_thread_only: true, room_mention: None, urgent_for };
+        for tags in ["", "a=é"] {
+            let details = MessageDetails {
+                tags: tags.into(),
+                attention: attention.clone(),
+                ..plain.details()
+            };
+            let body = details.encode_after(&plain.body().unwrap(), &plain.besides());
+            let event = Event { body, ..plain.clone() };
+            assert_eq!(event.details(), details);
+            assert_eq!(event.with_annotations(&edited(2, "milk")).details().attention, attention);
+            // Version 0.2.0 reads the same fields, and takes what follows a zero byte for tags if it is text.
+            let rest = event.body.strip_prefix(plain.body.as_slice()).unwrap();
+            assert!(rest[0] == 0 && str::from_utf8(&rest[1..]).is_err());
+        }
+    }
+
+    #[test]
+    fn older_edit_does_not_replace_a_newer_one() {
+        let key = message("a", None).key(Origin::new(1));
+        let newer = Annotations { access: Some((key, vec![key.event()])), ..edited(3, "c") };
+        let event = message("a", None).with_annotations(&newer);
+        for older in [edited(2, "b"), Annotations::default()] {
+            assert_eq!(event.with_annotations(&older), event);
+        }
+    }
+
+    #[test]
+    fn users_beyond_the_named_ones_recognize_their_reaction() {
+        let reaction = Reaction::new("👍", (1..=30).map(|n| (AccountId::new(n), "name")));
+        assert_eq!((reaction.count(), reaction.users.len()), (30, REACTORS_NAMED));
+        let included = [1, 30, 31].map(|n| reaction.includes(AccountId::new(n)));
+        assert_eq!(included, [true, true, false]);
+    }
+}

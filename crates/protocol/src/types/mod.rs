@@ -1,0 +1,66 @@
+//! The plain data that everything else uses: ids, keys, times, events.
+
+pub mod activity;
+pub mod annotation;
+pub mod attention;
+pub mod audit;
+pub mod strings;
+pub mod event;
+pub mod file;
+pub mod file_ticket;
+pub mod flag;
+pub mod id;
+pub mod image;
+pub mod secret_link;
+pub mod selection;
+pub mod setting_kind;
+pub mod setting_table;
+pub mod mask;
+pub mod message;
+pub mod message_style;
+pub mod password;
+pub mod pattern;
+pub mod problem;
+pub mod push;
+pub mod rng;
+pub mod roster;
+#[doc(hidden)]
+pub mod round_trip;
+pub mod site;
+pub mod secret;
+pub mod server;
+#[doc(hidden)]
+pub mod small_map;
+pub mod disk_health;
+pub mod text;
+pub mod time;
+pub mod token;
+pub mod translatable;
+pub mod vector;
+
+// The released paths of renamed modules.
+#[doc(hidden)]
+pub use message_style as manner;
+
+/// Serializes a value for storage or the wire.
+pub fn to_bytes(value: &impl serde::Serialize) -> Vec<u8> {
+    // Postcard cannot fail when writing to a vector.
+    postcard::to_allocvec(value).unwrap_or_default()
+}
+
+/// The first 16 bytes of a hash as a number, which is short but still collision-resistant.
+#[doc(hidden)]
+pub fn first_sixteen(hash: &blake3::Hash) -> u128 {
+    hash.as_bytes().first_chunk::<16>().map_or(0, |bytes| u128::from_be_bytes(*bytes))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn first_sixteen_is_big_endian() {
+        let hash = blake3::Hash::from_bytes(std::array::from_fn(|nth| nth as u8));
+        assert_eq!(first_sixteen(&hash), 0x0001_0203_0405_0607_0809_0a0b_0c0d_0e0f);
+    }
+}

@@ -1,0 +1,296 @@
+//! Web Push subscriptions and notifications, and the URLs that servers may send pushes to.
+//!
+//! A subscription's endpoint is a URL that a user chose. Servers therefore accept only the browsers'
+//! push services and the hosts that the operator lists.
+
+use std::time::Duration;
+
+use chatty_derive::Fields;
+use serde::{Deserialize, Serialize};
+
+use crate::types::event::{Identity, first_eight};
+use crate::types::file::Attachment;
+
+/// The maximum length of an endpoint in bytes.
+pub const ENDPOINT_BYTES_MAX: usize = 2048;
+/// The length of an uncompressed P-256 public key.
+const PUBLIC_KEY_BYTES: usize = 65;
+/// The length of the authentication secret (RFC 8291, section 3.2).
+const AUTH_BYTES: usize = 16;
+const HTTPS_PORT: u16 = 443;
+
+/// The push services of Chrome's stable channel, and of its others.
+const GOOGLE_SERVICES: [&str; 2] = ["fcm.googleapis.com", "jmt17.google.com"];
+/// The push services of Chrome, Firefox, Safari and Edge. `*.` matches any subdomain.
+const BROWSER_SERVICES: [&str; 5] = [
+    GOOGLE_SERVICES[0],
+    GOOGLE_SERVICES[1],
+    "*.push.services.mozilla.com",
+    "*.push.apple.com",
+    "*.notify.windows.com",
+];
+
+/// What a browser's `PushSubscription` contains.
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Subscription {
+    /// The URL that pushes are sent to.
+    pub endpoint: String,
+    /// The browser's public key: an uncompressed P-256 point.
+    #[serde(with = "serde_bytes")]
+    pub p256dh: Vec<u8>,
+    /// The browser's authentication secret.
+    #[serde(with = "serde_bytes")]
+    pub auth: Vec<u8>,
+}
+
+impl Subscription {
+    /// Creates it.
+    pub const fn new(endpoint: String, p256dh: Vec<u8>, auth: Vec<u8>) -> Self {
+        Self { endpoint, p256dh, auth }
+    }
+
+    #[doc(hidden)]
+    pub fn id(&self) -> SubscriptionId {
+        SubscriptionId(first_eight(&blake3::hash(self.endpoint.as_bytes())))
+    }
+
+    /// Whether its service is Google's, which throttles pushes that replace each other and drops a device's
+    /// whole queue at 100 others.
+    pub fn is_at_google(&self) -> bool {
+        Endpoint::parse(&self.endpoint, &[])
+            .is_ok_and(|it| GOOGLE_SERVICES.contains(&it.authority.host.as_str()))
+    }
+
+    /// Whether the keys have the form that RFC 8291 requires.
+    #[doc(hidden)]
+    pub fn has_valid_keys(&self) -> bool {
+        self.p256dh.len() == PUBLIC_KEY_BYTES
+            && self.p256dh.starts_with(&[4])
+            && self.auth.len() == AUTH_BYTES
+    }
+}
+
+impl std::fmt::Debug for Subscription {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Subscription(secret)")
+    }
+}
+
+/// Identifies a subscription within its account: a hash of its endpoint.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct SubscriptionId(#[doc(hidden)] pub u64);
+
+/// Identifies a [`Push`] within a server's run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct PushId(#[doc(hidden)] pub u64);
+
+/// A notification that the driver must send to a push service.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Fields)]
+#[non_exhaustive]
+pub struct Push {
+    /// Identifies it when its result is reported.
+    pub id: PushId,
+    /// The recipient.
+    pub subscription: Subscription,
+    /// The message.
+    pub message: Identity,
+    /// The room's name, or `None` for a direct message.
+    pub room: Option<String>,
+    /// The author's name.
+    pub author: String,
+    /// The message's current text.
+    pub text: String,
+    /// The message's file, whose label starts the text.
+    pub file: Option<Box<Attachment>>,
+    /// When the message was sent, in Unix milliseconds.
+    pub time_ms: u64,
+    /// Whether it should wake the device.
+    pub urgency: Urgency,
+    /// If the user must acknowledge the message: 0 for the message itself, and from 1 for its reminders.
+    pub urgent_round: Option<u8>,
+    /// Whether the user asked for it as a test, so that it has no message.
+    pub is_test: bool,
+}
+
+/// The urgency of a push (RFC 8030, section 5.3).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Urgency {
+    /// Any message in a room that always notifies.
+    Normal,
+    /// A mention, a reply in a followed thread, a highlight word or a direct message.
+    High,
+}
+
+/// The result of sending a [`Push`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum PushOutcome {
+    /// The push service has accepted it.
+    Accepted,
+    /// The subscription can never be used again.
+    Gone,
+    /// The push service asked to try again after this long.
+    RetryAfter(Duration),
+    /// The push service was unreachable or failed, so a later attempt may work.
+    Failed,
+    /// Another attempt by this server would fail too.
+    Rejected,
+}
+
+/// A server's push settings, which it only has if push is enabled.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct PushSettings {
+    /// The cluster's VAPID public key (RFC 8292): an uncompressed P-256 point.
+    pub public_key: Vec<u8>,
+    /// The push services that the operator allows besides those of the browsers.
+    pub extra_hosts: Vec<Authority>,
+}
+
+impl PushSettings {
+    /// Creates them.
+    pub const fn new(public_key: Vec<u8>, extra_hosts: Vec<Authority>) -> Self {
+        Self { public_key, extra_hosts }
+    }
+}
+
+/// A host and port.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub struct Authority {
+    /// A domain name or IPv4 address, in lower case.
+    pub host: String,
+    /// The TCP port.
+    pub port: u16,
+}
+
+impl Authority {
+    /// Parses `HOST` or `HOST:PORT`. It accepts no user name and no escapes, which URL parsers
+    /// disagree about.
+    pub fn parse(text: &str) -> Option<Self> {
+        let (host, port) = match text.split_once(':') {
+            Some((host, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => {
+                (host, port.parse().ok()?)
+            }
+            Some(_) => return None,
+            None => (text, HTTPS_PORT),
+        };
+        let is_label = |label: &str| {
+            !label.is_empty() && label.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-')
+        };
+        host.split('.').all(is_label).then(|| Self { host: host.to_ascii_lowercase(), port })
+    }
+
+    fn is_browser_service(&self) -> bool {
+        let matches = |service: &&str| match service.strip_prefix('*') {
+            Some(suffix) => self.host.ends_with(suffix),
+            None => self.host == *service,
+        };
+        self.port == HTTPS_PORT && BROWSER_SERVICES.iter().any(matches)
+    }
+}
+
+impl std::fmt::Display for Authority {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.port {
+            HTTPS_PORT => f.write_str(&self.host),
+            port => write!(f, "{}:{port}", self.host),
+        }
+    }
+}
+
+/// An endpoint that pushes may be sent to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Endpoint {
+    /// The push service.
+    pub authority: Authority,
+    /// The path and query.
+    pub path: String,
+    /// Whether the operator listed the service, so that it may have a private address.
+    pub is_listed: bool,
+}
+
+impl Endpoint {
+    /// Parses an endpoint and checks that it is allowed.
+    ///
+    /// # Errors
+    /// Why it is not, for the user.
+    pub fn parse(url: &str, extra_hosts: &[Authority]) -> Result<Self, String> {
+        let invalid =
+            || "a push endpoint must be an https:// URL with a host and a path".to_owned();
+        let rest = url.strip_prefix("https://").ok_or_else(invalid)?;
+        let (authority, path) = rest.split_at(rest.find('/').ok_or_else(invalid)?);
+        let authority = Authority::parse(authority).ok_or_else(invalid)?;
+        if !path.bytes().all(|byte| byte.is_ascii_graphic() && !b"#<>`\\\"".contains(&byte)) {
+            return Err(invalid());
+        }
+        let is_listed = extra_hosts.contains(&authority);
+        if !is_listed && !authority.is_browser_service() {
+            return Err(format!(
+                "the push service {authority} is not allowed; ask the server operator to add it to \
+                 `extra_hosts` in the [push] section"
+            ));
+        }
+        Ok(Self { authority, path: path.to_owned(), is_listed })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn browser_services_and_listed_hosts_are_allowed() {
+        let extra = [Authority::parse("Push.Example:8443").unwrap()];
+        for (url, host, is_listed) in [
+            ("https://fcm.googleapis.com/fcm/send/a:b-c", "fcm.googleapis.com", false),
+            ("https://FCM.googleapis.com:443/wp/a", "fcm.googleapis.com", false),
+            (
+                "https://updates.push.services.mozilla.com/a",
+                "updates.push.services.mozilla.com",
+                false,
+            ),
+            ("https://web.push.apple.com/a", "web.push.apple.com", false),
+            ("https://wns2-a.notify.windows.com/w/?token=a%2b", "wns2-a.notify.windows.com", false),
+            ("https://push.example:8443/a", "push.example:8443", true),
+        ] {
+            let endpoint = Endpoint::parse(url, &extra).unwrap();
+            assert_eq!(
+                (endpoint.authority.to_string(), endpoint.is_listed),
+                (host.into(), is_listed)
+            );
+            assert!(url.ends_with(&endpoint.path) && endpoint.path.starts_with('/'));
+        }
+    }
+
+    #[test]
+    fn other_urls_are_refused() {
+        let extra = [Authority::parse("push.example:8443").unwrap()];
+        for url in [
+            "",
+            "http://fcm.googleapis.com/a",
+            "https://fcm.googleapis.com",
+            "https://fcm.googleapis.com:8443/a",
+            "https://fcm.googleapis.com:+443/a",
+            "https://fcm.googleapis.com.other.example/a",
+            "https://fcm.googleapis.com@other.example/a",
+            "https://other.example#.push.apple.com/a",
+            "https://other.example?.push.apple.com/a",
+            "https://other.example\\.push.apple.com/a",
+            "https://other.example/.push.apple.com/a",
+            "https://notpush.apple.com/a",
+            "https://.push.apple.com/a",
+            "https://web.push.apple.com/a\r\nHost: other.example",
+            "https://push.example/a",
+            "https://sub.push.example:8443/a",
+            "https://127.0.0.1/a",
+            "https://[::1]/a",
+        ] {
+            assert!(Endpoint::parse(url, &extra).is_err(), "{url}");
+        }
+    }
+}

@@ -1,0 +1,481 @@
+//! Parses message text into spans: links, names and code. User input always remains text and cannot
+//! affect what is displayed around it.
+
+mod mentions;
+mod highlights;
+
+use super::strings::invisible::{is_invisible, is_layout_control};
+
+#[doc(hidden)]
+pub use highlights::HighlightIndex;
+pub use mentions::{MENTION_CHARS_MAX, MentionMatcher, PEOPLE_MAX, folded};
+use mentions::{Mentioned, word_continues};
+
+/// A span of a text. A front end displays it and never interprets it further.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Span {
+    /// Plain text.
+    Text(String),
+    /// A web address as it was written, whole. It starts with `http://`, `https://` or `www.`; [`url_of`] gives the
+    /// URL to open.
+    Link(String),
+    /// Another user's name as written, including any leading `@`.
+    Name(String),
+    /// The reader's own name or one of their highlight words, written in the same way.
+    Me(String),
+    /// Inline code, without its backticks.
+    Code(String),
+    /// A code block, without its fences. The adjacent line breaks belong to no span.
+    Block(String),
+}
+
+/// How a link without a scheme starts.
+const WWW: &str = "www.";
+
+/// The URL that the text of a [`Span::Link`] leads to.
+pub fn url_of(link: &str) -> String {
+    if starts_with(link, WWW) { format!("https://{link}") } else { link.to_owned() }
+}
+
+/// Whether the text starts with an ASCII prefix, in any case.
+fn starts_with(text: &str, prefix: &str) -> bool {
+    text.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(prefix))
+}
+
+/// Whether the spans mention the reader.
+pub fn mentions_me(spans: &[Span]) -> bool {
+    spans.iter().any(|span| matches!(span, Span::Me(_)))
+}
+
+/// The plain text of the spans, for tests and simulated users.
+#[cfg(any(test, feature = "kit"))]
+pub fn plain_of(spans: &[Span]) -> String {
+    let mut plain = String::new();
+    let mut is_after_block = false;
+    for span in spans {
+        let is_block = matches!(span, Span::Block(_));
+        if (is_block || is_after_block) && !plain.is_empty() {
+            plain.push('\n');
+        }
+        plain.push_str(match span {
+            Span::Text(text) | Span::Link(text) | Span::Name(text) => text,
+            Span::Me(text) | Span::Code(text) | Span::Block(text) => text,
+        });
+        is_after_block = is_block;
+    }
+    plain
+}
+
+/// Sanitizes text so that it cannot control a terminal or reorder surrounding text. Control
+/// characters become U+FFFD, tabs become spaces, and bidirectional controls are removed. Joiners
+/// within letters and emoji are kept.
+pub fn plain(text: &str) -> String {
+    let mut plain = String::with_capacity(text.len());
+    let mut chars = text.chars().peekable();
+    while let Some(c) = chars.next() {
+        match c {
+            '\r' if chars.peek() == Some(&'\n') => {}
+            '\n' | '\u{2028}' | '\u{2029}' => plain.push('\n'),
+            '\t' => plain.push_str("    "),
+            c if c.is_control() => plain.push('\u{fffd}'),
+            c if is_layout_control(c) => {}
+            c => plain.push(c),
+        }
+    }
+    plain
+}
+
+/// Parses a text into spans, in linear time for any input.
+pub fn spans(text: &str, matcher: &MentionMatcher) -> Vec<Span> {
+    read(text, matcher).0
+}
+
+/// The spans, and how many characters were examined to find them.
+fn read(text: &str, matcher: &MentionMatcher) -> (Vec<Span>, usize) {
+    let mut reader = SpanParser::of(text, matcher);
+    reader.parse();
+    reader.take_text(&text[reader.taken..]);
+    (reader.spans, reader.steps)
+}
+
+/// Finds names and highlight words in a text.
+trait Matcher {
+    /// Matches a whole word at the start of `text`, and returns its length and who is mentioned.
+    /// Adds the characters examined to `steps`.
+    fn find(&mut self, text: &str, steps: &mut usize) -> Option<(usize, Mentioned)>;
+}
+
+/// The number of backticks that fence a code block. Fewer mark inline code.
+const FENCE: usize = 3;
+/// The characters that end a line.
+const BREAKS: [char; 3] = ['\n', '\u{2028}', '\u{2029}'];
+/// Characters that are not part of a URL when they come last, because they end a sentence or start
+/// something else.
+const TRAILING: [char; 14] =
+    ['.', ',', ';', ':', '!', '?', '\'', '’', '…', '*', '|', '(', '[', '{'];
+
+struct SpanParser<'a, W> {
+    text: &'a str,
+    matcher: W,
+    spans: Vec<Span>,
+    /// The text up to here is in the spans.
+    taken: usize,
+    steps: usize,
+}
+
+impl<'a, W: Matcher> SpanParser<'a, W> {
+    const fn of(text: &'a str, wanted: W) -> Self {
+        Self { text, matcher: wanted, spans: Vec::new(), taken: 0, steps: 0 }
+    }
+
+    /// Parses all spans except the trailing plain text.
+    fn parse(&mut self) {
+        let text = self.text;
+        let mut at = 0;
+        while let Some(c) = text[at..].chars().next() {
+            self.steps += 1;
+            let (end, span) = match c {
+                '`' => self.code(at),
+                _ => match self.link(at).or_else(|| self.name(at)) {
+                    Some((end, span)) => (end, Some(span)),
+                    None => (at + c.len_utf8(), None),
+                },
+            };
+            at = match span {
+                Some(span) => self.take(span, at, end),
+                None => end,
+            };
+        }
+    }
+
+    /// Adds a span and the plain text before it. Returns where to continue.
+    fn take(&mut self, span: Span, from: usize, to: usize) -> usize {
+        let text = self.text;
+        let mut before = &text[self.taken..from];
+        self.taken = to;
+        if matches!(span, Span::Block(_)) {
+            before = without_last_break(before);
+            let after = &text[to..];
+            let next = after.strip_prefix("\r\n").or_else(|| after.strip_prefix('\n'));
+            self.taken = text.len() - next.unwrap_or(after).len();
+        }
+        self.take_text(before);
+        self.spans.push(span);
+        self.taken
+    }
+
+    fn take_text(&mut self, text: &str) {
+        let text = plain(text);
+        if !text.is_empty() {
+            self.spans.push(Span::Text(text));
+        }
+    }
+
+    /// Parses the code that starts at these backticks and returns its end. If there is none,
+    /// returns the end of the unmatched backticks.
+    fn code(&mut self, at: usize) -> (usize, Option<Span>) {
+        let text = self.text;
+        let marks = backticks(&text[at..]);
+        let from = at + marks;
+        let Some((length, closing)) = self.closing(&text[from..], marks) else {
+            return (from, None);
+        };
+        let end = from + length + closing;
+        let code = &text[from..from + length];
+        let span = if marks >= FENCE && code.contains('\n') {
+            let lines = lines_of(code);
+            if lines.trim().is_empty() {
+                return (end, None);
+            }
+            Span::Block(plain(lines))
+        } else {
+            Span::Code(plain(code))
+        };
+        (end, Some(span))
+    }
+
+    /// Finds the backticks that close `marks` opening ones, and returns their position and count. A
+    /// search fails at most once per line, or once per text for a fence, since nothing remains that
+    /// could start another.
+    fn closing(&mut self, inner: &str, marks: usize) -> Option<(usize, usize)> {
+        let mut at = 0;
+        loop {
+            let found =
+                inner[at..].find(|c: char| c == '`' || (marks < FENCE && BREAKS.contains(&c)));
+            self.steps += found.unwrap_or(inner.len() - at) + 1;
+            let start = at + found?;
+            let closing = backticks(&inner[start..]);
+            if closing == 0 {
+                return None;
+            }
+            if closing.min(FENCE) == marks.min(FENCE) {
+                return Some((start, closing));
+            }
+            self.steps += closing;
+            at = start + closing;
+        }
+    }
+
+    /// Parses a URL that starts here and returns its end.
+    fn link(&mut self, at: usize) -> Option<(usize, Span)> {
+        let text = self.text;
+        let (before, rest) = text.split_at(at);
+        let scheme =
+            ["https://", "http://", WWW].into_iter().find(|start| starts_with(rest, start))?;
+        let host = &rest[scheme.len()..];
+        if before.ends_with(|c: char| c.is_ascii_alphanumeric())
+            || !host.starts_with(|c: char| c.is_alphanumeric() || c == '[')
+        {
+            return None;
+        }
+        if scheme == WWW && !self.is_domain(before, host) {
+            return None;
+        }
+        let mut end = scheme.len();
+        // The closing brackets that the URL still needs. Any others belong to the surrounding text.
+        let mut open: Vec<char> = Vec::new();
+        for c in host.chars() {
+            self.steps += 1;
+            if ends_link(c) || (matches!(c, ')' | ']' | '}') && open.pop() != Some(c)) {
+                break;
+            }
+            match c {
+                '(' => open.push(')'),
+                '[' => open.push(']'),
+                '{' => open.push('}'),
+                _ => {}
+            }
+            end += c.len_utf8();
+        }
+        let link = rest[..end].trim_end_matches(TRAILING);
+        (link.len() > scheme.len()).then(|| (at + link.len(), Span::Link(link.to_owned())))
+    }
+
+    /// Whether a `www.` between these texts starts a domain name. Two more labels must follow, and it must not be part
+    /// of an email address, a path or a longer name.
+    fn is_domain(&mut self, before: &str, host: &str) -> bool {
+        if before.ends_with(['@', '/', '.', '-', '_']) {
+            return false;
+        }
+        let rest = host.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-');
+        self.steps += host.len() - rest.len();
+        rest.strip_prefix('.').is_some_and(|next| next.starts_with(char::is_alphanumeric))
+    }
+
+    /// Parses a name or highlight word that starts here and returns its end.
+    fn name(&mut self, at: usize) -> Option<(usize, Span)> {
+        let text = self.text;
+        let (before, rest) = text.split_at(at);
+        let first = rest.chars().next()?;
+        if word_continues(first, before.chars().rev()) {
+            return None;
+        }
+        let bare = rest.strip_prefix('@').unwrap_or(rest);
+        let (length, mentioned) = self.matcher.find(bare, &mut self.steps)?;
+        let end = text.len() - bare.len() + length;
+        let name = plain(&text[at..end]);
+        let span = match mentioned {
+            Mentioned::Me => Span::Me(name),
+            Mentioned::Somebody => Span::Name(name),
+        };
+        Some((end, span))
+    }
+}
+
+/// How many backticks the text begins with.
+fn backticks(text: &str) -> usize {
+    text.len() - text.trim_start_matches('`').len()
+}
+
+/// The language tags of code blocks. Any other word after the fence is part of the code.
+const LANGUAGES: &str = "bash bat c c# c++ clojure console cpp cs csharp css csv dart diff dockerfile elixir erlang go \
+    golang graphql haskell hcl html http ini java javascript js json jsonc jsx julia kotlin latex lua makefile markdown md \
+    nginx nix ocaml perl php plaintext powershell protobuf ps1 py python r rb rs ruby rust scala scss sh shell sql swift tex \
+    text toml ts tsx txt typescript xml yaml yml zig zsh";
+
+/// A code block without its language tag and the line breaks next to its fences.
+fn lines_of(code: &str) -> &str {
+    let is_language = |word: &str| {
+        word.is_empty() || LANGUAGES.split(' ').any(|name| name.eq_ignore_ascii_case(word))
+    };
+    without_last_break(match code.split_once('\n') {
+        Some((word, lines)) if is_language(word.trim()) => lines,
+        _ => code,
+    })
+}
+
+fn without_last_break(text: &str) -> &str {
+    text.strip_suffix("\r\n").or_else(|| text.strip_suffix('\n')).unwrap_or(text)
+}
+
+/// Whether a URL ends before this character.
+fn ends_link(c: char) -> bool {
+    is_invisible(c)
+        || matches!(c, '<' | '>' | '"' | '`' | '“' | '”' | '„' | '«' | '»')
+        // Chinese and Japanese text puts these after a URL instead of a space.
+        || matches!(c,
+            '\u{3001}'..='\u{3003}' | '\u{3008}'..='\u{3011}' | '\u{3014}'..='\u{301b}'
+            | '！' | '（' | '）' | '，' | '：' | '；' | '？')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn callers() -> MentionMatcher {
+        MentionMatcher::new("Ann", ["soup", "free beer"], ["bob", "王芳", "Νίκος", "free"])
+    }
+
+    /// Renders spans as the first letter of their kind followed by their text in braces. Plain text
+    /// is unmarked.
+    fn seen(text: &str) -> String {
+        let seen = |span: &Span| match span {
+            Span::Text(text) => text.clone(),
+            Span::Link(text) => format!("L{{{text}}}"),
+            Span::Name(text) => format!("N{{{text}}}"),
+            Span::Me(text) => format!("M{{{text}}}"),
+            Span::Code(text) => format!("C{{{text}}}"),
+            Span::Block(text) => format!("B{{{text}}}"),
+        };
+        spans(text, &callers()).iter().map(seen).collect()
+    }
+
+    #[test]
+    fn link_excludes_surrounding_punctuation() {
+        for (text, expected) in [
+            ("see https://x.org/a_(b), ok", "see L{https://x.org/a_(b)}, ok"),
+            ("(http://x.org/?q=[1]&r={2}&s).", "(L{http://x.org/?q=[1]&r={2}&s})."),
+            ("<HTTPS://x.org/a.>", "<L{HTTPS://x.org/a}.>"),
+            ("[soup](https://x.org/soup)", "[M{soup}](L{https://x.org/soup})"),
+            ("http://[::1]:80/ http://x...", "L{http://[::1]:80/} L{http://x}..."),
+            ("看https://x.cn/王芳，好", "看L{https://x.cn/王芳}，好"),
+        ] {
+            assert_eq!(seen(text), expected);
+        }
+    }
+
+    #[test]
+    fn a_www_address_is_a_link_that_opens_with_https() {
+        assert_eq!(seen("see www.example.org."), "see L{www.example.org}.");
+        assert_eq!(seen("(WWW.my-ship.org/a?b=1)"), "(L{WWW.my-ship.org/a?b=1})");
+        for text in
+            ["www.", "www.no", "www.no. Yes", "awww.so.cute", "x@www.x.org", "ftp://www.x.org"]
+        {
+            assert_eq!(seen(text), text);
+        }
+        let urls = ["Www.x.org/a", "http://www.x.org"].map(url_of);
+        assert_eq!(urls, ["https://Www.x.org/a", "http://www.x.org"]);
+    }
+
+    #[test]
+    fn what_only_looks_like_a_link_stays_text() {
+        for text in
+            ["javascript:alert(1)", "xhttp://a", "http:// a", "https://.", "http://[", "ftp://a"]
+        {
+            assert_eq!(seen(text), text);
+        }
+        assert_eq!(seen("https://x.org\u{202e}gro.y"), "L{https://x.org}gro.y");
+        assert_eq!(seen("https://x.org\u{200b}.y.org"), "L{https://x.org}.y.org");
+    }
+
+    #[test]
+    fn names_are_found_as_whole_words_in_any_script() {
+        for (text, expected) in [
+            ("ann: ANN's soup, Bob?", "M{ann}: M{ANN}'s M{soup}, N{Bob}?"),
+            ("hi @ann and @carl, <ann>", "hi M{@ann} and @carl, <M{ann}>"),
+            ("free beers, Free Beer", "N{free} beers, M{Free Beer}"),
+            ("你好王芳在吗 ΝΊΚΟΣ", "你好N{王芳}在吗 N{ΝΊΚΟΣ}"),
+        ] {
+            assert_eq!(seen(text), expected);
+        }
+        for text in ["anna hann ann_ ann2", "ann-marie ann~2", "me@ann.org ann@x.org", "ann\u{301}"]
+        {
+            assert_eq!(seen(text), text);
+        }
+    }
+
+    #[test]
+    fn only_own_name_and_highlight_words_mention_me() {
+        let mentions = |text| mentions_me(&spans(text, &callers()));
+        assert!(mentions("hey ann") && mentions("SOUP!"));
+        assert!(!mentions("hey bob") && !mentions("`ann`") && !mentions("https://x.org/ann"));
+        assert!(!super::mentions_me(&spans("hey", &MentionMatcher::new("", [""], [" "]))));
+    }
+
+    #[test]
+    fn a_name_may_be_as_long_as_its_bound() {
+        let is_found = |length| {
+            let name = "a".repeat(length);
+            mentions_me(&spans(&name, &MentionMatcher::new(&name, [], [])))
+        };
+        assert_eq!([MENTION_CHARS_MAX, MENTION_CHARS_MAX + 1].map(is_found), [true, false]);
+    }
+
+    #[test]
+    fn code_is_left_alone_and_an_unclosed_mark_is_text() {
+        for (text, expected) in [
+            ("run `ann https://x.org` now", "run C{ann https://x.org} now"),
+            ("``a`b`` and ```c```", "C{a`b} and C{c}"),
+            ("a ` b\n` `` c", "a ` b\n` `` c"),
+            ("```\nsoup", "```\nM{soup}"),
+            ("```\n\n``` soup ```", "```\n\n``` M{soup} ```"),
+        ] {
+            assert_eq!(seen(text), expected);
+        }
+    }
+
+    #[test]
+    fn code_block_drops_fences_and_language() {
+        let text = "see:\r\n```rust\r\nlet a;\n\tb `c`\r\n```\r\nthanks";
+        assert_eq!(seen(text), "see:B{let a;\n    b `c`}thanks");
+        assert_eq!(plain_of(&spans(text, &callers())), "see:\nlet a;\n    b `c`\nthanks");
+        assert_eq!(seen("```let a;\nb```"), "B{let a;\nb}");
+        assert_eq!(seen("```SELECT\nb```"), "B{SELECT\nb}");
+    }
+
+    #[test]
+    fn sanitizing_removes_controls_and_keeps_joiners() {
+        assert_eq!(plain("a\tb\r\nc\rd\u{1b}[2J\u{9b}"), "a    b\nc\u{fffd}d\u{fffd}[2J\u{fffd}");
+        assert_eq!(plain("\u{202e}a\u{2066}b\u{2069}\u{200f}\u{feff}c\u{2028}d"), "abc\nd");
+        for text in ["👩\u{200d}🚀 ❤\u{fe0f}", "क\u{94d}\u{200d}ष", "می\u{200c}خواهم"]
+        {
+            assert_eq!(plain(text), text);
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn every_visible_character_stays(
+            text in "(ann|@bob|free |https://|http://x|[a-z().,<>\r\n\t\u{202e}\u{200b}-]|\\PC){0,40}",
+        ) {
+            let text = text.replace('`', "'");
+            let (shown, whole) = (plain_of(&spans(&text, &callers())), plain(&text));
+            prop_assert_eq!(&shown, &whole);
+            let visible = |text: &str| {
+                text.chars().filter(|c| !is_invisible(*c) && *c != '\u{fffd}').collect::<String>()
+            };
+            prop_assert_eq!(visible(&shown), visible(&text));
+        }
+
+        #[test]
+        fn parsing_takes_linear_time(
+            begin in "[`ahn:/. (\n]{0,8}",
+            again in "(`|``|```|ann|http://|www\\.|free|[ (@.\n-]|\\PC){1,6}",
+        ) {
+            let text = begin + &again.repeat(200);
+            let (_, steps) = read(&text, &callers());
+            prop_assert!(steps <= 20 * text.len(), "{} steps for {} bytes", steps, text.len());
+        }
+    }
+
+    /// The bound above is meaningless unless steps are counted.
+    #[test]
+    fn each_examined_character_is_a_step() {
+        let steps = |text| read(text, &MentionMatcher::new("ann", [], [])).1;
+        // Each is counted once as a possible start and once within the match.
+        assert_eq!(["", "ann", "http://a.b"].map(steps), [0, 1 + 3, 1 + 3]);
+        // Unclosed backticks, followed by a letter and another backtick.
+        assert_eq!(steps("``a`"), 10);
+    }
+}

@@ -1,0 +1,362 @@
+//! Tracks durability: locally after each fsync, and on peers through `Have`.
+//!
+//! Replication counts the disks of voters, never sockets or processes. Each server name counts
+//! once, by its newest disk. When that disk changes, the counts for the old one are discarded.
+
+use std::sync::Arc;
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::event::Identity;
+use chatty_protocol::types::id::{
+    AccountId, EventId, LinkId, Log, Mid, PersistToken, RoomId, ServerId, Slot,
+};
+use chatty_protocol::types::time::{Key, Time};
+use chatty_protocol::types::vector::Vector;
+use chatty_protocol::wire::frame::{HAVES_MAX, Have, Haves};
+
+use super::sites::ANNOUNCE_AFTER;
+use super::{Broadcast, Frame, Link, Now, Output, Peer};
+use crate::io::{Severity, Standing};
+use crate::store::{Batch, Compaction, Entry, NameHolder, RetentionCutoffs, SweepAfter};
+
+/// How many logs a token names only because another site may lack them.
+const TOKEN_SITE_LOGS_MAX: usize = 8;
+
+impl Broadcast {
+    /// Hands the next batch to the disk if it is idle. The next batch accumulates while an fsync
+    /// runs.
+    pub(super) fn start_write(&mut self, now: Now) {
+        if let Some((token, batch)) = self.writing.start(now.time, &self.cutoffs) {
+            self.out.push_back(Output::Persist(token, batch));
+        }
+    }
+
+    /// Makes the next write erase some messages below these retention cutoffs, resuming at `after`.
+    /// `None` starts a new sweep once the previous one is finished.
+    pub fn sweep(&mut self, cutoffs: RetentionCutoffs, after: SweepAfter) {
+        self.writing.next.sweep = Some(after.or_else(|| erased_upto(&self.cutoffs, &cutoffs)));
+        self.cutoffs = cutoffs;
+    }
+
+    /// Makes the next write erase some superseded register writes, resuming at `after`.
+    pub fn compact(&mut self, after: Option<Key>) {
+        let logs = self.logs.keys();
+        let replicated = logs.map(|log| (*log, self.replicated_upto(*log))).collect();
+        self.writing.next.compact = Some(Compaction { after, replicated: Arc::new(replicated) });
+    }
+
+    /// Handles a completed fsync: schedules announcements and returns the batch for delivery.
+    pub fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
+        let batch = self.writing.done(token)?;
+        let durable = Arc::make_mut(&mut self.durable);
+        // Events of one log are usually adjacent, and the last one covers the others.
+        for run in batch.entries.chunk_by(|one, next| one.log == next.log) {
+            let Some(Entry { log, event, chain }) = run.last() else { continue };
+            if let Some(state) = self.logs.get_mut(log) {
+                state.durable = event.seq;
+                state.durable_chain = *chain;
+                durable.raise(*log, event.seq);
+            }
+            for link in self.links.values_mut() {
+                link.unannounced.insert(*log);
+                let is_awaited = !link.is_remote() || self.members.counts(&self.members.me);
+                if link.is_own(*log) && is_awaited {
+                    link.ack_at.get_or_insert(now.time + self.timing.ack_tick);
+                } else if link.announce_at.is_none() {
+                    let is_urgent =
+                        !link.is_remote() || is_awaited && self.members.counts(&link.peer.slot);
+                    let delay = if is_urgent { self.timing.have_tick } else { ANNOUNCE_AFTER };
+                    link.announce_at = Some(now.time + delay);
+                    link.piggyback_from = now.time + delay / 2;
+                }
+            }
+        }
+        #[cfg(any(test, feature = "models"))]
+        if self.is_lossy() {
+            self.owe_proofs(now);
+        }
+        Some(batch)
+    }
+
+    /// Announces durable events to peers. A peer hears about its own log immediately. Other logs
+    /// are announced when their timer expires, or slightly earlier if another frame goes to the
+    /// peer in this tick. Piggybacking on every frame would cost one announcement per event and
+    /// link under load, which in a mesh exceeds the size of the events.
+    pub(super) fn announce(&mut self, now: Now) {
+        let due = |at: Option<Time>| at.is_some_and(|at| at <= now.time);
+        let mut announcing: Vec<(LinkId, Vec<Log>)> = Vec::new();
+        for (id, link) in &mut self.links {
+            let goes = std::mem::take(&mut link.touched) || due(link.ack_at);
+            // A private message is replicated only with the access changes that it names.
+            let is_site_waiting = link.is_remote() && goes && link.ack_at.is_some();
+            let logs: Vec<Log> = if due(link.announce_at)
+                || is_site_waiting
+                || (goes && link.piggyback_from <= now.time)
+            {
+                (link.announce_at, link.ack_at) = (None, None);
+                std::mem::take(&mut link.unannounced).into_iter().collect()
+            } else if goes {
+                link.ack_at = None;
+                let origin = link.peer.origin;
+                link.unannounced.extract_if(.., |log| log.origin == origin).collect()
+            } else {
+                continue;
+            };
+            if !logs.is_empty() {
+                announcing.push((*id, logs));
+            }
+        }
+        for (id, logs) in announcing {
+            let haves: Vec<Have> = logs
+                .into_iter()
+                .filter_map(|log| {
+                    let state = self.logs.get(&log).filter(|state| !state.forked)?;
+                    if bug!(HaveBeforeFsync) {
+                        return Some(Have { log, upto: state.held(), chain: state.chain });
+                    }
+                    Some(Have { log, upto: state.durable, chain: state.durable_chain })
+                })
+                .collect();
+            for piece in haves.chunks(HAVES_MAX) {
+                self.counts.have_frames += 1;
+                self.send_control(id, Frame::Have(Haves { haves: piece.to_vec() }));
+            }
+        }
+    }
+
+    /// Records that a server's disk holds more of a log.
+    pub(super) fn count_disk(&mut self, server: ServerId, log: Log, upto: u64) {
+        let held = self.disks.get(&server).and_then(|disk| disk.get(&log));
+        if held.is_none_or(|held| *held < upto) {
+            self.set_disk(server, log, upto);
+        }
+    }
+
+    /// Sets how much of a log a server reports having on disk.
+    pub(super) fn set_disk(&mut self, server: ServerId, log: Log, upto: u64) {
+        let held = self.disks.entry(server).or_default().insert(log, upto);
+        if held != Some(upto) {
+            self.writing.count_disk(server, log, upto);
+        }
+    }
+
+    /// Checks that the peer is, or may become, the holder of its server name.
+    ///
+    /// # Errors
+    /// The generation that fences it.
+    pub fn admits(&self, peer: &Peer) -> Result<(), u64> {
+        match self.name_holders.get(&peer.slot) {
+            Some(holder)
+                if holder.generation > peer.generation
+                    || (holder.generation == peer.generation && holder.server != peer.server) =>
+            {
+                Err(holder.generation)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Makes the peer the holder of its server name. A new holder starts with an empty disk.
+    pub(super) fn hold_server_name(&mut self, peer: &Peer) {
+        self.set_holder(NameHolder {
+            slot: peer.slot.clone(),
+            server: peer.server,
+            generation: peer.generation,
+            minor: Some(peer.minor),
+        });
+    }
+
+    pub(super) fn set_holder(&mut self, holder: NameHolder) {
+        let old = self.name_holders.insert(holder.slot.clone(), holder.clone());
+        if old.as_ref() == Some(&holder) {
+            return;
+        }
+        if let Some(old) = old.filter(|old| old.server != holder.server) {
+            self.disks.remove(&old.server);
+            self.writing.next.disks.retain(|(server, ..)| *server != old.server);
+            self.out.push_back(Output::Log(
+                Severity::Warn,
+                format!(
+                    "{} has a new disk {} (certificate {}): the old one {} is permanently fenced",
+                    holder.slot, holder.server, holder.generation, old.server
+                ),
+            ));
+        }
+        self.writing.next.slots.push(holder);
+    }
+
+    /// On how many voters' disks an event is known to be.
+    pub fn replicas(&self, event: EventId) -> usize {
+        let has = |server_name: &&Slot| self.on_disk_of(server_name, event.log) >= event.seq;
+        let names = self.members.all.iter().map(|server| &server.name);
+        names.filter(|server_name| self.members.counts(server_name)).filter(has).count()
+    }
+
+    /// How many events of a log are stored by a quorum.
+    pub fn replicated_upto(&self, log: Log) -> u64 {
+        self.members.reached_by_quorum(|server_name| self.on_disk_of(server_name, log))
+    }
+
+    /// How many events of a log are known to be on the newest disk of the named server. A
+    /// rolled-back disk does not count, and neither does a forked log, since peers may hold
+    /// different events under its numbers.
+    pub fn on_disk_of(&self, server_name: &Slot, log: Log) -> u64 {
+        let holder = self.name_holders.get(server_name).map(|holder| holder.server);
+        if holder == Some(self.server) {
+            let counts = self.disk_health != Standing::RolledBack;
+            return if counts { self.durable.upto(log) } else { 0 };
+        }
+        if self.is_forked(log) {
+            return 0;
+        }
+        let healthy = holder.filter(|server| !self.rolled_back.contains(server));
+        let disk = healthy.and_then(|server| self.disks.get(&server));
+        disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0)
+    }
+
+    /// How many of these events are not known to be on that server's disk.
+    pub fn missing_on(&self, server_name: &Slot, of: &Vector) -> u64 {
+        let holder = self.name_holders.get(server_name).map(|holder| holder.server);
+        let disk = holder.and_then(|server| self.disks.get(&server));
+        // A rolled-back disk still has what it announced of this run.
+        let rolled_back = holder.is_some_and(|server| self.rolled_back.contains(&server));
+        count_missing(of, |log| match disk {
+            _ if rolled_back && log != self.own => u64::MAX,
+            Some(disk) if !self.is_forked(log) => disk.get(&log).copied().unwrap_or(0),
+            _ => 0,
+        })
+    }
+
+    /// How many of these events are not known to be on a majority of the voters' disks.
+    pub fn not_replicated(&self, of: &Vector) -> u64 {
+        count_missing(of, |log| self.replicated_upto(log))
+    }
+
+    /// The holder of each server name, as far as this server knows.
+    pub fn holders(&self) -> impl Iterator<Item = &NameHolder> {
+        self.name_holders.values()
+    }
+
+    /// The minor version that a server spoke when it was last linked, in this or an earlier run.
+    pub(crate) fn last_minor_version(&self, server_name: &Slot) -> Option<u16> {
+        self.name_holders.get(server_name)?.minor
+    }
+
+    /// What this server holds and not every server is known to hold: what a token must carry.
+    pub fn not_everywhere(&self) -> Vector {
+        let lacking = |is_remote: bool| {
+            self.durable.iter().filter(move |(log, upto)| {
+                let mut names = self.members.all.iter().map(|it| &it.name);
+                names.any(|it| {
+                    self.members.is_remote(it) == is_remote && self.on_disk_of(it, *log) < *upto
+                })
+            })
+        };
+        // Logs sort by the start of their run.
+        let remote = Vec::from_iter(lacking(true).filter(|(log, _)| !log.origin.is_import()));
+        lacking(false).chain(remote.into_iter().rev().take(TOKEN_SITE_LOGS_MAX)).collect()
+    }
+
+    /// Whether the log is known here from any source.
+    pub fn knows(&self, log: Log) -> bool {
+        self.logs.contains_key(&log)
+    }
+
+    /// How many events of a log are held here, fsynced or not.
+    pub fn held_of(&self, log: Log) -> u64 {
+        self.logs.get(&log).map_or(0, super::LogState::held)
+    }
+
+    /// How many peers have announced what they hold.
+    pub fn links_announced(&self) -> usize {
+        self.links.values().filter(|link| link.has_announced).count()
+    }
+
+    /// Whether as many peers have announced as there are other servers that this one relies on.
+    pub(crate) fn all_announced(&self) -> bool {
+        let announced = self
+            .links
+            .values()
+            .filter(|it| it.has_announced && self.members.relies_on(&it.peer.slot));
+        announced.count()
+            >= self.members.others().filter(|it| self.members.relies_on(&it.name)).count()
+    }
+
+    /// Everything that live peers claim to hold, except forked logs, which are not fetched.
+    pub fn claimed(&self) -> Vector {
+        self.claimed_where(|_| true)
+    }
+
+    pub(super) fn claimed_where(&self, includes: impl Fn(&Link) -> bool) -> Vector {
+        let claimed = self
+            .links
+            .values()
+            .filter(|link| includes(link))
+            .flat_map(|link| link.has.iter().map(|(l, u)| (*l, *u)));
+        claimed.filter(|(log, _)| self.logs.get(log).is_none_or(|state| !state.forked)).collect()
+    }
+
+    /// Whether all of that is on this disk, apart from imports, on which no decision depends.
+    pub(crate) fn has_all_claimed(&self) -> bool {
+        self.durable.covers_all(&self.claimed().without_imports())
+    }
+
+    /// Whether a peer has announced everything that it holds.
+    pub fn has_announced(&self, link: LinkId) -> bool {
+        self.links.get(&link).is_some_and(|link| link.has_announced)
+    }
+
+    /// What a peer holds of each log, according to its announcements and pushes.
+    pub fn held_by(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> + '_ {
+        let has = self.links.get(&link).into_iter().flat_map(|link| &link.has);
+        has.map(|(log, upto)| (*log, *upto))
+    }
+
+    /// The most events of a log that a live peer claims to hold, or 0 if it is forked.
+    pub fn claims(&self, log: Log) -> u64 {
+        if self.is_forked(log) { 0 } else { self.furthest_held(log) }
+    }
+
+    /// Whether two different events were seen under one id in this log.
+    pub fn is_forked(&self, log: Log) -> bool {
+        self.logs.get(&log).is_some_and(|state| state.forked)
+    }
+
+    /// Whether any log is forked, which means that peers hold events that this server does not.
+    pub fn has_forks(&self) -> bool {
+        self.logs.values().any(|state| state.forked)
+    }
+
+    /// Whether another host creates events under this run's origin. Events created here would then
+    /// reach nobody.
+    pub fn is_own_log_forked(&self) -> bool {
+        self.is_forked(self.own) && !bug!(TwinWrites)
+    }
+
+    /// When the current disk write started, if one is in progress.
+    pub fn saving_since(&self) -> Option<Time> {
+        self.writing.in_flight.as_ref().map(|_| self.writing.since)
+    }
+
+    /// This server's own disk.
+    pub const fn server(&self) -> ServerId {
+        self.server
+    }
+}
+
+/// Where a sweep starts after cutoffs have advanced: after the lowest old cutoff. Everything below
+/// that is erased, and nothing new was stored there. Otherwise each sweep would scan all that other
+/// rooms retain forever.
+fn erased_upto(before: &RetentionCutoffs, now: &RetentionCutoffs) -> SweepAfter {
+    let cutoff_before = |room: &RoomId| before.get(room).copied().unwrap_or(0);
+    let risen =
+        now.iter().map(|(room, ms)| (cutoff_before(room), *ms)).filter(|(old, ms)| old < ms);
+    let lowest = risen.map(|(old, _)| old).min().filter(|old| *old > 0)?;
+    let mid = Mid::new(u128::from(lowest.saturating_add(1)) << 80);
+    Some(Identity { room: RoomId::new(0), account: AccountId::new(0), mid })
+}
+
+fn count_missing(of: &Vector, there: impl Fn(Log) -> u64) -> u64 {
+    let missing = of.iter().map(|(log, upto)| upto.saturating_sub(there(log)));
+    missing.fold(0, u64::saturating_add)
+}

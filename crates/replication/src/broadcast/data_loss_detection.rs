@@ -1,0 +1,181 @@
+//! Tracks the health of this server's disk and its peers' disks.
+//!
+//! Replication relies on a disk keeping every event that it has announced. A full vector below
+//! earlier announcements therefore reveals a disk that was rolled back, or a copy of an older
+//! state. Its server is notified and reports this in every later `Hello`. It keeps replicating but
+//! does not count towards a quorum until it returns as a new server. A disk that *knows* that it
+//! lost data (because damage was removed) reports that first, and is recounted from its vector.
+
+use std::collections::BTreeMap;
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::id::{LinkId, Log, ServerId};
+use chatty_protocol::wire::frame::{Digest, HAVES_MAX, Have, Haves, RolledBack};
+
+use super::{Broadcast, Frame};
+use crate::io::{Output, Peer, Severity, Standing};
+
+impl Broadcast {
+    /// Everything on disk, by log, with the chain values.
+    fn on_disk(&self) -> impl Iterator<Item = Have> + '_ {
+        self.durable.iter().filter_map(|(log, upto)| {
+            let chain = self.logs.get(&log)?.durable_chain;
+            Some(Have { log, upto, chain })
+        })
+    }
+
+    /// A hash of everything on disk.
+    pub fn digest(&self) -> Digest {
+        Digest::of(self.on_disk())
+    }
+
+    /// Sends the full vector. A frame that is not full marks the end.
+    pub(crate) fn send_vector(&mut self, link: LinkId) {
+        let haves: Vec<Have> = self.on_disk().collect();
+        let full = haves.len() / HAVES_MAX;
+        let (full, rest) = haves.split_at(full * HAVES_MAX);
+        for piece in full.chunks(HAVES_MAX).chain([rest]) {
+            self.counts.have_frames += 1;
+            self.send_control(link, Frame::Vector(Haves { haves: piece.to_vec() }));
+        }
+    }
+
+    /// Collects a part of a peer's full vector. The last part is not full.
+    pub(super) fn gather_vector(&mut self, link: LinkId, haves: &[Have]) {
+        let Some(from) = self.links.get_mut(&link) else { return };
+        from.vector.extend(haves.iter().map(|have| (have.log, have.upto)));
+        if haves.len() < HAVES_MAX {
+            let vector = std::mem::take(&mut from.vector);
+            self.recount(link, &vector);
+        }
+    }
+
+    /// Checks a peer's full vector against what was counted for its disk.
+    pub(super) fn recount(&mut self, link: LinkId, vector: &BTreeMap<Log, u64>) {
+        let Some(from) = self.links.get_mut(&link) else { return };
+        from.has_announced = true;
+        let peer = from.peer.clone();
+        let before = self.disks.get(&peer.server).cloned().unwrap_or_default();
+        let lost = before.iter().find_map(|(log, announced)| {
+            let held = vector.get(log).copied().unwrap_or(0);
+            (held < *announced).then_some(RolledBack { log: *log, announced: *announced, held })
+        });
+        match (lost, peer.standing) {
+            (Some(lost), Standing::Sound) => {
+                self.rolled_back(link, &peer.slot.to_string(), peer.server, lost);
+                return;
+            }
+            (_, Standing::RolledBack) => return,
+            (Some(_), Standing::Lossy) => {
+                for log in before.keys().filter(|log| !vector.contains_key(log)) {
+                    self.set_disk(peer.server, *log, 0);
+                }
+            }
+            (None, _) => self.clear_rollback(link),
+        }
+        for (log, upto) in vector {
+            self.set_disk(peer.server, *log, *upto);
+        }
+    }
+
+    /// Counts a disk again that holds everything it announced and whose `Hello` reports no
+    /// rollback. The disk that held less was a copy of it, and is gone.
+    fn clear_rollback(&mut self, link: LinkId) {
+        let Some(from) = self.links.get(&link).filter(|link| !link.accused) else { return };
+        let peer = &from.peer;
+        if bug!(AccusedForGood) || !self.rolled_back.remove(&peer.server) {
+            return;
+        }
+        let message = format!(
+            "the disk {} of {} holds all that it announced, and counts toward the majority \
+             again: the one that held less was a copy",
+            peer.server, peer.slot
+        );
+        self.out.push_back(Output::Log(Severity::Info, message));
+    }
+
+    /// Handles a `Hello` that reports lost data: the disk's earlier announcements stop counting at
+    /// once. It becomes healthy again with only what this server has on disk now, so an event that
+    /// is still being written here must not be counted as being there too.
+    pub(super) fn on_peer_reports_damage(&mut self, peer: &Peer) {
+        for log in self.disks.remove(&peer.server).unwrap_or_default().into_keys() {
+            self.set_disk(peer.server, log, 0);
+        }
+    }
+
+    /// Handles a `Hello` that reports a rollback, which another server detected.
+    pub(super) fn on_peer_reports_rollback(&mut self, peer: &Peer) {
+        if self.rolled_back.insert(peer.server) {
+            self.out.push_back(Output::Log(
+                Severity::Error,
+                format!(
+                    "ROLLED BACK: {} reports that its disk {} holds less than it once announced. \
+                     It does not count toward the majority until it is wiped and rejoins as a \
+                     new server.",
+                    peer.slot, peer.server
+                ),
+            ));
+        }
+    }
+
+    fn rolled_back(&mut self, link: LinkId, server_name: &str, server: ServerId, lost: RolledBack) {
+        if self.rolled_back.insert(server) {
+            let RolledBack { log, announced, held } = lost;
+            self.out.push_back(Output::Log(
+                Severity::Error,
+                format!(
+                    "ROLLED BACK: the disk {server} of {server_name} announced {announced} events of \
+                     log {log} and holds {held} now: an older state was restored, or a copy was \
+                     started. It does not count toward the majority until it is wiped and \
+                     rejoins as a new server."
+                ),
+            ));
+        }
+        if let Some(link) = self.links.get_mut(&link) {
+            link.accused = true;
+        }
+        self.send_control(link, Frame::RolledBack(lost));
+    }
+
+    /// Handles a peer's report that this server's disk holds less than it announced.
+    pub fn on_rolled_back(&mut self, server_name: &str, lost: RolledBack) {
+        if self.disk_health == Standing::RolledBack {
+            return;
+        }
+        let RolledBack { log, announced, held } = lost;
+        self.set_disk_health(Standing::RolledBack);
+        self.out.push_back(Output::Log(
+            Severity::Error,
+            format!(
+                "ROLLED BACK: {server_name} knows that this disk held {announced} events of log {log}; \
+                 it holds {held}. An older state of the data folder was restored, or a copy of \
+                 it was started. This server keeps replicating and serving, but does not count \
+                 toward the majority. Make sure that no other copy of it runs, then wipe it: it \
+                 rejoins as a new server."
+            ),
+        ));
+    }
+
+    pub(super) fn set_disk_health(&mut self, disk_health: Standing) {
+        self.disk_health = disk_health;
+        self.writing.next.disk_health = Some(disk_health);
+    }
+
+    /// The health of this server's disk.
+    pub const fn disk_health(&self) -> Standing {
+        self.disk_health
+    }
+
+    /// Marks a damaged disk as healthy once all servers that it relies on have announced what they hold and it
+    /// has all of that. Events that only this disk held are lost.
+    pub fn check_repaired(&mut self) {
+        if self.disk_health == Standing::Lossy
+            && self.all_announced()
+            && self.durable.covers_all(&self.claimed_by_relied())
+        {
+            self.set_disk_health(Standing::Sound);
+            let message = "the damaged disk has caught up with all other servers, and counts toward the majority again";
+            self.out.push_back(Output::Log(Severity::Info, message.into()));
+        }
+    }
+}

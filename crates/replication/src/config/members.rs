@@ -1,0 +1,173 @@
+//! The cluster's servers as replication and sessions see them, whether they come from a fixed list
+//! or from a roster.
+
+use std::cmp::Ordering;
+use std::collections::{BTreeMap, BTreeSet};
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::id::Slot;
+use chatty_protocol::types::roster::{ClusterView, Stage, VOTERS_MAX};
+use chatty_protocol::types::server::ServerAddr;
+
+/// Where a link leads. Sites are ordered by name, with the main site first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum LinkKind {
+    /// To the same site.
+    Local,
+    /// To an earlier site. This end pings, and chooses the link that carries events.
+    Uplink,
+    /// The other end of an uplink.
+    Downlink,
+}
+
+/// The current members of the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Members {
+    /// This server.
+    pub me: Slot,
+    /// All servers, in the same order everywhere.
+    pub all: Vec<ServerAddr>,
+    /// The stage of each of `all`.
+    stages: Vec<Stage>,
+    voters: Vec<Slot>,
+    next_voters: Option<Vec<Slot>>,
+    /// The site of each server that is not at the main one.
+    sites: BTreeMap<Slot, Slot>,
+}
+
+impl Members {
+    /// Roster 0: a fixed list, of which the first [`VOTERS_MAX`] are the voters.
+    pub fn fixed(me: Slot, all: Vec<ServerAddr>) -> Self {
+        let voters = all.iter().take(VOTERS_MAX).map(|server| server.name.clone()).collect();
+        Self {
+            me,
+            stages: vec![Stage::Full; all.len()],
+            all,
+            voters,
+            next_voters: None,
+            sites: BTreeMap::new(),
+        }
+    }
+
+    /// The members of a roster.
+    pub fn of(me: Slot, view: &ClusterView) -> Self {
+        let list = |voters: &BTreeSet<Slot>| voters.iter().cloned().collect();
+        Self {
+            me,
+            all: view.servers(),
+            stages: view.roster.members.iter().map(|member| member.stage).collect(),
+            voters: list(&view.roster.voters),
+            next_voters: view.roster.next_voters.as_ref().map(list),
+            sites: view
+                .roster
+                .members
+                .iter()
+                .filter_map(|it| Some((it.name.clone(), view.site_name(it.disk)?)))
+                .collect(),
+        }
+    }
+
+    /// This server's index in the list.
+    pub fn index(&self) -> usize {
+        self.all.iter().position(|server| server.name == self.me).unwrap_or(0)
+    }
+
+    /// All but this one.
+    pub fn others(&self) -> impl Iterator<Item = &ServerAddr> {
+        self.all.iter().filter(move |server| server.name != self.me)
+    }
+
+    /// Every server with its stage.
+    pub fn stages(&self) -> impl Iterator<Item = (&ServerAddr, Stage)> {
+        self.all.iter().zip(self.stages.iter().copied())
+    }
+
+    /// The servers that this one's clients should use: those that are neither joining nor leaving, at its site if there are any.
+    pub fn serving(&self) -> impl Iterator<Item = &ServerAddr> {
+        let full =
+            || self.stages().filter(|(_, stage)| *stage == Stage::Full).map(|(server, _)| server);
+        let has_local = full().any(|server| !self.is_remote(&server.name));
+        full().filter(move |server| !has_local || !self.is_remote(&server.name))
+    }
+
+    /// Whether any server is outside the main site.
+    pub fn has_sites(&self) -> bool {
+        !self.sites.is_empty()
+    }
+
+    /// A server's site, or `None` for the main one.
+    pub fn site(&self, name: &Slot) -> Option<&Slot> {
+        self.sites.get(name)
+    }
+
+    /// Whether a server is at another site than this one.
+    pub fn is_remote(&self, name: &Slot) -> bool {
+        self.site(name) != self.site(&self.me)
+    }
+
+    /// Whether a server is outside the main site and has no vote, so that its absence is normal.
+    pub fn may_be_away(&self, name: &Slot) -> bool {
+        self.site(name).is_some() && !self.counts(name)
+    }
+
+    /// Whether this server dials the other, and waits for it where it needs all servers.
+    pub fn relies_on(&self, name: &Slot) -> bool {
+        !self.is_remote(name) || !self.may_be_away(name)
+    }
+
+    /// Whether the two should be linked. Sites without a vote reach each other through the voters.
+    pub fn links_with(&self, name: &Slot) -> bool {
+        self.relies_on(name) || !self.may_be_away(&self.me)
+    }
+
+    /// What kind of link this server has to the other.
+    pub fn link_kind(&self, name: &Slot) -> LinkKind {
+        match self.site(&self.me).cmp(&self.site(name)) {
+            Ordering::Equal => LinkKind::Local,
+            Ordering::Greater => LinkKind::Uplink,
+            Ordering::Less => LinkKind::Downlink,
+        }
+    }
+
+    /// The servers whose disks and clocks count towards a quorum. During a change, the old ones.
+    pub fn voters(&self) -> impl Iterator<Item = &Slot> {
+        self.voters.iter()
+    }
+
+    /// Whether the server is a voter, or becomes one in the change that is open.
+    pub fn counts(&self, name: &Slot) -> bool {
+        self.voter_sets().any(|voters| voters.contains(name))
+    }
+
+    /// The size of a majority of [`Self::voters`].
+    pub const fn majority(&self) -> usize {
+        self.voters.len() / 2 + 1
+    }
+
+    /// The highest value that a quorum has reached: a majority of the voters and, during a change,
+    /// also a majority of the next voters.
+    pub fn reached_by_quorum(&self, value: impl Fn(&Slot) -> u64) -> u64 {
+        self.voter_sets().map(|voters| reached_by_majority(voters, &value)).min().unwrap_or(0)
+    }
+
+    /// Whether these servers are a quorum. At most one side of a partition is.
+    pub fn is_quorum(&self, includes: impl Fn(&Slot) -> bool) -> bool {
+        self.reached_by_quorum(|name| u64::from(includes(name))) > 0
+    }
+
+    fn voter_sets(&self) -> impl Iterator<Item = &Vec<Slot>> {
+        let next = self.next_voters.as_ref().filter(|_| !bug!(OldMajorityOnly));
+        let old = Some(&self.voters).filter(|_| next.is_none() || !bug!(NextMajorityOnly));
+        old.into_iter().chain(next)
+    }
+}
+
+/// The highest value that more than half of the voters have reached.
+pub(crate) fn reached_by_majority<'a>(
+    voters: impl IntoIterator<Item = &'a Slot>,
+    value: impl Fn(&Slot) -> u64,
+) -> u64 {
+    let mut values: Vec<u64> = voters.into_iter().map(value).collect();
+    values.sort_unstable_by(|a, b| b.cmp(a));
+    values.get(values.len() / 2).copied().unwrap_or(0)
+}

@@ -1,0 +1,107 @@
+//! Counts the copies of files: when one is replicated, and what a drain waits for.
+
+use std::collections::BTreeSet;
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::event::Identity;
+use chatty_protocol::types::file::{FileKey, FileState};
+use chatty_protocol::types::id::{LinkId, Slot};
+use chatty_protocol::types::time::Time;
+
+use super::FileLedger;
+use crate::broadcast::Broadcast;
+use crate::io::Standing;
+use crate::node::Node;
+
+impl Broadcast {
+    /// Whether the named server is known to hold a file whole. As for events, only the newest disk
+    /// of that name counts, and not if it was rolled back, since it is about to be wiped.
+    pub(crate) fn has_file(&self, name: &Slot, key: FileKey) -> bool {
+        let Some(disk) = self.holders().find(|it| it.slot == *name).map(|it| it.server) else {
+            return false;
+        };
+        let (is_whole, is_rolled_back) = if disk == self.server() {
+            (self.files.is_whole(key), self.disk_health() == Standing::RolledBack)
+        } else {
+            let mut peers = self.files.peers.values();
+            let is_whole =
+                peers.any(|(peer, held)| peer.server == disk && held.whole.contains(&key));
+            (is_whole, self.is_rolled_back(disk))
+        };
+        is_whole && (!is_rolled_back || bug!(RolledBackHoldsFiles))
+    }
+
+    fn is_file_on_quorum(&self, key: FileKey) -> bool {
+        self.members.is_quorum(|name| self.has_file(name, key))
+    }
+}
+
+impl FileLedger {
+    /// How many of these files are live and whole here, and not known to be whole on a peer.
+    fn missing_on(&self, link: LinkId, files: &BTreeSet<FileKey>) -> u64 {
+        let none = BTreeSet::new();
+        let held = self.peers.get(&link).map_or(&none, |(_, held)| &held.whole);
+        let is_here = |key: &&FileKey| self.is_whole(**key) && self.live.contains_key(key);
+        files.difference(held).filter(is_here).count() as u64
+    }
+}
+
+impl Node {
+    /// How far a message's file has got, and how many reachable servers hold it whole. Returns `None`
+    /// if this server has no such file.
+    #[doc(hidden)]
+    pub fn file_state(&self, now: Time, message: &Identity) -> Option<(FileState, usize)> {
+        let (ledger, key) = (&self.broadcast.files, FileKey::of(message));
+        let event = ledger.event_of(key)?;
+        let own = ledger.is_whole(key).then_some(&self.members().me);
+        let holders: BTreeSet<&Slot> =
+            ledger.peers_where(|held| held.whole.contains(&key)).chain(own).collect();
+        let is_uploading = ledger.own.is_receiving(now, key)
+            || ledger.peers_where(|held| held.is_receiving(now, key)).next().is_some();
+        let has_quorum = self.broadcast.is_file_on_quorum(key) || bug!(FileOnMinority);
+        let is_message_replicated =
+            self.broadcast.replicated_upto(event.log) >= event.seq || bug!(FileBeforeMessage);
+        let state = if holders.is_empty() {
+            if is_uploading { FileState::Uploading } else { FileState::Incomplete }
+        } else if has_quorum && is_message_replicated {
+            FileState::Replicated
+        } else {
+            FileState::Stored
+        };
+        Some((state, holders.len()))
+    }
+
+    /// Forgets a link's claims. A drain must still know that the uploads were replicated.
+    pub(in crate::node) fn forget_file_claims(&mut self, link: LinkId) {
+        self.forget_replicated_uploads();
+        self.broadcast.files.link_down(link);
+    }
+
+    fn forget_replicated_uploads(&mut self) {
+        self.broadcast.files.uploaded = self.unreplicated_uploads().collect();
+    }
+
+    /// The files that clients have uploaded to this run, and that were not seen on a quorum.
+    #[doc(hidden)]
+    pub fn unreplicated_uploads(&self) -> impl Iterator<Item = FileKey> {
+        let uploaded = self.broadcast.files.uploaded.iter().copied();
+        uploaded.filter(|key| !self.broadcast.is_file_on_quorum(*key))
+    }
+
+    /// Records which files a drain waits for. Later ones are left to the servers that receive them.
+    pub(in crate::node) fn start_draining_files(&mut self) {
+        self.forget_replicated_uploads();
+        if !bug!(DrainIgnoresFiles) {
+            self.drained_files = self.broadcast.files.whole_on(None).collect();
+        }
+    }
+
+    /// The linked servers that lack files which this one held when its drain started, and how many.
+    #[doc(hidden)]
+    pub fn undrained_files(&self) -> Vec<(Slot, u64)> {
+        let missing = self.relied_links().map(|(link, peer)| {
+            (peer.slot.clone(), self.broadcast.files.missing_on(*link, &self.drained_files))
+        });
+        missing.filter(|(_, files)| *files > 0).collect()
+    }
+}

@@ -1,0 +1,140 @@
+//! Decides which servers may link, and whose rosters are believed.
+
+use std::collections::BTreeSet;
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::id::{ServerId, Slot};
+use chatty_protocol::types::roster::{Roster, SignedRoster};
+use chatty_protocol::types::time::Time;
+
+use super::Membership;
+use crate::broadcast::Broadcast;
+use crate::io::Peer;
+
+/// What a server's `Hello` says about the cluster's members.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Greeting {
+    /// It has a fixed list with these voters. The oldest servers don't send them.
+    Fixed(Option<BTreeSet<Slot>>),
+    /// It has a roster, and knows that these other members have the same one.
+    Roster(SignedRoster, Vec<ServerId>),
+}
+
+impl Membership {
+    /// Reads a peer's `Hello`. This comes before [`Self::admits`], because a server that was away
+    /// may learn of the peer only from the peer's own roster.
+    ///
+    /// # Errors
+    /// The roster is forged or contradicts ours. The peer must not link.
+    pub fn greet(
+        &mut self,
+        broadcast: &mut Broadcast,
+        now: Time,
+        peer: &Peer,
+        greeting: &Greeting,
+    ) -> Result<(), String> {
+        let Some(roster) = self.roster() else { return Ok(()) };
+        match greeting {
+            Greeting::Roster(signed, holders) => {
+                self.receive(broadcast, now, peer, signed)?;
+                let theirs = &signed.view.roster;
+                if self.informed.contains(&peer.server) && self.roster() == Some(theirs) {
+                    self.informed
+                        .extend(holders.iter().filter(|disk| theirs.member(**disk).is_some()));
+                }
+            }
+            Greeting::Fixed(voters) if roster.member(peer.server).is_some() => {
+                self.unadopted.insert(peer.server, voters.clone().unwrap_or_default());
+            }
+            Greeting::Fixed(_) => {}
+        }
+        Ok(())
+    }
+
+    /// Verifies a peer's roster and takes what is newer in it.
+    pub(super) fn receive(
+        &mut self,
+        broadcast: &mut Broadcast,
+        now: Time,
+        peer: &Peer,
+        signed: &SignedRoster,
+    ) -> Result<(), String> {
+        let Some(state) = self.state.clone() else { return Ok(()) };
+        let (ours, theirs) = (&state.view.roster, &signed.view.roster);
+        if !signed.is_signed(&state.key, peer.server) && !bug!(RosterUnverified) {
+            return Err("a roster that this cluster's authority did not sign".into());
+        }
+        if let Some(message) = contradiction(peer, ours, theirs).filter(|_| !bug!(ConflictIgnored))
+        {
+            self.conflict = Some((peer.server, message.clone()));
+            return Err(message);
+        }
+        if was_removed(ours, peer) && !bug!(RemovedServerBelieved) {
+            return Ok(());
+        }
+        self.unadopted.remove(&peer.server);
+        self.learn(broadcast, now, &signed.view);
+        let has_our_removal =
+            theirs.member(self.me.server).is_none() && theirs.generation >= self.me.generation;
+        if has_our_removal && self.roster().is_some_and(|new| new.member(peer.server).is_some()) {
+            self.informed.insert(peer.server);
+        }
+        Ok(())
+    }
+
+    /// Checks that a peer is a member that counts replicas as this server does. With a fixed list,
+    /// that is left to [`Broadcast::admits`] and the driver.
+    ///
+    /// # Errors
+    /// The reason, and what the peer's operator should do.
+    pub fn admits(&self, peer: &Peer) -> Result<(), String> {
+        let Some(roster) = self.roster() else { return Ok(()) };
+        let name = &peer.slot;
+        let member = roster.member(peer.server);
+        if !member.is_some_and(|it| it.name == *name && it.generation == peer.generation) {
+            return Err(format!(
+                "{name} is not a member of this cluster any more. To bring it back, run \
+                 `chatty-server join` on its machine."
+            ));
+        }
+        if roster.member(self.me.server).is_none() && self.state == self.saved {
+            // Its hellos are enough to pass on the roster.
+            return Err(format!("{} has been removed from this cluster", self.me.slot));
+        }
+        // A server with a fixed list would go on counting by that list.
+        let is_outdated = |voters: &BTreeSet<Slot>| {
+            (*voters != roster.voters || roster.next_voters.is_some()) && !bug!(FixedListTrusted)
+        };
+        if self.unadopted.get(&peer.server).is_some_and(is_outdated) {
+            return Err(format!(
+                "{name} has a fixed server list, but the cluster has changed. Run `chatty-server \
+                 adopt` again. If {name} has lost its data, run `chatty-server join --replace \
+                 {name}` on its machine."
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// Whether the peer was once a member and no longer is. Later members have higher generations.
+fn was_removed(roster: &Roster, peer: &Peer) -> bool {
+    roster.member(peer.server).is_none() && peer.generation <= roster.generation
+}
+
+/// Describes how two rosters contradict each other. Neither may then replace the other.
+fn contradiction(peer: &Peer, ours: &Roster, theirs: &Roster) -> Option<String> {
+    let (era, other_era) = (ours.id.era, theirs.id.era);
+    let how = if era.counter == other_era.counter && era != other_era {
+        "`chatty-server recover` was run on both sides"
+    } else if ours.id == theirs.id && ours != theirs {
+        "an old copy of a data folder took part in a change"
+    } else {
+        return None;
+    };
+    Some(format!(
+        "SPLIT CLUSTER: the server list of {} contradicts this server's, because {how}. Choose \
+         one side, stop the servers of the other, and run `chatty-server join` on each of them. \
+         Their messages are kept.",
+        peer.slot
+    ))
+}

@@ -1,0 +1,419 @@
+//! The operator's changes to the roster.
+//!
+//! A request names a goal. It is repeated until the goal is reached or refused, and each repetition
+//! takes the step that is possible then. So there is nothing to resume after a crash.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::id::{ServerId, Slot};
+use chatty_protocol::types::roster::{
+    Address, ClusterView, Era, JoinTicket, LinkUse, MEMBERS_MAX, Member, Roster, RosterId, Stage,
+    VOTERS_MAX,
+};
+use chatty_protocol::types::site::Site;
+use chatty_protocol::types::time::{Now, Time};
+
+use super::changing::{Awaited, set_stage, without};
+use super::{Membership, list};
+use crate::broadcast::Broadcast;
+
+/// How long after its expiry a join link's uses are remembered, for servers with slow clocks.
+const LINK_MEMORY_MS: u64 = 24 * 3_600_000;
+/// The maximum number of remembered uses.
+const LINK_USES_MAX: usize = 1024;
+
+/// A server that wants to join.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Candidate {
+    /// Its name, or `None` for the first free one of s1, s2 and so on.
+    pub name: Option<Slot>,
+    /// Its disk.
+    pub disk: ServerId,
+    /// Its host:port.
+    pub addr: String,
+    /// Its join link, already verified by [`JoinTicket::open`].
+    pub ticket: JoinTicket,
+}
+
+/// A goal for the roster.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum RosterChange {
+    /// The candidate is a member. It promotes itself once it has caught up.
+    Add(Candidate),
+    /// This disk is not a member.
+    Remove(ServerId),
+    /// This member has this host:port. It needs no quorum.
+    SetAddress(ServerId, String),
+    /// This member is at this site, and votes accordingly. `None` is the main site.
+    SetSite(ServerId, Option<Site>),
+    /// The join links of this [`Roster::link_epoch`] are invalid.
+    RevokeLinks(u32),
+    /// The cluster has this public name.
+    SetPublicName(Option<String>),
+    /// A new era has begun, and its members have exchanged what they have.
+    Recover {
+        /// The [`Era::counter`] before the recovery.
+        era: u32,
+        /// The members that are permanently lost.
+        lost: BTreeSet<ServerId>,
+    },
+}
+
+/// The state of a [`RosterChange`].
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Progress {
+    /// The goal is reached, and on this server's disk.
+    Done,
+    /// What is happening. Ask again shortly. If the caller gives up, the change may still happen.
+    Working(String),
+    /// Why it is impossible or unsafe now, and what to do.
+    Refused(String),
+}
+
+impl RosterChange {
+    /// Whether the roster's open change leads to this goal, so that it is too late to refuse it.
+    fn is_under_way(&self, roster: &Roster) -> bool {
+        match self {
+            Self::Remove(disk) => roster.member(*disk).is_some_and(|it| it.stage == Stage::Leaving),
+            Self::Recover { .. } | Self::SetSite(..) => true,
+            _ => false,
+        }
+    }
+
+    fn is_reached(&self, view: &ClusterView) -> bool {
+        let roster = &view.roster;
+        match self {
+            Self::Add(candidate) => roster.member(candidate.disk).is_some(),
+            Self::Remove(disk) => roster.member(*disk).is_none(),
+            Self::SetAddress(disk, addr) => {
+                roster.member(*disk).is_some_and(|member| view.address(member) == addr)
+            }
+            Self::SetSite(disk, site) => {
+                view.site(*disk) == *site && voters_at(roster, *disk, site.as_ref()).is_none()
+            }
+            Self::RevokeLinks(epoch) => roster.link_epoch > *epoch,
+            Self::SetPublicName(name) => roster.public_name == *name,
+            Self::Recover { era, .. } => {
+                roster.id.era.counter > *era && roster.next_voters.is_none()
+            }
+        }
+    }
+}
+
+impl Membership {
+    /// Takes the next step towards a goal. `now` is in cluster time.
+    pub fn request(
+        &mut self,
+        broadcast: &mut Broadcast,
+        now: Now,
+        change: &RosterChange,
+    ) -> Progress {
+        let Some(state) = self.state.clone() else {
+            return Progress::Refused(
+                "this cluster has a fixed server list; convert it once with `chatty-server adopt`"
+                    .into(),
+            );
+        };
+        if self.saved.as_ref().is_some_and(|saved| change.is_reached(&saved.view)) {
+            return Progress::Done;
+        }
+        let step = if change.is_reached(&state.view) {
+            Ok("saving the server list".into())
+        } else if state.view.roster.member(self.me.server).is_none() {
+            Err("this server has been removed; run the command on another one".into())
+        } else {
+            self.step(broadcast, now, &state.view, change)
+        };
+        step.map_or_else(Progress::Refused, Progress::Working)
+    }
+
+    fn step(
+        &mut self,
+        broadcast: &mut Broadcast,
+        now: Now,
+        view: &ClusterView,
+        change: &RosterChange,
+    ) -> Result<String, String> {
+        let roster = &*view.roster;
+        let next = match (change, &roster.next_voters) {
+            (RosterChange::SetAddress(disk, addr), _) => {
+                let view = with_address(view, now, *disk, addr)?;
+                self.learn(broadcast, now.time, &view);
+                return Ok("saving the address".into());
+            }
+            // The vote changes first, because a new site reopens the member's links.
+            (RosterChange::SetSite(disk, site), _)
+                if voters_at(roster, *disk, site.as_ref()).is_none() =>
+            {
+                roster.member(*disk).ok_or("that server is not a member of this cluster")?;
+                let mut view = view.clone();
+                view.set_site(*disk, site.as_ref(), now.wall_ms);
+                self.learn(broadcast, now.time, &view);
+                return Ok("saving the site".into());
+            }
+            (RosterChange::Recover { era, lost }, _) if roster.id.era.counter <= *era => {
+                let roster = self.recovery(broadcast, roster, lost)?;
+                self.decided(broadcast, now.time, Arc::new(roster));
+                return Ok("telling the surviving servers".into());
+            }
+            (_, Some(next_voters)) => {
+                if !change.is_under_way(roster) {
+                    self.check_voters(broadcast, roster)?;
+                }
+                return Ok(match self.awaited(broadcast, now.time, roster, next_voters) {
+                    Awaited::Marks(names) => format!("waiting for {}", list(&names)),
+                    Awaited::Events(0) if self.marks.files.count() > 0 => {
+                        self.marks.files.to_string()
+                    }
+                    Awaited::Events(0) => "finishing the change of voters".into(),
+                    Awaited::Events(missing) => format!("copying data: {missing} events left"),
+                });
+            }
+            (RosterChange::Recover { .. }, None) => return Ok("saving the server list".into()),
+            (RosterChange::Add(candidate), None) => with_candidate(view, now, candidate)?,
+            (RosterChange::Remove(disk), None) => {
+                self.removal(broadcast, now.time, roster, *disk)?
+            }
+            (RosterChange::SetSite(disk, site), None) => {
+                let voters = voters_at(roster, *disk, site.as_ref()).filter(|it| !it.is_empty());
+                Roster {
+                    next_voters: Some(voters.ok_or("that is the only voter; add --voter")?),
+                    ..roster.clone()
+                }
+            }
+            (RosterChange::RevokeLinks(_), None) => Roster {
+                link_epoch: roster.link_epoch.saturating_add(1),
+                link_uses: Vec::new(),
+                ..roster.clone()
+            },
+            (RosterChange::SetPublicName(name), None) => {
+                Roster { public_name: name.clone(), ..roster.clone() }
+            }
+        };
+        self.check_adopted(&next)?;
+        self.check_quorum(broadcast, &next)?;
+        self.propose(broadcast, now.time, next);
+        Ok("waiting for a majority of the servers to agree".into())
+    }
+
+    /// The roster that starts a member's removal.
+    fn removal(
+        &self,
+        broadcast: &Broadcast,
+        now: Time,
+        roster: &Roster,
+        disk: ServerId,
+    ) -> Result<Roster, String> {
+        let Some(leaver) = roster.member(disk).filter(|it| it.stage != Stage::Joining) else {
+            return Ok(without(roster, disk));
+        };
+        let name = &leaver.name;
+        if self.changing.was_reverted(now, disk) {
+            return Err(format!(
+                "the data could not be copied to a majority of the remaining servers, so {name} \
+                 stays; check them with `chatty health`, then try again"
+            ));
+        }
+        // Voters keep their vote, and a free one goes to a server that is available.
+        let remains = |member: &&Member| member.stage == Stage::Full && member.disk != disk;
+        let mut remaining: Vec<&Member> = roster.members.iter().filter(remains).collect();
+        remaining
+            .sort_by_key(|it| (!roster.is_voter(it.disk), !self.is_available(broadcast, it.disk)));
+        if remaining.is_empty() {
+            return Err(format!("{name} is the only server; add another one first"));
+        }
+        remaining.retain(|it| roster.is_voter(it.disk) || self.may_vote(it.disk));
+        if remaining.is_empty() {
+            return Err(format!(
+                "{name} is the only voter; first give another server a vote with `chatty-server set-site`"
+            ));
+        }
+        let voters = remaining.iter().take(VOTERS_MAX).map(|member| member.name.clone()).collect();
+        let mut next = Roster { next_voters: Some(voters), ..roster.clone() };
+        set_stage(&mut next, disk, Stage::Leaving);
+        Ok(next)
+    }
+
+    /// The first roster of a new era. It is an open change from the survivors to themselves, so
+    /// closing it copies whatever any of them has.
+    fn recovery(
+        &mut self,
+        broadcast: &Broadcast,
+        roster: &Roster,
+        lost: &BTreeSet<ServerId>,
+    ) -> Result<Roster, String> {
+        if self.check_voters(broadcast, roster).is_ok() {
+            return Err(
+                "a majority of the servers is running and healthy, so there is nothing to \
+                        recover; take out a lost server with `chatty-server remove`"
+                    .into(),
+            );
+        }
+        let mut members = roster.members.clone();
+        for Member { name, disk, .. } in &members {
+            match (lost.contains(disk), self.is_linked(*disk)) {
+                (true, true) => return Err(format!("{name} is running, so it is not lost")),
+                (false, false) if !self.may_vote(*disk) && !roster.is_voter(*disk) => {}
+                (false, false) => {
+                    return Err(format!("{name} is unreachable; start it, or name it as lost"));
+                }
+                (true, false) | (false, true) => {}
+            }
+        }
+        members.retain(|member| !lost.contains(&member.disk));
+        let has_full =
+            members.iter().any(|it| it.stage != Stage::Joining && self.is_linked(it.disk));
+        let promoted = members.iter_mut().filter(|it| it.stage == Stage::Leaving || !has_full);
+        promoted.for_each(|member| member.stage = Stage::Full);
+        let present =
+            members.iter().filter(|it| it.stage == Stage::Full && self.is_linked(it.disk));
+        let has_voter = present.clone().any(|it| self.may_vote(it.disk));
+        let voters = present.filter(|it| self.may_vote(it.disk) || !has_voter).take(VOTERS_MAX);
+        let voters: BTreeSet<Slot> = voters.map(|member| member.name.clone()).collect();
+        let era = Era { counter: roster.id.era.counter.saturating_add(1), id: self.rng.bits() };
+        let next = Roster {
+            id: RosterId { era, number: 1 },
+            members,
+            next_voters: Some(voters.clone()),
+            voters,
+            generation: roster.generation.max(era.first_generation()),
+            public_name: roster.public_name.clone(),
+            // The lost servers may have admitted others with the links that are still valid.
+            link_epoch: roster.link_epoch.saturating_add(1),
+            link_uses: Vec::new(),
+        };
+        self.check_adopted(&next).map(|()| next)
+    }
+
+    /// Checks that no linked server that stays in the cluster would be cut off by the change.
+    fn check_adopted(&self, next: &Roster) -> Result<(), String> {
+        let is_in_the_way = |member: &&Member| {
+            member.stage != Stage::Leaving
+                && self.unadopted.contains_key(&member.disk)
+                && self.is_linked(member.disk)
+        };
+        match next.members.iter().find(is_in_the_way) {
+            Some(Member { name, .. }) => Err(format!(
+                "{name} still has a fixed server list; run `chatty-server adopt` again, or remove it"
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// Checks that a majority of the voters is available, and also of the next voters.
+    pub(super) fn check_quorum(&self, broadcast: &Broadcast, next: &Roster) -> Result<(), String> {
+        self.check_voters(broadcast, next)?;
+        let missing = next.next_voters.as_ref().and_then(|it| self.lacking(broadcast, next, it));
+        missing.map_or(Ok(()), |missing| {
+            Err(format!(
+                "the remaining servers would have no majority, because {missing}; start or remove \
+                 those first"
+            ))
+        })
+    }
+
+    fn check_voters(&self, broadcast: &Broadcast, roster: &Roster) -> Result<(), String> {
+        self.lacking(broadcast, roster, &roster.voters).map_or(Ok(()), |missing| {
+            Err(format!(
+                "a change needs a majority of the servers, but {missing}; start those, or run \
+                 `chatty-server recover` if they are permanently lost"
+            ))
+        })
+    }
+
+    /// Says which of these voters are unavailable, unless the others are a majority.
+    fn lacking(
+        &self,
+        broadcast: &Broadcast,
+        roster: &Roster,
+        voters: &BTreeSet<Slot>,
+    ) -> Option<String> {
+        let ignores_health = [bug!(UnhealthyVotes), bug!(UnhealthyMarks)].contains(&true);
+        let is_available =
+            |disk| self.is_available(broadcast, disk) || ignores_health && self.is_linked(disk);
+        if roster.has_majority(voters, is_available) {
+            return None;
+        }
+        let lacking = roster.members.iter().filter(|it| voters.contains(&it.name));
+        let lacking =
+            lacking.filter(|it| !is_available(it.disk)).map(|Member { name, disk, .. }| match self
+                .is_linked(*disk)
+            {
+                true => format!("{name} is not responding or its disk has lost data"),
+                false => format!("{name} is unreachable"),
+            });
+        Some(lacking.collect::<Vec<_>>().join(" and "))
+    }
+}
+
+/// Checks that no other member has this address.
+fn check_address_free(view: &ClusterView, disk: ServerId, addr: &str) -> Result<(), String> {
+    let mut others = view.roster.members.iter().filter(|member| member.disk != disk);
+    match others.find(|member| view.address(member) == addr) {
+        Some(Member { name, .. }) => Err(format!(
+            "{addr} is the address of {name}; if that server is gone, run `chatty-server remove \
+             {name}` first, and if it has moved, `chatty-server set-address {name} HOST:PORT`"
+        )),
+        None => Ok(()),
+    }
+}
+
+/// A view with one member's new address.
+fn with_address(
+    view: &ClusterView,
+    now: Now,
+    disk: ServerId,
+    addr: &str,
+) -> Result<ClusterView, String> {
+    view.roster.member(disk).ok_or("that server is not a member of this cluster")?;
+    let after = view.addresses.get(&disk).map_or(0, |old| old.version.saturating_add(1));
+    let address = Address { version: after.max(now.wall_ms), addr: addr.to_owned() };
+    Ok(ClusterView { roster: view.roster.clone(), addresses: BTreeMap::from([(disk, address)]) })
+}
+
+/// The roster with a new member.
+fn with_candidate(view: &ClusterView, now: Now, candidate: &Candidate) -> Result<Roster, String> {
+    let (Candidate { name, disk, addr, ticket }, roster) = (candidate, &*view.roster);
+    let mut next = roster.clone();
+    next.link_uses.retain(|used| used.expires_ms.saturating_add(LINK_MEMORY_MS) > now.wall_ms);
+    ticket.check(roster, now.wall_ms)?;
+    if roster.members.len() >= MEMBERS_MAX {
+        return Err(format!("a cluster has at most {MEMBERS_MAX} servers; remove one first"));
+    }
+    if next.link_uses.len() >= LINK_USES_MAX {
+        return Err("too many servers joined today; run `chatty-server invite --revoke`".into());
+    }
+    check_address_free(view, *disk, addr)?;
+    let mut usual = (1..=MEMBERS_MAX).filter_map(|n| Slot::new(format!("s{n}")).ok());
+    let name = name.clone().or_else(|| usual.find(|name| roster.named(name).is_none()));
+    let name = name.ok_or("there is no free name; choose one with --name")?;
+    if roster.named(&name).is_some() {
+        return Err(format!(
+            "there is already a server called {name}; choose another name, or take its place with \
+             `chatty-server join --replace {name}`"
+        ));
+    }
+    next.generation = roster.generation.saturating_add(1);
+    next.link_uses.push(LinkUse { id: ticket.id, expires_ms: ticket.expires_ms });
+    next.members.push(Member {
+        name,
+        generation: next.generation,
+        disk: *disk,
+        stage: Stage::Joining,
+        first_address: addr.clone(),
+    });
+    Ok(next)
+}
+
+/// The voters once a member is at this site, if they must change. A newcomer takes its vote by itself.
+fn voters_at(roster: &Roster, disk: ServerId, site: Option<&Site>) -> Option<BTreeSet<Slot>> {
+    let name = &roster.member(disk).filter(|it| it.stage == Stage::Full)?.name;
+    let mut voters = roster.voters.clone();
+    let has_changed = match site.is_none_or(|it| it.is_voter) {
+        true => voters.len() < VOTERS_MAX && voters.insert(name.clone()),
+        false => voters.remove(name),
+    };
+    has_changed.then_some(voters)
+}

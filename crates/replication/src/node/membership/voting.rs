@@ -1,0 +1,177 @@
+//! Runs [`super::paxos`] over the links: retries, and responses that wait for the disk.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::id::{LinkId, ServerId};
+use chatty_protocol::types::roster::{Ballot, Roster, RosterId, StoredRoster};
+use chatty_protocol::types::time::Time;
+use chatty_protocol::wire::frame::Frame;
+use chatty_protocol::wire::membership::{VoteMessage, VoteStep};
+
+use super::Membership;
+use super::paxos::{Proposal, ProposalStep, respond};
+use crate::broadcast::Broadcast;
+
+/// How long the first ballot may take. Each further one gets as much again, for slow disks and
+/// links, up to [`BALLOT_LIMIT_MAX`].
+const BALLOT_LIMIT: Duration = Duration::from_secs(1);
+const BALLOT_LIMIT_MAX: Duration = Duration::from_secs(8);
+/// The longest random pause after a failed ballot, which keeps two proposers from overtaking each
+/// other forever.
+const BACKOFF_MAX_MICROS: u64 = 500_000;
+
+/// The vote on the next roster, as far as it is not on disk.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Voting {
+    /// This server's ballot and its deadline.
+    proposal: Option<(Proposal, Time)>,
+    /// The highest round that was seen.
+    round: u64,
+    attempts: u32,
+    paused_until: Time,
+    /// The newest response to each proposer, until the vote is on disk. `None` is this server.
+    responses: BTreeMap<Option<LinkId>, VoteMessage>,
+}
+
+impl Voting {
+    pub(super) const fn is_proposing(&self) -> bool {
+        self.proposal.is_some()
+    }
+
+    pub(super) fn link_down(&mut self, link: LinkId) {
+        self.responses.remove(&Some(link));
+    }
+
+    /// Restarts the running ballot, or the pause after a failed one, at `now`.
+    #[cfg(feature = "models")]
+    pub(super) fn forget_time(&mut self, now: Time) {
+        let is_paused = self.proposal.is_none() && now < self.paused_until;
+        self.paused_until = if is_paused { now + BALLOT_LIMIT } else { now };
+        self.proposal.iter_mut().for_each(|(_, until)| *until = now + BALLOT_LIMIT);
+        self.attempts = 0;
+    }
+}
+
+impl Membership {
+    /// Proposes the next roster, unless a ballot is running or has just failed. Another roster may
+    /// be decided instead, so callers check the result and call again.
+    pub(super) fn propose(&mut self, broadcast: &mut Broadcast, now: Time, mut next: Roster) {
+        // Voters learn the current roster from this server only once it is saved.
+        let Some(current) = self.settled_roster() else { return };
+        if self.voting.is_proposing() || now < self.voting.paused_until {
+            return;
+        }
+        next.id = RosterId { number: current.id.number.saturating_add(1), ..current.id };
+        let promised = self.state.as_ref().map_or(0, |state| state.vote.promised.round);
+        let voting = &mut self.voting;
+        voting.round = voting.round.max(promised).saturating_add(1);
+        voting.attempts = voting.attempts.saturating_add(1);
+        let ballot = Ballot { round: voting.round, proposer: self.me.origin };
+        let limit = BALLOT_LIMIT.saturating_mul(voting.attempts).min(BALLOT_LIMIT_MAX);
+        voting.proposal = Some((Proposal::new(ballot, Arc::new(next)), now + limit));
+        self.request_votes(broadcast, now, &current, ballot, VoteStep::Prepare);
+        self.schedule_check(now);
+    }
+
+    fn request_votes(
+        &mut self,
+        broadcast: &mut Broadcast,
+        now: Time,
+        current: &Roster,
+        ballot: Ballot,
+        step: VoteStep,
+    ) {
+        let message = VoteMessage { after: current.id, ballot, step };
+        for (link, _) in self.peers.iter().filter(|(_, peer)| current.is_voter(peer.peer.server)) {
+            broadcast.send_control(*link, Frame::Vote(message.clone()));
+        }
+        self.on_vote(broadcast, now, None, message);
+    }
+
+    /// Handles a request or response from a link, or from this server itself.
+    pub(super) fn on_vote(
+        &mut self,
+        broadcast: &mut Broadcast,
+        now: Time,
+        link: Option<LinkId>,
+        message: VoteMessage,
+    ) {
+        let VoteMessage { after, ballot, step } = message;
+        let Some(state) = self.state.clone().filter(|state| state.view.roster.id == after) else {
+            return;
+        };
+        let from = match link.map(|link| self.peers.get(&link)) {
+            None => self.me.server,
+            Some(Some(peer)) if peer.is_healthy.is_some() => peer.peer.server,
+            Some(_) => return,
+        };
+        let mut vote = state.vote.clone();
+        let Some(step) = respond(&mut vote, ballot, &step) else {
+            return self.on_response(broadcast, now, &state.view.roster, from, ballot, step);
+        };
+        let is_healthy = broadcast.is_healthy() || bug!(UnhealthyVotes);
+        if !is_healthy || !state.view.roster.is_voter(self.me.server) {
+            return;
+        }
+        if vote != state.vote {
+            self.store(broadcast, StoredRoster { vote, ..StoredRoster::clone(&state) });
+            self.changing.voted(now);
+            self.schedule_check(now);
+        }
+        self.voting.responses.insert(link, VoteMessage { after, ballot, step });
+    }
+
+    fn on_response(
+        &mut self,
+        broadcast: &mut Broadcast,
+        now: Time,
+        current: &Roster,
+        from: ServerId,
+        ballot: Ballot,
+        step: VoteStep,
+    ) {
+        let Some((proposal, _)) = &mut self.voting.proposal else { return };
+        if proposal.ballot != ballot || broadcast.is_rolled_back(from) && !bug!(UnhealthyVotes) {
+            return;
+        }
+        match proposal.on_response(current, from, step) {
+            ProposalStep::Wait => {}
+            ProposalStep::Request(step) => {
+                self.request_votes(broadcast, now, current, ballot, step)
+            }
+            ProposalStep::Decided(roster) => self.decided(broadcast, now, roster),
+            ProposalStep::Lost(promised) => {
+                self.voting.round = self.voting.round.max(promised.round);
+                self.abandon_ballot(now);
+            }
+        }
+    }
+
+    /// Sends the responses whose vote is on disk.
+    pub(super) fn send_responses(&mut self, broadcast: &mut Broadcast, now: Time) {
+        while !self.voting.responses.is_empty()
+            && (self.state == self.saved || bug!(VoteBeforeFsync))
+        {
+            match self.voting.responses.pop_last() {
+                Some((Some(link), message)) => broadcast.send_control(link, Frame::Vote(message)),
+                Some((None, message)) => self.on_vote(broadcast, now, None, message),
+                None => {}
+            }
+        }
+    }
+
+    /// Abandons a ballot that has taken too long.
+    pub(super) fn expire_ballot(&mut self, now: Time) {
+        if self.voting.proposal.as_ref().is_some_and(|(_, until)| *until <= now) {
+            self.abandon_ballot(now);
+        }
+    }
+
+    fn abandon_ballot(&mut self, now: Time) {
+        self.voting.proposal = None;
+        self.voting.paused_until = now + Duration::from_micros(self.rng.below(BACKOFF_MAX_MICROS));
+    }
+}

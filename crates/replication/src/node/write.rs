@@ -1,0 +1,180 @@
+//! Appends events to this server's own log, and decides when client writes are rejected.
+
+use chatty_protocol::text;
+use chatty_protocol::types::event::{
+    BODY_BYTES_MAX, Body, Boot, Change, EncodedBody, Event, Identity,
+};
+use chatty_protocol::types::id::{AccountId, Mid, RoomId};
+use chatty_protocol::types::time::{Hlc, Key, Now};
+use chatty_protocol::types::translatable::Text;
+
+use super::{Departure, Node};
+
+/// How far a message's id may be ahead of an estimated cluster time. Retention goes by ids, so this
+/// is also how much longer a client can make its message last.
+const OUTAGE_MAX_MS: u64 = 90 * 86_400_000;
+
+/// Why client writes are rejected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum Unwritable {
+    /// This server's clock is wrong.
+    Clock,
+    /// Another host continues the same run.
+    Forked,
+    /// The disk is full or fails.
+    Disk(&'static str),
+    /// The disk is behind.
+    Behind,
+    /// This server is leaving the cluster.
+    Leaving,
+}
+
+impl Node {
+    /// Checks whether client writes are accepted.
+    ///
+    /// # Errors
+    /// The reason why they are not.
+    #[doc(hidden)]
+    pub fn writable(&self) -> Result<(), Unwritable> {
+        if self.departure == Some(Departure::Closed) {
+            return Err(Unwritable::Leaving);
+        }
+        if self.clock.is_fenced() {
+            return Err(Unwritable::Clock);
+        }
+        if self.broadcast.is_own_log_forked() {
+            return Err(Unwritable::Forked);
+        }
+        if let Some(reason) = self.refuses_writes() {
+            return Err(Unwritable::Disk(reason));
+        }
+        if self.broadcast.is_full() {
+            return Err(Unwritable::Behind);
+        }
+        Ok(())
+    }
+
+    /// The message for clients if the disk prevents writes. The server's log has the details.
+    #[doc(hidden)]
+    pub fn refuses_writes(&self) -> Option<&'static str> {
+        match (self.has_disk_space, self.disk_failing) {
+            (false, _) => Some("this server's disk is full, so it is not accepting writes"),
+            (true, true) => Some("this server's disk is failing, so it is not accepting writes"),
+            (true, false) => None,
+        }
+    }
+
+    /// The latest time that a new message's id may carry.
+    ///
+    /// An estimated cluster time lags by the length of the outage, so an id that was made before the outage, or from a
+    /// right clock, may be far ahead of it. It may then be up to [`OUTAGE_MAX_MS`] ahead, but not beyond
+    /// the end of the certificate.
+    #[doc(hidden)]
+    pub fn latest_id_ms(&self, now: Now) -> u64 {
+        let latest = self
+            .clock
+            .client_time_ms(now)
+            .saturating_add(self.config.timing.max_skew_ms + self.drift.client_lead_ms(now.time));
+        let is_estimate = self.time.lead_ms(now.time) > 0;
+        let limit = |ends: u64| ends.clamp(latest, latest.saturating_add(OUTAGE_MAX_MS));
+        self.certificate_ends_ms.filter(|_| is_estimate).map_or(latest, limit)
+    }
+
+    /// Appends an event with a timestamp later than what its writer has seen. It is pushed and
+    /// written at the end of the tick. The first event of a log is preceded by a boot event.
+    ///
+    /// # Errors
+    /// The body is longer than other servers accept. Nothing is appended.
+    #[doc(hidden)]
+    pub fn append(
+        &mut self,
+        now: Now,
+        seen: Hlc,
+        about: (RoomId, AccountId, Mid),
+        body: &Body,
+    ) -> Result<Key, Text> {
+        self.append_kind(now, seen, about, (body.kind(), body.encode()))
+    }
+
+    /// Appends an event given as a kind and an encoded body.
+    ///
+    /// # Errors
+    /// The body is longer than other servers accept. Nothing is appended.
+    pub fn append_kind(
+        &mut self,
+        now: Now,
+        seen: Hlc,
+        about: (RoomId, AccountId, Mid),
+        payload: (u16, Vec<u8>),
+    ) -> Result<Key, Text> {
+        let ((room, account, mid), (kind, bytes)) = (about, payload);
+        let identity = Identity { room, account, mid };
+        self.append_with_time(now, now.wall_ms, seen, identity, EncodedBody(kind, bytes))
+    }
+
+    /// Appends an event that was first created at `wall_ms`.
+    ///
+    /// # Errors
+    /// As for [`Self::append_kind`].
+    pub(crate) fn append_with_time(
+        &mut self,
+        now: Now,
+        wall_ms: u64,
+        seen: Hlc,
+        identity: Identity,
+        body: EncodedBody,
+    ) -> Result<Key, Text> {
+        if self.broadcast.next_seq() == 1 {
+            let me = &self.config.me;
+            let boot = Body::Boot(Boot {
+                server: me.server,
+                slot: me.slot.clone(),
+                generation: me.generation,
+                prev: me.prev,
+                addr: me.addr.clone(),
+            });
+            let nobody =
+                Identity { room: RoomId::new(0), account: AccountId::new(0), mid: Mid::new(0) };
+            self.append_one(now, now.wall_ms, Hlc::default(), nobody, EncodedBody::from(&boot))?;
+        }
+        self.append_one(now, wall_ms, seen, identity, body)
+    }
+
+    fn append_one(
+        &mut self,
+        now: Now,
+        wall_ms: u64,
+        seen: Hlc,
+        identity: Identity,
+        body: EncodedBody,
+    ) -> Result<Key, Text> {
+        let Identity { room, account: actor, mid } = identity;
+        let EncodedBody(kind, bytes) = body;
+        if bytes.len() > BODY_BYTES_MAX {
+            let long = bytes.len();
+            return Err(text!(
+                "event-too-long",
+                "it is {length} bytes long in total; the limit is {max}",
+                length = long,
+                max = BODY_BYTES_MAX
+            ));
+        }
+        if kind == Change::KIND {
+            self.use_change(now, &bytes);
+        }
+        self.time.stamping(now.time);
+        let event = Event {
+            seq: self.broadcast.next_seq(),
+            hlc: self.clock.stamp(now, seen),
+            wall_ms,
+            room,
+            actor,
+            mid,
+            kind,
+            body: bytes,
+        };
+        let entry = self.broadcast.append(event);
+        Ok(entry.event.key(entry.log.origin))
+    }
+}

@@ -1,0 +1,90 @@
+//! Indexes and reads the audit log's records.
+//!
+//! A retry on another server may write a record again. As with messages, only the event with the smallest key is shown, and
+//! the retention sweep finds all of them by their identity.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use chatty_protocol::types::audit::{AUDIT_ROOM, AuditAction, AuditCategory, AuditRecord};
+use chatty_protocol::types::id::{AccountId, Mid, RoomId};
+use chatty_protocol::types::time::Key;
+use chatty_protocol::types::vector::Vector;
+
+use super::execute_query::{cutoff_ms, entry_at};
+use super::plan::{ERASED_MAX, Plan};
+use super::{Entry, Row, View, is_before_cutoff, timeline};
+
+/// The maximum number of records that one query examines.
+const SCANNED_MAX: usize = 5000;
+
+/// Selects a page of records.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct AuditQuery {
+    #[doc(hidden)]
+    pub category: Option<AuditCategory>,
+    #[doc(hidden)]
+    pub user: Option<AccountId>,
+    /// The rooms whose private records the reader can see.
+    #[doc(hidden)]
+    pub moderated: BTreeSet<RoomId>,
+    #[doc(hidden)]
+    pub before: Key,
+    #[doc(hidden)]
+    pub limit: usize,
+    /// The durable events.
+    #[doc(hidden)]
+    pub within: Arc<Vector>,
+}
+
+/// The result of an [`AuditQuery`].
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct FoundRecords {
+    /// Newest first, with their IDs.
+    #[doc(hidden)]
+    pub records: Vec<(Key, Mid, AuditRecord)>,
+    /// Where to continue.
+    #[doc(hidden)]
+    pub next: Option<Key>,
+}
+
+impl AuditQuery {
+    fn matches(&self, record: &AuditRecord) -> bool {
+        let category = AuditAction::from_code(&record.action).map(AuditAction::category);
+        (self.category.is_none() || self.category == category)
+            && (self.user.is_none() || [record.actor, record.target].contains(&self.user))
+            && record.private_room().is_none_or(|room| self.moderated.contains(&room))
+    }
+
+    pub(super) fn answer<V: View>(&self, view: &V) -> Result<FoundRecords, V::Error> {
+        let cutoff = cutoff_ms(view, AUDIT_ROOM)?;
+        let keys = view.keys_before(timeline::audit(), self.before, SCANNED_MAX)?;
+        let mut found =
+            FoundRecords { records: Vec::new(), next: keys.get(SCANNED_MAX - 1).copied() };
+        let is_durable = |key: &Key| self.within.covers(key.event());
+        for key in keys.into_iter().filter(is_durable) {
+            if let Some((identity, record)) =
+                entry_at(view, key)?.and_then(|entry| entry.event.audit_record())
+                && self.matches(&record)
+                && !is_before_cutoff(identity.mid, cutoff)
+                && view.keys(&identity)?.into_iter().find(is_durable) == Some(key)
+            {
+                if found.records.len() == self.limit {
+                    found.next = found.records.last().map(|(last, ..)| *last);
+                    break;
+                }
+                found.records.push((key, identity.mid, record));
+            }
+        }
+        Ok(found)
+    }
+}
+
+impl<V: View> Plan<'_, V> {
+    /// Indexes an event if it is a record.
+    pub(super) fn audit(&mut self, entry: &Entry) -> Result<(), V::Error> {
+        let Some((identity, _)) = entry.event.audit_record() else { return Ok(()) };
+        self.rows.push(Row::AddToTimeline(timeline::audit(), entry.event.key(entry.log.origin)));
+        self.remember(identity, entry, ERASED_MAX)
+    }
+}

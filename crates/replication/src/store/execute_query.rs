@@ -1,0 +1,314 @@
+//! Executes queries against a disk's contents.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::event::Event;
+use chatty_protocol::types::id::RoomId;
+use chatty_protocol::types::time::Key;
+use chatty_protocol::types::vector::Vector;
+use chatty_protocol::wire::session::Line;
+
+use super::annotations::AnnotationReader;
+use super::selection::{entries_of, select, select_merged};
+use super::timeline::{self, Timeline};
+use super::{Query, Rows, View, activity, count, cutoff_of, is_retained, search};
+use crate::store::register::RegisterKey;
+use crate::store::scrub;
+
+/// How many bytes of a log are read at once when scanning for a client's missed entries.
+const SCAN_BYTES: usize = 256 * 1024;
+/// The most urgent messages that are read. They are rare, and limited for each sender.
+const URGENT_MAX: usize = 4096;
+
+/// Answers a query.
+///
+/// # Errors
+/// Any error of the view.
+pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
+    Ok(match query {
+        Query::Events { log, from, to, bytes_max } => {
+            Rows::Events(view.events(*log, *from, *to, *bytes_max)?)
+        }
+        Query::Page { room, before, limit, within } => {
+            let (entries, more) =
+                page(view, *room, Timeline::whole(*room), *before, *limit, |key| {
+                    within.covers(key.event())
+                })?;
+            Rows::Page(entries, more)
+        }
+        Query::Lines(messages) => Rows::Page(entries_of(view, messages.iter().copied())?, false),
+        Query::Select { room, selection, within } => {
+            let (entries, more) = select(view, *room, selection, within)?;
+            Rows::Page(entries, more)
+        }
+        Query::SelectMerged { room, earlier, selection, within } => {
+            let (entries, more) = select_merged(view, *room, earlier, selection, within)?;
+            Rows::Page(entries, more)
+        }
+        Query::Activity(query) => Rows::Activity(Box::new(activity::answer(view, query)?)),
+        Query::Audit(query) => Rows::Audit(query.answer(view)?),
+        Query::Urgent { since_ms, within } => {
+            let keys = view.keys_before(timeline::urgent(), Key::MAX, URGENT_MAX)?.into_iter();
+            let mut messages = Vec::new();
+            for key in keys.filter(|key| key.hlc.ms() >= *since_ms && within.covers(key.event())) {
+                messages.extend(entry_at(view, key)?.and_then(|entry| entry.identity()));
+            }
+            let mut entries = entries_of(view, messages)?;
+            entries.retain(|entry| !entry.event.is_update());
+            Rows::Page(entries, false)
+        }
+        Query::Search(query) => Rows::Searched(search::scan(view, query)?),
+        Query::Since { cursor, within, rooms, scan_max, bytes_max } => {
+            let news = if bug!(ImportReplayed) { &**within } else { &within.without_imports() };
+            since(view, cursor, news, rooms, *scan_max, *bytes_max)?
+        }
+        Query::Waiting { account, rooms, within, limit, bytes_max, scan_max } => {
+            let mut left = QueryBudget { keys: *scan_max, bytes: *bytes_max };
+            let share = |left: usize, nth: usize| left.div_ceil(rooms.len() - nth);
+            let (mut waiting, mut cut) = (Vec::new(), Vec::new());
+            for (nth, (room, seen)) in rooms.iter().enumerate() {
+                let unseen = |key: Key| within.covers(key.event()) && !seen.covers(key.event());
+                let of = QueryBudget { keys: share(left.keys, nth), bytes: share(left.bytes, nth) };
+                let found = newest(view, *room, unseen, *limit, of, &mut left)?;
+                let others = found.lines.into_iter().filter(|entry| entry.event.actor != *account);
+                waiting.extend(others);
+                cut.extend(found.cut_above.map(|key| (*room, key)));
+            }
+            waiting.sort_by_key(Line::key);
+            Rows::Waiting(waiting, cut)
+        }
+        Query::Scrub { at, within, rooms } => Rows::Scrubbed(scrub::step(view, at, within, rooms)?),
+        Query::Expiring { rooms, before_ms } => {
+            Rows::Expiring(super::expiring::count(view, rooms, *before_ms)?)
+        }
+        Query::Count { room, count } => Rows::Counted(count::advance(view, *room, count.clone())?),
+        Query::Message(identity) => Rows::Message(AnnotationReader::new(view).find(identity)?),
+    })
+}
+
+/// A room's retention cutoff in Unix milliseconds.
+pub(super) fn cutoff_ms<V: View>(view: &V, room: RoomId) -> Result<u64, V::Error> {
+    Ok(cutoff_of(view.register(&RegisterKey::Floor(room))?.as_ref()))
+}
+
+pub(super) fn entry_at<V: View>(view: &V, key: Key) -> Result<Option<Line>, V::Error> {
+    let entries = view.events(key.event().log, key.seq, key.seq, 1)?;
+    Ok(entries.into_iter().next().map(|e| Line { origin: key.origin, event: e.event }))
+}
+
+/// Returns up to `limit` entries before `before` that `fits` accepts, oldest first, and whether
+/// there may be more. It scans at most ten times `limit` keys to bound the work. A message that has
+/// just moved to a key that does not fit yet is shown at its old key.
+pub(super) fn page<V: View>(
+    view: &V,
+    room: RoomId,
+    timeline: Timeline,
+    before: Key,
+    limit: usize,
+    fits: impl Fn(Key) -> bool,
+) -> Result<(Vec<Line>, bool), V::Error> {
+    let (cutoff, mut annotations) = (cutoff_ms(view, room)?, AnnotationReader::new(view));
+    let is_shown = |entry: &Line| {
+        entry.event.room == room && !entry.event.is_update() && is_retained(&entry.event, cutoff)
+    };
+    let mut entries = Vec::new();
+    let mut below = before;
+    for _ in 0..10 {
+        if entries.len() >= limit {
+            break;
+        }
+        let keys = timeline.before(view, below, limit)?;
+        let end = keys.len() < limit;
+        for key in keys {
+            if entries.len() >= limit {
+                // This key does not fit in the page, so there is more.
+                entries.sort_by_key(Line::key);
+                return Ok((entries, true));
+            }
+            below = key;
+            let here = if fits(key) { Some(key) } else { previous_key(view, key, &fits)? };
+            if let Some(key) = here.filter(|key| *key < before)
+                && let Some(entry) = entry_at(view, key)?
+                && timeline.shows(view, &entry, cutoff)?
+            {
+                entries.extend(Some(annotations.current(entry)?).filter(is_shown));
+            }
+        }
+        if end {
+            entries.sort_by_key(Line::key);
+            return Ok((entries, false));
+        }
+    }
+    let more = !timeline.before(view, below, 1)?.is_empty();
+    entries.sort_by_key(Line::key);
+    Ok((entries, more))
+}
+
+/// The key that a message had before it moved to `position`: its smallest key that fits.
+fn previous_key<V: View>(
+    view: &V,
+    position: Key,
+    fits: impl Fn(Key) -> bool,
+) -> Result<Option<Key>, V::Error> {
+    let identity = entry_at(view, position)?.and_then(|entry| entry.identity());
+    let Some(identity) = identity else { return Ok(None) };
+    Ok(view.keys(&identity)?.into_iter().find(|key| fits(*key)))
+}
+
+/// How much a query may still scan and return.
+struct QueryBudget {
+    keys: usize,
+    bytes: usize,
+}
+
+/// The entries found in one room.
+struct RoomEntries {
+    lines: Vec<Line>,
+    /// If entries were omitted, a lower bound of their keys.
+    cut_above: Option<Key>,
+}
+
+/// How many keys are read at once when scanning for unread direct messages.
+const KEYS_STEP: usize = 256;
+
+/// The newest entries of a room that `fits` accepts, up to `limit` and the room's share of bytes.
+/// One entry may exceed that share if the total budget allows. The scan stops at the room's share
+/// of keys. The first page of the room's history shows the rest.
+fn newest<V: View>(
+    view: &V,
+    room: RoomId,
+    fits: impl Fn(Key) -> bool,
+    limit: usize,
+    share: QueryBudget,
+    left: &mut QueryBudget,
+) -> Result<RoomEntries, V::Error> {
+    let mut found = RoomEntries { lines: Vec::new(), cut_above: None };
+    let mut fitting = Vec::new();
+    let mut below = Key::MAX;
+    let mut keys_left = share.keys;
+    while fitting.len() < limit && keys_left > 0 {
+        let step = KEYS_STEP.min(keys_left);
+        let keys = Timeline::whole(room).before(view, below, step)?;
+        keys_left -= keys.len().min(keys_left);
+        left.keys -= keys.len().min(left.keys);
+        let end = keys.len() < step;
+        below = keys.last().copied().unwrap_or(below);
+        fitting.extend(keys.into_iter().filter(|key| fits(*key)));
+        if end {
+            break;
+        }
+    }
+    fitting.truncate(limit);
+    let (mut bytes, mut annotations) = (0, AnnotationReader::new(view));
+    for key in &fitting {
+        if left.bytes == 0 || bytes >= share.bytes {
+            found.cut_above = fitting.last().copied();
+            break;
+        }
+        if let Some(entry) = entry_at(view, *key)? {
+            let entry = annotations.current(entry)?;
+            bytes += entry.event.cost();
+            left.bytes = left.bytes.saturating_sub(entry.event.cost());
+            found.lines.push(entry);
+        }
+    }
+    Ok(found)
+}
+
+fn since<V: View>(
+    view: &V,
+    cursor: &Vector,
+    within: &Vector,
+    rooms: &BTreeSet<RoomId>,
+    scan_max: usize,
+    bytes_max: usize,
+) -> Result<Rows, V::Error> {
+    if within.ahead_of(cursor) > scan_max as u64 {
+        return too_far(view, cursor, within);
+    }
+    let mut cutoffs: BTreeMap<RoomId, u64> = BTreeMap::new();
+    for room in rooms {
+        cutoffs.insert(*room, cutoff_ms(view, *room)?);
+    }
+    let is_current =
+        |event: &Event| cutoffs.get(&event.room).is_some_and(|ms| is_retained(event, *ms));
+    let mut annotations = AnnotationReader::new(view);
+    let mut timeline_entries = Vec::new();
+    let mut bytes = 0;
+    for (log, upto) in within.iter() {
+        // The cursor comes from a client and is untrusted.
+        let mut from = cursor.upto(log).saturating_add(1);
+        while from <= upto {
+            let entries = view.events(log, from, upto, SCAN_BYTES)?;
+            let Some(last) = entries.last() else { break };
+            from = last.event.seq.saturating_add(1);
+            for entry in entries.into_iter().filter(|entry| is_current(&entry.event)) {
+                let timeline_entry = Line { origin: log.origin, event: entry.event };
+                if bug!(CursorAsPosition) && is_below(view, cursor, &timeline_entry)? {
+                    continue;
+                }
+                if is_delivered_as_alias(view, cursor, within, &timeline_entry)? {
+                    continue;
+                }
+                let mut events = timeline_entry.event.updates(timeline_entry.key());
+                events.retain(|update| is_current(update) && !bug!(ReplaySkipsUpdates));
+                if timeline_entry.event.annotation().is_none() {
+                    events.push(timeline_entry.event);
+                }
+                for event in events {
+                    let timeline_entry = annotations.current(Line { origin: log.origin, event })?;
+                    bytes += timeline_entry.event.cost();
+                    timeline_entries.push(timeline_entry);
+                }
+            }
+            if bytes > bytes_max {
+                return too_far(view, cursor, within);
+            }
+        }
+    }
+    timeline_entries.sort_by_key(Line::key);
+    Ok(Rows::Since(timeline_entries))
+}
+
+/// Returns a key below which nothing is missing.
+fn too_far<V: View>(view: &V, cursor: &Vector, within: &Vector) -> Result<Rows, V::Error> {
+    // Timestamps increase within a log, so its first missing event bounds all the others.
+    let mut least = Key::MAX;
+    for (log, upto) in within.iter() {
+        let next = cursor.upto(log).saturating_add(1);
+        if next <= upto
+            && let Some(entry) = view.events(log, next, next, 1)?.first()
+        {
+            least = least.min(entry.event.key(log.origin));
+        }
+    }
+    Ok(Rows::TooFar(least))
+}
+
+/// Whether an entry sorts before some event of a cursor.
+fn is_below<V: View>(view: &V, cursor: &Vector, timeline_entry: &Line) -> Result<bool, V::Error> {
+    for (log, upto) in cursor.iter() {
+        let newest = view.events(log, upto, upto, 1)?;
+        if newest.iter().any(|entry| timeline_entry.key() < entry.event.key(log.origin)) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Whether a client with this cursor already has the message under another key, or will receive it
+/// under a smaller one.
+fn is_delivered_as_alias<V: View>(
+    view: &V,
+    cursor: &Vector,
+    within: &Vector,
+    entry: &Line,
+) -> Result<bool, V::Error> {
+    let Some(identity) = entry.identity() else { return Ok(false) };
+    let key = entry.key();
+    let was_delivered = |other: &Key| {
+        cursor.covers(other.event()) || (*other < key && within.covers(other.event()))
+    };
+    Ok(view.keys(&identity)?.iter().filter(|other| **other != key).any(was_delivered))
+}

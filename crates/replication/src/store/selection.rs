@@ -1,0 +1,202 @@
+//! Reads messages by identity, by ID, by thread, or forwards from a position.
+
+pub use chatty_protocol::types::selection::Selection;
+
+use chatty_protocol::types::event::Identity;
+use chatty_protocol::types::id::{AccountId, Mid, RoomId};
+use chatty_protocol::types::time::Key;
+use chatty_protocol::types::vector::Vector;
+use chatty_protocol::wire::session::{Line, PAGE_LINES_MAX};
+
+use super::annotations::AnnotationReader;
+use super::execute_query::{cutoff_ms, entry_at, page};
+use super::timeline::{Timeline, just_before};
+use super::{View, is_retained};
+
+/// How many identities are scanned for the messages that share an ID.
+const SAME_ID_MAX: usize = 256;
+/// A forward page ends after this many bytes, so that it is never cut at its start.
+const FORWARD_BYTES: usize = 256 * 1024;
+/// How many keys are read at once in the search for the first unread message. It ends with a step that has none.
+const UNREAD_STEP: usize = 512;
+/// The most steps of that search, which is half a million messages.
+const UNREAD_STEPS_MAX: usize = 1024;
+
+/// The selected entries, oldest first, and whether there are more.
+pub(super) fn select<V: View>(
+    view: &V,
+    room: RoomId,
+    selection: &Selection,
+    within: &Vector,
+) -> Result<(Vec<Line>, bool), V::Error> {
+    let fits = |key: Key| within.covers(key.event());
+    let bounded = |limit: &u32| (*limit).clamp(1, PAGE_LINES_MAX) as usize;
+    let (entries, more) = match selection {
+        Selection::These(messages) => {
+            (entries_of(view, messages.iter().map(|message| message.in_room(room)))?, false)
+        }
+        Selection::WithId(mid) => {
+            let (last_room, account) = (RoomId::new(u128::MAX), AccountId::new(u128::MAX));
+            let before = mid.bits().checked_sub(1).map(Mid::new);
+            let before = before.map(|mid| Identity { room: last_room, account, mid });
+            let found = view.identities(before.as_ref(), mid.unix_ms(), SAME_ID_MAX)?;
+            let found = found.into_iter().map(|(identity, _)| identity);
+            (entries_of(view, found.filter(|of| of.mid == *mid && of.room == room))?, false)
+        }
+        Selection::After { key, limit } => {
+            forward_page(view, room, Timeline::whole(room), *key, bounded(limit), fits)?
+        }
+        Selection::Before { key, limit } => {
+            page(view, room, Timeline::whole(room), *key, bounded(limit), fits)?
+        }
+        Selection::RoomBefore { key, limit } => {
+            page(view, room, Timeline::room(room), *key, bounded(limit), fits)?
+        }
+        Selection::RoomAfter { key, limit } => {
+            forward_page(view, room, Timeline::room(room), *key, bounded(limit), fits)?
+        }
+        Selection::FirstUnread { reader, since, seen, limit } => {
+            let is_unread =
+                |key: Key| fits(key) && !seen.covers(key.event()) && !key.origin.is_import();
+            match first_unread(view, room, *reader, *since, is_unread)? {
+                Some(key) => forward_page(
+                    view,
+                    room,
+                    Timeline::room(room),
+                    just_before(key),
+                    bounded(limit),
+                    fits,
+                )?,
+                None => (Vec::new(), false),
+            }
+        }
+        Selection::Thread { root, before, limit } => {
+            let thread = Timeline::thread(&root.in_room(room));
+            page(view, room, thread, before.unwrap_or(Key::MAX), bounded(limit), fits)?
+        }
+        _ => (Vec::new(), false),
+    };
+    Ok((entries, more))
+}
+
+/// Selects the messages of several rooms as if they were one. A page ends where any room's own page does, so it has no
+/// gaps.
+pub(super) fn select_merged<V: View>(
+    view: &V,
+    room: RoomId,
+    earlier: &[RoomId],
+    selection: &Selection,
+    within: &Vector,
+) -> Result<(Vec<Line>, bool), V::Error> {
+    if let Selection::FirstUnread { limit, .. } = *selection {
+        let (unread, _) = select(view, room, selection, within)?;
+        let Some(first) = unread.first() else { return Ok((unread, false)) };
+        let from_there = Selection::RoomAfter { key: just_before(first.key()), limit };
+        return select_merged(view, room, earlier, &from_there, within);
+    }
+    let is_forward = matches!(selection, Selection::After { .. } | Selection::RoomAfter { .. });
+    let (mut entries, mut more, mut from, mut to) = (Vec::new(), false, Key::MIN, Key::MAX);
+    for room in earlier.iter().chain([&room]) {
+        let (page, is_cut) = select(view, *room, selection, within)?;
+        if is_cut && is_forward {
+            to = page.last().map_or(to, |last| to.min(last.key()));
+        } else if is_cut {
+            from = page.first().map_or(from, |first| from.max(first.key()));
+        }
+        more |= is_cut;
+        entries
+            .extend(page.into_iter().filter(|it| it.identity().is_some() || it.event.is_update()));
+    }
+    entries.retain(|entry| (from..=to).contains(&entry.key()));
+    entries.sort_by_key(Line::key);
+    let (count, mut bytes) = (entries.len(), 0);
+    entries.retain(|entry| {
+        let fits = !is_forward || bytes < FORWARD_BYTES;
+        bytes += entry.event.cost();
+        fits
+    });
+    more |= entries.len() < count;
+    Ok((entries, more))
+}
+
+/// The retained messages with these identities, sorted by key. Deleted ones are updates.
+pub(super) fn entries_of<V: View>(
+    view: &V,
+    messages: impl IntoIterator<Item = Identity>,
+) -> Result<Vec<Line>, V::Error> {
+    let mut annotations = AnnotationReader::new(view);
+    let mut entries = Vec::new();
+    for message in messages {
+        if let Some(entry) = annotations.find(&message)?
+            && is_retained(&entry.event, cutoff_ms(view, message.room)?)
+        {
+            entries.push(annotations.current(entry)?);
+        }
+    }
+    entries.sort_by_key(Line::key);
+    Ok(entries)
+}
+
+/// The oldest unread message after `since` that is shown in the room and is not the reader's own.
+fn first_unread<V: View>(
+    view: &V,
+    room: RoomId,
+    reader: AccountId,
+    since: Key,
+    is_unread: impl Fn(Key) -> bool,
+) -> Result<Option<Key>, V::Error> {
+    let (mut below, mut oldest) = (Key::MAX, Vec::new());
+    for _ in 0..UNREAD_STEPS_MAX {
+        let keys = view.keys_before(room, below, UNREAD_STEP)?;
+        below = keys.last().copied().unwrap_or(Key::MIN);
+        let mut unread =
+            Vec::from_iter(keys.into_iter().rev().filter(|key| *key > since && is_unread(*key)));
+        if unread.is_empty() {
+            break;
+        }
+        unread.append(&mut oldest);
+        unread.truncate(UNREAD_STEP);
+        oldest = unread;
+    }
+    let cutoff_ms = cutoff_ms(view, room)?;
+    for key in oldest {
+        if entry_at(view, key)?.is_some_and(|entry| {
+            entry.event.actor != reader && is_retained(&entry.event, cutoff_ms)
+        }) {
+            return Ok(Some(key));
+        }
+    }
+    Ok(None)
+}
+
+/// Up to `limit` messages after `above`, oldest first, and whether there may be more. It scans at
+/// most ten times `limit` keys.
+fn forward_page<V: View>(
+    view: &V,
+    room: RoomId,
+    timeline: Timeline,
+    above: Key,
+    limit: usize,
+    fits: impl Fn(Key) -> bool,
+) -> Result<(Vec<Line>, bool), V::Error> {
+    let (cutoff_ms, mut annotations) = (cutoff_ms(view, room)?, AnnotationReader::new(view));
+    let keys = timeline.after(view, above, 10 * limit)?;
+    let is_cut = keys.len() == 10 * limit;
+    let (mut entries, mut bytes) = (Vec::new(), 0);
+    for key in keys.into_iter().filter(|key| fits(*key)) {
+        if entries.len() >= limit || bytes >= FORWARD_BYTES {
+            return Ok((entries, true));
+        }
+        let Some(entry) = entry_at(view, key)? else { continue };
+        let entry = annotations.current(entry)?;
+        if entry.event.room == room
+            && entry.identity().is_some()
+            && is_retained(&entry.event, cutoff_ms)
+            && timeline.shows(view, &entry, cutoff_ms)?
+        {
+            bytes += entry.event.cost();
+            entries.push(entry);
+        }
+    }
+    Ok((entries, is_cut))
+}
