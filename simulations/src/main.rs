@@ -7,11 +7,11 @@ use chatty_core::config::Feeds;
 use chatty_simulations::experiments::{clock_reset, data_loss, retention, startup};
 use chatty_simulations::model::{self, SCOPES, Scope, Size};
 use chatty_simulations::scale::ring;
-use chatty_simulations::scenarios::{annotations, files, imports, membership, push};
+use chatty_simulations::scenarios::{Script, annotations, files, imports, membership, push};
 use chatty_simulations::world::Failure;
 use chatty_simulations::{catch_panic, scenarios};
 use clap::builder::PossibleValuesParser;
-use clap::{Parser, Subcommand};
+use clap::{Arg, Args, Parser, Subcommand};
 
 /// chatty's core against a virtual network, disk and clock.
 #[derive(Parser)]
@@ -28,32 +28,14 @@ struct Cli {
 #[derive(Subcommand)]
 enum Command {
     /// Run the scripts on edits, deletions, reactions and replies, with many seeds each.
-    Annotations {
-        /// Run only this script.
-        #[arg(value_parser = PossibleValuesParser::new(annotations::SCRIPTS.iter().map(|it| it.name)))]
-        script: Option<String>,
-        /// How many seeds.
-        #[arg(long, default_value_t = 20)]
-        seeds: u64,
-    },
+    #[command(mut_arg("script", one_of(annotations::SCRIPTS)))]
+    Annotations(Selection),
     /// Run the scripts on imports, with many seeds each.
-    Imports {
-        /// Run only this script.
-        #[arg(value_parser = PossibleValuesParser::new(imports::SCRIPTS.iter().map(|it| it.name)))]
-        script: Option<String>,
-        /// How many seeds.
-        #[arg(long, default_value_t = 20)]
-        seeds: u64,
-    },
+    #[command(mut_arg("script", one_of(imports::SCRIPTS)))]
+    Imports(Selection),
     /// Run the scripts on push notifications, with many seeds each.
-    Push {
-        /// Run only this script.
-        #[arg(value_parser = PossibleValuesParser::new(push::SCRIPTS.iter().map(|it| it.name)))]
-        script: Option<String>,
-        /// How many seeds.
-        #[arg(long, default_value_t = 20)]
-        seeds: u64,
-    },
+    #[command(mut_arg("script", one_of(push::SCRIPTS)))]
+    Push(Selection),
     /// Run directed schedules with many seeds each. They cover cases that random schedules rarely
     /// reach.
     Directed {
@@ -68,14 +50,8 @@ enum Command {
         seed: u64,
     },
     /// Run the scripts on files, with many seeds each.
-    Files {
-        /// Run only this script.
-        #[arg(value_parser = PossibleValuesParser::new(files::SCRIPTS.iter().map(|it| it.name)))]
-        script: Option<String>,
-        /// How many seeds.
-        #[arg(long, default_value_t = 20)]
-        seeds: u64,
-    },
+    #[command(mut_arg("script", one_of(files::SCRIPTS)))]
+    Files(Selection),
     /// Compare the broadcast's cost with its formulas, and fail if it is higher.
     Gates,
     /// Run Maelstrom's broadcast workload against nodes that speak its protocol.
@@ -102,17 +78,27 @@ enum Command {
     Replay(chatty_simulations::command::ReplayCommand),
     RosterModel(chatty_simulations::roster_model::Command),
     /// Run the scripted changes of a cluster's servers, with many seeds each.
-    Rosters {
-        /// Run only this script.
-        #[arg(value_parser = PossibleValuesParser::new(membership::SCRIPTS.iter().map(|script| script.name)))]
-        script: Option<String>,
-        /// How many seeds.
-        #[arg(long, default_value_t = 20)]
-        seeds: u64,
-    },
+    #[command(mut_arg("script", one_of(membership::SCRIPTS)))]
+    Rosters(Selection),
     Run(chatty_simulations::command::RunCommand),
     /// Measure the broadcast's cost and the servers' memory use with 3 to 1,000 servers.
     Scale(chatty_simulations::scale::command::Command),
+}
+
+#[derive(Args)]
+struct Selection {
+    /// Run only this script.
+    script: Option<String>,
+    /// How many seeds.
+    #[arg(long, default_value_t = 20)]
+    seeds: u64,
+}
+
+/// Restricts an argument to the names of these scripts.
+fn one_of(scripts: &'static [Script]) -> impl FnOnce(Arg) -> Arg {
+    |argument| {
+        argument.value_parser(PossibleValuesParser::new(scripts.iter().map(|script| script.name)))
+    }
 }
 
 fn main() -> ExitCode {
@@ -128,24 +114,12 @@ fn main() -> ExitCode {
         choose(*bug);
     }
     match cli.command {
-        Command::Annotations { script, seeds } => {
-            let scripts = annotations::SCRIPTS.iter().map(|it| (it.name, |seed| it.run(seed)));
-            run_scripts(scripts, script.as_deref(), seeds)
-        }
-        Command::Imports { script, seeds } => {
-            let scripts = imports::SCRIPTS.iter().map(|it| (it.name, |seed| it.run(seed)));
-            run_scripts(scripts, script.as_deref(), seeds)
-        }
-        Command::Push { script, seeds } => {
-            let scripts = push::SCRIPTS.iter().map(|it| (it.name, |seed| it.run(seed)));
-            run_scripts(scripts, script.as_deref(), seeds)
-        }
+        Command::Annotations(selection) => run_scripts(annotations::SCRIPTS, &selection),
+        Command::Imports(selection) => run_scripts(imports::SCRIPTS, &selection),
+        Command::Push(selection) => run_scripts(push::SCRIPTS, &selection),
         Command::Directed { seeds } => directed(seeds),
         Command::Feeds { seed } => feeds(seed),
-        Command::Files { script, seeds } => {
-            let scripts = files::SCRIPTS.iter().map(|it| (it.name, |seed| it.run(seed)));
-            run_scripts(scripts, script.as_deref(), seeds)
-        }
+        Command::Files(selection) => run_scripts(files::SCRIPTS, &selection),
         Command::Gates => chatty_simulations::scale::command::gates(),
         Command::Scale(command) => command.run(),
         Command::Maelstrom(command) => command.run(),
@@ -160,10 +134,7 @@ fn main() -> ExitCode {
         Command::Page(command) => command.run(),
         Command::Replay(command) => command.run(),
         Command::RosterModel(command) => command.run(),
-        Command::Rosters { script, seeds } => {
-            let scripts = membership::SCRIPTS.iter().map(|it| (it.name, |seed| it.run(seed)));
-            run_scripts(scripts, script.as_deref(), seeds)
-        }
+        Command::Rosters(selection) => run_scripts(membership::SCRIPTS, &selection),
         Command::Run(command) => command.run(),
     }
 }
@@ -200,15 +171,13 @@ fn directed(seeds: u64) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-fn run_scripts(
-    scripts: impl Iterator<Item = (&'static str, impl Fn(u64) -> Result<(), Failure>)>,
-    only: Option<&str>,
-    seeds: u64,
-) -> ExitCode {
+fn run_scripts(scripts: &[Script], selection: &Selection) -> ExitCode {
+    let (only, seeds) = (selection.script.as_deref(), selection.seeds);
     std::panic::set_hook(Box::new(|_| {})); // a failed seed prints its own line
     let mut code = ExitCode::SUCCESS;
-    for (name, run) in scripts.filter(|(name, _)| only.is_none_or(|only| only == *name)) {
-        let failure = |seed| Some((seed, catch_panic(|| run(seed)).err()?));
+    for script in scripts.iter().filter(|script| only.is_none_or(|only| only == script.name)) {
+        let name = script.name;
+        let failure = |seed| Some((seed, catch_panic(|| script.run(seed)).err()?));
         match (1..=seeds).find_map(failure) {
             Some((seed, Failure { what, at })) => {
                 eprintln!("seed {seed} FAILED, {name}, at {at:?}: {what}");

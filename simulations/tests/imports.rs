@@ -1,10 +1,11 @@
 //! The scripts on imports.
 
+use chatty_simulations::scenarios::Script;
 use chatty_simulations::scenarios::imports::SCRIPTS;
 
 #[test]
 fn every_import_script_ends_as_it_must() {
-    let failure = |script: &chatty_simulations::scenarios::membership::Script| {
+    let failure = |script: &Script| {
         let failure = script.run(1).err()?;
         Some(format!("{}: {} at {:?}", script.name, failure.what, failure.at))
     };

@@ -1,36 +1,14 @@
 //! Scripts in which edits, deletions, reactions, replies and mentions meet partitions, failovers and damaged
 //! disks.
 //!
-//! A script has a world of its own without random faults. Visitors act at chosen servers, while two
-//! programs and two front ends watch. A script asserts that it has set up its case. The outcome is
-//! also checked as in every run: all servers, programs and screens must agree with the model.
+//! Visitors act at chosen servers, and a script asserts that it has set up its case.
 
 mod activity;
 mod clients;
 mod servers;
 mod steps;
 
-use chatty_core::rng::Rng;
-
-use super::context::ScenarioContext;
-use super::{ScenarioResult, ScenarioStop};
-use crate::faults::Swarm;
-use crate::schedule::{Redraws, Schedule};
-use crate::world::{Failure, World};
-
-/// The servers, as the scripts call them.
-const A: usize = 0;
-const B: usize = 1;
-const C: usize = 2;
-
-/// A scripted case.
-#[derive(Clone, Copy)]
-pub struct Script {
-    /// Its name on the command line.
-    pub name: &'static str,
-    configure: fn(&mut Swarm),
-    play: fn(&mut ScenarioContext<'_>) -> ScenarioResult,
-}
+use super::script::{Script, watched_script as script};
 
 /// All scripts.
 pub const SCRIPTS: &[Script] = &[
@@ -64,49 +42,3 @@ pub const SCRIPTS: &[Script] = &[
     script("mention-and-ban", activity::a_mentioned_user_is_banned),
     script("saved-and-deleted", activity::a_saved_message_is_deleted),
 ];
-
-const fn script(
-    name: &'static str,
-    play: fn(&mut ScenarioContext<'_>) -> ScenarioResult,
-) -> Script {
-    Script { name, configure: |_| {}, play }
-}
-
-impl Script {
-    const fn with(self, configure: fn(&mut Swarm)) -> Self {
-        Self { configure, ..self }
-    }
-
-    /// Runs the script, with delays that depend on the seed.
-    ///
-    /// # Errors
-    /// What the script expected and did not happen, or a violated invariant.
-    pub fn run(&self, seed: u64) -> Result<(), Failure> {
-        let (delay_micros, fsync_micros) = ((2000, 1000), (2000, 1000));
-        let mut swarm = Swarm { programs: 2, delay_micros, fsync_micros, ..Swarm::calm(3, 4) };
-        (self.configure)(&mut swarm);
-        let mut world = World::of(&Schedule {
-            swarm,
-            seed,
-            entries: Vec::new(),
-            redraws: Redraws::Never,
-            planted_fault: None,
-            scenarios: Vec::new(),
-        });
-        world.wait_for_clients()?;
-        let mut context = ScenarioContext { world: &mut world, rng: Rng::new(seed) };
-        match context.gather_users().and_then(|()| (self.play)(&mut context)) {
-            Ok(()) => {}
-            Err(ScenarioStop::Violation(failure)) => return Err(failure),
-            Err(ScenarioStop::Inconclusive) => {
-                return Err(world.failure("a visitor's request was not served".into()));
-            }
-        }
-        context.heal();
-        context.stall(&[]);
-        world.end_visits();
-        world.settle()?;
-        world.check_history()?;
-        world.check_front_ends().map(drop)
-    }
-}

@@ -1,6 +1,4 @@
 //! Scripts in which files meet lost disks, bans, deletions and changes of the cluster's servers.
-//!
-//! They run like those of [`super::membership`], and the invariants of files are checked throughout.
 
 mod access;
 mod copies;
@@ -9,7 +7,7 @@ mod steps;
 
 use chatty_core::types::file::PIECE_BYTES;
 
-use super::membership::{Script, script};
+use super::script::{Script, roster_script as script};
 
 /// All scripts, with the numbers of founders and machines.
 pub const SCRIPTS: &[Script] = &[

@@ -1,14 +1,11 @@
 //! Scripts on imports, which meet watching users, slow and dying servers, and damaged disks.
-//!
-//! They run like the scripts in `membership.rs`: each has a world of its own, which must converge
-//! afterwards.
 
 mod clients;
 mod repair;
 mod servers;
 mod steps;
 
-use super::membership::{Script, script};
+use super::script::{Script, roster_script as script};
 
 pub(super) use steps::Import;
 

@@ -26,6 +26,7 @@ mod logins;
 mod password_reset;
 mod rooms;
 mod context;
+mod script;
 mod visitors;
 mod webhooks;
 
@@ -40,6 +41,7 @@ use crate::world::{Failure, World};
 
 use context::ScenarioContext;
 pub(crate) use room_access::make_private;
+pub use script::Script;
 pub(crate) use visitors::{Visitors, entries_of};
 
 /// One world in this many has scenarios, and then up to `PLAYS_MAX`.

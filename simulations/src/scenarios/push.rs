@@ -6,25 +6,9 @@ mod delivery;
 mod recipients;
 mod steps;
 
-use chatty_core::rng::Rng;
+use super::script::{Script, push_script as script};
 
-use super::context::ScenarioContext;
-use super::{ScenarioResult, ScenarioStop};
-use crate::faults::Swarm;
-use crate::schedule::{Redraws, Schedule};
-use crate::world::{Failure, World};
-use steps::PushScenario;
-
-type Play = fn(&mut PushScenario<'_>) -> ScenarioResult;
-
-/// A scripted case.
-#[derive(Clone, Copy)]
-pub struct Script {
-    /// Its name on the command line.
-    pub name: &'static str,
-    configure: fn(&mut Swarm),
-    play: Play,
-}
+pub(super) use steps::PushScenario;
 
 /// All scripts.
 pub const SCRIPTS: &[Script] = &[
@@ -53,39 +37,3 @@ pub const SCRIPTS: &[Script] = &[
     script("quiet", attention::only_urgent_messages_disturb),
     script("threads", attention::threads_and_room_mentions_notify),
 ];
-
-const fn script(name: &'static str, play: Play) -> Script {
-    Script { name, configure: |_| {}, play }
-}
-
-impl Script {
-    const fn with(self, configure: fn(&mut Swarm)) -> Self {
-        Self { configure, ..self }
-    }
-
-    /// Runs the script, with delays and a ranking that depend on the seed.
-    ///
-    /// # Errors
-    /// What the script expected and did not happen, or a violated invariant.
-    pub fn run(&self, seed: u64) -> Result<(), Failure> {
-        let mut swarm = Swarm { delay_micros: (2000, 1000), ..Swarm::calm(3, 1) };
-        (self.configure)(&mut swarm);
-        let mut world = World::of(&Schedule {
-            swarm,
-            seed,
-            entries: Vec::new(),
-            redraws: Redraws::Never,
-            planted_fault: None,
-            scenarios: Vec::new(),
-        });
-        world.wait_for_clients()?;
-        let context = ScenarioContext { world: &mut world, rng: Rng::new(seed) };
-        match PushScenario::new(context).and_then(|mut scenario| (self.play)(&mut scenario)) {
-            Ok(()) => Ok(()),
-            Err(ScenarioStop::Violation(failure)) => Err(failure),
-            Err(ScenarioStop::Inconclusive) => {
-                Err(world.failure("a visitor's request was not served".into()))
-            }
-        }
-    }
-}

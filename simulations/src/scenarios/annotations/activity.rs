@@ -19,9 +19,9 @@ use chatty_core::time::Key;
 use chatty_core::types::message::{Extras, Reply};
 
 use super::steps::Actor;
-use super::{A, B, C};
 use crate::scenarios::context::ScenarioContext;
 use crate::scenarios::room_access::ban;
+use crate::scenarios::script::{A, B, C};
 use crate::scenarios::{ScenarioResult, ScenarioStop};
 
 /// How many random steps a run has.

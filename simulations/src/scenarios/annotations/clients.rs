@@ -7,8 +7,8 @@ use chatty_core::event::Identity;
 use chatty_core::session::Level;
 
 use super::steps::Actor;
-use super::{A, B, C};
 use crate::scenarios::context::ScenarioContext;
+use crate::scenarios::script::{A, B, C};
 use crate::scenarios::{ScenarioResult, ScenarioStop};
 use crate::schedule::{EMOJI, MessageAction, UserAction};
 

@@ -12,9 +12,9 @@ use chatty_core::session::{Level, Target};
 use chatty_core::types::message::MessageUpdate;
 
 use super::steps::Actor;
-use super::{A, B, C};
 use crate::scenarios::context::ScenarioContext;
 use crate::scenarios::room_access::ban;
+use crate::scenarios::script::{A, B, C};
 use crate::scenarios::{ScenarioResult, ScenarioStop};
 use crate::schedule::{MessageAction, UserAction};
 

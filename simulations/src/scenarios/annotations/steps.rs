@@ -10,9 +10,9 @@ use chatty_core::session::{Item, Level, Mode, Request, Send, Target};
 use chatty_core::store::{Query, Rows};
 use chatty_core::types::message::Reply;
 
-use super::{A, B, C};
 use crate::scenarios::context::ScenarioContext;
 use crate::scenarios::privacy::attach;
+use crate::scenarios::script::{A, B, C};
 use crate::scenarios::visitors::Guest;
 use crate::scenarios::{ScenarioResult, ScenarioStop};
 use crate::schedule::UserAction;
@@ -32,7 +32,7 @@ impl ScenarioContext<'_> {
     }
 
     /// Has all users join the room in which the scripts play. The first one founds it.
-    pub(super) fn gather_users(&mut self) -> ScenarioResult {
+    pub(in crate::scenarios) fn gather_users(&mut self) -> ScenarioResult {
         for p in 0..self.world.users.len() {
             self.act(p, &UserAction::JoinPrivate)?;
             self.eventually("a user joins", |it| it.world.users[p].has_open(PRIVATE_ROOM))?;

@@ -11,9 +11,9 @@ use chatty_core::wire::transfer::RefusalCode;
 use super::steps::file_request;
 use crate::scenarios::ScenarioResult;
 use crate::scenarios::context::ScenarioContext;
-use crate::scenarios::membership::{A, B, C};
 use crate::scenarios::names::register;
 use crate::scenarios::room_access::ban;
+use crate::scenarios::script::{A, B, C};
 
 /// Requires that every server gives this answer to a ticket.
 fn expect_everywhere(

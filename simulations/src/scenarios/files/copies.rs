@@ -9,8 +9,8 @@ use chatty_core::types::file::FileState;
 
 use crate::scenarios::ScenarioResult;
 use crate::scenarios::context::ScenarioContext;
-use crate::scenarios::membership::{A, B, C};
 use crate::scenarios::privacy::attach;
+use crate::scenarios::script::{A, B, C};
 
 /// A file goes through every state, and is replicated with its second copy.
 pub(super) fn a_file_reaches_a_majority(context: &mut ScenarioContext<'_>) -> ScenarioResult {

@@ -11,7 +11,8 @@ use chatty_core::wire::frame::FILE_KEYS_MAX;
 
 use crate::scenarios::ScenarioResult;
 use crate::scenarios::context::ScenarioContext;
-use crate::scenarios::membership::{A, B, C, D, E, remove_clone};
+use crate::scenarios::membership::remove_clone;
+use crate::scenarios::script::{A, B, C, D, E};
 
 /// Starts a removal on A, which must stay open for a while. Returns the command.
 fn begin_blocked_removal(context: &mut ScenarioContext<'_>, n: usize) -> ScenarioResult<usize> {

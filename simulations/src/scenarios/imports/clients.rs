@@ -14,8 +14,8 @@ use chatty_core::types::message::MessageUpdate;
 use super::Import;
 use crate::scenarios::ScenarioResult;
 use crate::scenarios::context::ScenarioContext;
-use crate::scenarios::membership::{A, B, C};
 use crate::scenarios::room_access::ban;
+use crate::scenarios::script::{A, B, C};
 use crate::scenarios::visitors::{Guest, Visitor};
 
 /// Enough time for everything to reach a client, including batched unread counts.

@@ -10,7 +10,7 @@ use chatty_core::time::Key;
 
 use super::Import;
 use crate::scenarios::context::ScenarioContext;
-use crate::scenarios::membership::{A, B, C};
+use crate::scenarios::script::{A, B, C};
 use crate::scenarios::{ScenarioResult, ScenarioStop};
 
 fn expect_texts(context: &mut ScenarioContext<'_>, room: RoomId, texts: &[&str]) -> ScenarioResult {

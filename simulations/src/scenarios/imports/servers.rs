@@ -16,7 +16,7 @@ use chatty_core::types::roster::Stage;
 use super::Import;
 use super::steps::EVENTS_PER_MESSAGE;
 use crate::scenarios::context::ScenarioContext;
-use crate::scenarios::membership::{A, B, C, D};
+use crate::scenarios::script::{A, B, C, D};
 use crate::scenarios::{ScenarioResult, ScenarioStop};
 
 const YEAR_MS: u64 = 365 * 86_400_000;

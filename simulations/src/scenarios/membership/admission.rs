@@ -7,9 +7,11 @@ use chatty_core::node::membership::RosterChange;
 use chatty_core::session::{Item, Mode, ServerState};
 use chatty_core::types::roster::{ClusterView, Era, Member, RosterKey, Stage, StoredRoster};
 
-use super::{A, B, C, D, E, F, ScenarioContext, ScenarioResult, ScenarioStop};
+use crate::scenarios::context::ScenarioContext;
 use crate::scenarios::room_access::ban;
+use crate::scenarios::script::{A, B, C, D, E, F};
 use crate::scenarios::visitors::Guest;
+use crate::scenarios::{ScenarioResult, ScenarioStop};
 
 /// C sleeps while D and E join, and then A and B die. C learns of D and E from their hellos.
 pub(super) fn a_sleeper_meets_only_newcomers(context: &mut ScenarioContext<'_>) -> ScenarioResult {

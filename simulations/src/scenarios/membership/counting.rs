@@ -5,8 +5,10 @@ use std::time::Duration;
 use chatty_core::id::{EventId, Log};
 use chatty_core::io::Standing;
 
-use super::{A, B, C, D, E, F, ScenarioContext, ScenarioResult};
 use crate::faults::Fault;
+use crate::scenarios::ScenarioResult;
+use crate::scenarios::context::ScenarioContext;
+use crate::scenarios::script::{A, B, C, D, E, F};
 use crate::schedule::Injection;
 
 /// What a single server called replicated survives it once there are three.

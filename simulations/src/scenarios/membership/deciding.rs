@@ -3,7 +3,9 @@
 use chatty_core::node::membership::{MemberStatus, RosterChange};
 use chatty_core::types::roster::Stage;
 
-use super::{A, B, C, D, E, F, ScenarioContext, ScenarioResult};
+use crate::scenarios::ScenarioResult;
+use crate::scenarios::context::ScenarioContext;
+use crate::scenarios::script::{A, B, C, D, E, F};
 
 /// Across a partition, only the side with the third server succeeds.
 pub(super) fn two_servers_remove_each_other(context: &mut ScenarioContext<'_>) -> ScenarioResult {

@@ -5,7 +5,9 @@ use std::time::Duration;
 use chatty_core::io::Standing;
 use chatty_core::node::membership::RosterChange;
 
-use super::{A, B, C, D, E, F, ScenarioContext, ScenarioResult};
+use crate::scenarios::ScenarioResult;
+use crate::scenarios::context::ScenarioContext;
+use crate::scenarios::script::{A, B, C, D, E, F};
 
 /// After a recovery by mistake, the other servers stop. They bring their messages when they join.
 pub(super) fn the_small_side_recovers(context: &mut ScenarioContext<'_>) -> ScenarioResult {

@@ -12,9 +12,9 @@ use chatty_core::session::{Item, Sent, ServerState, Target};
 use chatty_core::types::roster::Stage;
 use chatty_core::types::site::Site;
 
-use super::{A, B, C, D, E};
 use crate::scenarios::context::ScenarioContext;
 use crate::scenarios::privacy::{attach, with_phone};
+use crate::scenarios::script::{A, B, C, D, E};
 use crate::scenarios::visitors::Visitor;
 use crate::scenarios::{ScenarioResult, ScenarioStop};
 

@@ -32,7 +32,7 @@ pub(super) struct Attempt {
 }
 
 /// A world in which Ann and Bob are members of a private room, and Bob has subscribed.
-pub(super) struct PushScenario<'a> {
+pub(in crate::scenarios) struct PushScenario<'a> {
     pub(super) stage: ScenarioContext<'a>,
     /// The servers, as ranked for Bob.
     pub(super) ranked: [usize; 3],
@@ -48,7 +48,7 @@ pub(super) struct PushScenario<'a> {
 }
 
 impl<'a> PushScenario<'a> {
-    pub(super) fn new(mut context: ScenarioContext<'a>) -> ScenarioResult<Self> {
+    pub(in crate::scenarios) fn new(mut context: ScenarioContext<'a>) -> ScenarioResult<Self> {
         let mut ranked = [0, 1, 2];
         let (room, room_name, [mut ann, mut bob, _]) = context.private_room(ranked)?;
         ranked.sort_by_key(|n| std::cmp::Reverse(rank_score(bob.account, context.server_name(*n))));
