@@ -1,5 +1,5 @@
-# Installs, starts and breaks the servers of scripts/bench compare-chat. Source this file after peers.sh.
-# shellcheck shell=bash disable=SC2154  # common.sh and scripts/bench compare-chat set the variables
+# Installs, starts and breaks the servers of scripts/bench compare-chat. Source this file after bench.sh.
+# shellcheck shell=bash disable=SC2154  # bench.sh and scripts/bench compare-chat set the variables
 
 ejabberd=$target/tools/ejabberd
 synapse=$target/tools/synapse
@@ -33,15 +33,6 @@ versions() {
     "PostgreSQL $("$(postgres_programs)/postgres" --version | cut -d' ' -f3)"
 }
 
-# Waits until a command succeeds.
-await() { # LOG COMMAND…
-  local deadline=$((SECONDS + 180))
-  until "${@:2}" >/dev/null 2>&1; do
-    ((SECONDS < deadline)) || die "a server did not start: $(tail -n 20 "$1")"
-    sleep 0.2
-  done
-}
-
 is_listening() { (: </dev/tcp/127.0.0.1/"$1"); } # PORT
 
 sql() { "$(postgres_programs)/psql" -qX -h 127.0.0.1 -U chat postgres "$@"; }
@@ -50,18 +41,18 @@ sql() { "$(postgres_programs)/psql" -qX -h 127.0.0.1 -U chat postgres "$@"; }
 start_postgres() {
   # It refuses to run as root, which this script is inside its namespace.
   local as_user=(unshare --map-user=65534 --map-group=65534)
-  "${as_user[@]}" "$(postgres_programs)/initdb" -D "$folder/postgres" -U chat -A trust -E UTF8 --locale C --no-sync >/dev/null
-  "${as_user[@]}" "$(postgres_programs)/postgres" -D "$folder/postgres" -h 127.0.0.1 -k '' >"$folder/postgres.log" 2>&1 &
+  "${as_user[@]}" "$(postgres_programs)/initdb" -D "$work/postgres" -U chat -A trust -E UTF8 --locale C --no-sync >/dev/null
+  "${as_user[@]}" "$(postgres_programs)/postgres" -D "$work/postgres" -h 127.0.0.1 -k '' >"$work/postgres.log" 2>&1 &
   pids+=($!)
-  await "$folder/postgres.log" sql -c 'select 1'
+  await "$work/postgres.log" sql -c 'select 1'
 }
 
 # Replaces this process with an Erlang node at 127.0.0.1N. Debian's `erl` and `ejabberdctl` work only when installed.
 exec_erlang() { # N OPTION…
   local libraries=("$ejabberd"/usr/lib/*-linux-*) runtime=("$ejabberd"/usr/lib/erlang/erts-*/bin)
-  cd "$folder" || exit
+  cd "$work" || exit
   # Without `+sbwt`, idle schedulers spin, and take the cores from the other nodes.
-  ROOTDIR=$ejabberd/usr/lib/erlang BINDIR=${runtime[0]} EMU=beam PROGNAME=erl HOME=$folder \
+  ROOTDIR=$ejabberd/usr/lib/erlang BINDIR=${runtime[0]} EMU=beam PROGNAME=erl HOME=$work \
     ERL_LIBS=${libraries[0]} LD_LIBRARY_PATH=${libraries[0]} \
     exec "${runtime[0]}/erlexec" +sbwt none +sbwtdcpu none +sbwtdio none -noinput -name "ejabberd@127.0.0.1$1" \
     -setcookie benchmark -start_epmd false -erl_epmd_port 5210 \
@@ -76,7 +67,7 @@ start_ejabberd() {
   start_postgres
   sql -f "$ejabberd/usr/share/ejabberd/sql/pg.sql"
   for n in 1 2 3; do
-    cat >"$folder/s$n.yml" <<CONFIG
+    cat >"$work/s$n.yml" <<CONFIG
 hosts: [localhost]
 loglevel: warning
 acme: {auto: false}
@@ -93,14 +84,14 @@ modules:
   mod_mam: {default: always, assume_mam_usage: true}
   mod_muc: {default_room_options: {mam: true, persistent: true}}
 CONFIG
-    EJABBERD_CONFIG_PATH=$folder/s$n.yml EJABBERD_LOG_PATH=$folder/s$n/ejabberd.log \
-      exec_erlang "$n" -mnesia dir "\"s$n\"" -s ejabberd >"$folder/s$n.log" 2>&1 &
+    EJABBERD_CONFIG_PATH=$work/s$n.yml EJABBERD_LOG_PATH=$work/s$n/ejabberd.log \
+      exec_erlang "$n" -mnesia dir "\"s$n\"" -s ejabberd >"$work/s$n.log" 2>&1 &
     pids+=($!)
-    await "$folder/s$n.log" is_listening $((7449 + n))
-    await "$folder/s$n.log" ejabberdctl "$n" status
+    await "$work/s$n.log" is_listening $((7449 + n))
+    await "$work/s$n.log" ejabberdctl "$n" status
     ((n == 1)) || ejabberdctl "$n" join_cluster ejabberd@127.0.0.11 >/dev/null
-    await "$folder/s$n.log" has_nodes "$n"
-    await "$folder/s$n.log" ejabberdctl "$n" status
+    await "$work/s$n.log" has_nodes "$n"
+    await "$work/s$n.log" ejabberdctl "$n" status
   done
 }
 
@@ -108,16 +99,16 @@ has_nodes() { (($(ejabberdctl 1 list_cluster | wc -l) == $1)); } # COUNT
 
 run_synapse() {
   local allocator=("$synapse"/jemalloc/usr/lib/*/libjemalloc.so.2)
-  (cd "$folder" && LD_PRELOAD=${allocator[0]} exec "$synapse/bin/python" -m synapse.app.homeserver -c synapse.yaml) \
-    >>"$folder/synapse.log" 2>&1 &
+  (cd "$work" && LD_PRELOAD=${allocator[0]} exec "$synapse/bin/python" -m synapse.app.homeserver -c synapse.yaml) \
+    >>"$work/synapse.log" 2>&1 &
   pids+=($!)
 }
 
 # One process, as its manual recommends for small installations, with jemalloc.
 start_synapse() {
   start_postgres
-  echo '{version: 1, root: {level: WARNING}, disable_existing_loggers: false}' >"$folder/log.yaml"
-  cat >"$folder/synapse.yaml" <<'CONFIG'
+  echo '{version: 1, root: {level: WARNING}, disable_existing_loggers: false}' >"$work/log.yaml"
+  cat >"$work/synapse.yaml" <<'CONFIG'
 server_name: localhost
 report_stats: false
 trusted_key_servers: []
@@ -139,9 +130,9 @@ rc_joins: {local: *unlimited}
 rc_login: {address: *unlimited, account: *unlimited}
 CONFIG
   run_synapse
-  await "$folder/synapse.log" is_listening 7450
+  await "$work/synapse.log" is_listening 7450
   # A new database is not at full speed before these have run.
-  await "$folder/synapse.log" has_no_background_updates
+  await "$work/synapse.log" has_no_background_updates
 }
 
 has_no_background_updates() { [[ $(sql -Atc 'select count(*) from background_updates') == 0 ]]; }

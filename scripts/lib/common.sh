@@ -13,18 +13,43 @@ programs=$target/${profile/#dev/debug}
 # Set if the caller has already built the programs in that folder, which skips the check for changed sources.
 built=${CHATTY_BUILT-}
 
+# The script's name in messages, such as `cluster` or `bench files`.
+script=${0##*/}
+[[ ! $0 =~ /lib/(bench|dev)/[^/]+$ ]] || script="${BASH_REMATCH[1]} $script"
+
 say() { printf '%s\n' "$*" >&2; }
 
 die() {
-  say "${0##*/}: $*"
+  say "$script: $*"
   exit 1
 }
 
 # Reports a usage error and exits.
 usage_error() {
-  say "${0##*/}: $*"
-  say "${0##*/} --help says more"
+  say "$script: $*"
+  say "$script --help says more"
   exit 2
+}
+
+print_header() { sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$0"; }
+
+# Handles --help by printing the comment at the top of the script.
+show_help() { # [ARGUMENT…]
+  [[ ${1-} == --help || ${1-} == -h ]] || return 0
+  print_header
+  exit
+}
+
+# Runs one of the scripts in a folder of scripts/lib, or lists them with the first line of their help.
+dispatch() { # FOLDER [NAME [ARGUMENT…]]
+  local folder=$root/scripts/lib/$1 file
+  if [[ ${2:---help} != --help && $2 != -h ]]; then
+    [[ $2 != */* && -f $folder/$2 ]] || usage_error "unknown name '$2'"
+    exec "$folder/$2" "${@:3}"
+  fi
+  print_header
+  echo
+  for file in "$folder"/*; do printf '  %-13s %s\n' "${file##*/}" "$(sed -n '2s/^# //p' "$file")"; done
 }
 
 # Handles --help for a script that passes its options to a program, without building anything. Prints the program's
@@ -37,10 +62,10 @@ answer_help() { # PROGRAM [ARGUMENT…]
       --) return 0 ;;
       --help | -h)
         if [[ -x $program ]]; then
-          are_programs_new || say "${0##*/}: the sources are newer than the program that says this"
+          are_programs_new || say "$script: the sources are newer than the program that says this"
           exec "$program" "$@"
         fi
-        sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$0"
+        print_header
         printf '\n%s\n' 'The options are listed here once it is built. The first start does that, in up to ten minutes.'
         exit
         ;;
@@ -59,7 +84,7 @@ need() { # PROGRAM PACKAGES PURPOSE
       return
     fi
   fi
-  say "${0##*/}: '$1' is missing ($3); on Debian: apt-get install $2"
+  say "$script: '$1' is missing ($3); on Debian: apt-get install $2"
   return 1
 }
 
@@ -87,7 +112,7 @@ use_programs() {
   if [[ ! -x $programs/chatty || ! -x $programs/chatty-server ]]; then
     build_programs
   elif ! are_programs_new; then
-    say "${0##*/}: the sources are newer than the programs used here; scripts/cluster up builds them"
+    say "$script: the sources are newer than the programs used here; scripts/cluster up builds them"
   fi
 }
 
