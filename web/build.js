@@ -15,7 +15,7 @@ import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { brotliCompressSync, gzipSync } from "node:zlib";
+import { brotliCompressSync } from "node:zlib";
 
 import { build } from "esbuild";
 
@@ -164,26 +164,21 @@ async function build_worker(on_demand) {
   write("worker.js", outputFiles[0].contents);
 }
 
-/** Writes brotli and gzip versions of each compressible file, and prints their sizes. */
+/** Writes a Brotli copy of each compressible file, and prints the sizes. The server's build adds gzip copies. */
 function compress() {
   const page = readFileSync(join(to, "index.html"), "utf8");
-  const sizes = { br: 0, gz: 0 };
+  let first_load = 0;
   for (const file of readdirSync(to)) {
-    let [br, gz] = [readFileSync(join(to, file)), readFileSync(join(to, file))];
+    let bytes = readFileSync(join(to, file));
     if (!file.endsWith(".png")) {
-      [br, gz] = [brotliCompressSync(br), gzipSync(gz, { level: 9 })];
-      write(`${file}.br`, br);
-      write(`${file}.gz`, gz);
+      bytes = brotliCompressSync(bytes);
+      write(`${file}.br`, bytes);
     }
-    console.log(`${String(br.length).padStart(8)} ${String(gz.length).padStart(8)}  ${file}`);
-    // The app starts without these.
-    if (file !== "index.html" && !page.includes(file)) continue;
-    sizes.br += br.length;
-    sizes.gz += gz.length;
+    console.log(`${String(bytes.length).padStart(8)}  ${file}`);
+    // The app starts without the others.
+    if (file === "index.html" || page.includes(file)) first_load += bytes.length;
   }
-  console.log(
-    `${String(sizes.br).padStart(8)} ${String(sizes.gz).padStart(8)}  bytes in the first load, in brotli and in gzip`,
-  );
+  console.log(`${String(first_load).padStart(8)}  bytes in the first load`);
 }
 
 if (!options.page) build_machine();

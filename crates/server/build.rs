@@ -1,14 +1,18 @@
 //! Lists the files of the built web app, so that they are embedded in the program and it needs
-//! neither Node nor an asset folder.
+//! neither Node nor an asset folder. Each file that has a Brotli copy also gets a gzip copy.
 
 use std::fmt::Write as _;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
 
 /// The built web app, relative to this folder.
 const BUILT: &str = "../../web/built";
 /// The placeholder that is served if the web app is not built.
-const BARE: &str = "src/gateway/web/bare.html";
+const BARE: &str = "src/bare.html";
 
 fn main() -> io::Result<()> {
     let mut files = Vec::new();
@@ -22,20 +26,32 @@ fn main() -> io::Result<()> {
         println!("cargo::rerun-if-changed=../../Cargo.lock");
         files.push(("index.html".to_owned(), BARE.into()));
     }
+    let out = env::var_os("OUT_DIR").ok_or_else(|| io::Error::other("OUT_DIR is not set"))?;
+    let out = Path::new(&out);
     let mut list = String::from("&[\n");
-    for (name, path) in files {
-        // Relative to the package folder, so that a checkout can be moved together with its build
-        // output.
+    // Paths are relative to a variable, so that a checkout can be moved together with its build output.
+    let mut embed = |name: &str, variable: &str, path: &Path| {
         let path = format!("/{}", path.display());
         // Writing to a `String` cannot fail.
-        let _ = writeln!(
-            list,
-            "    ({name:?}, include_bytes!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),"
-        );
+        let _ =
+            writeln!(list, "({name:?}, include_bytes!(concat!(env!({variable:?}), {path:?}))),");
+    };
+    for (index, (name, path)) in files.iter().enumerate() {
+        embed(name, "CARGO_MANIFEST_DIR", path);
+        if path.with_added_extension("br").exists() {
+            let copy = PathBuf::from(format!("{index}.gz"));
+            fs::write(out.join(&copy), gzip(&fs::read(path)?)?)?;
+            embed(&format!("{name}.gz"), "OUT_DIR", &copy);
+        }
     }
     list.push(']');
-    let out = env::var_os("OUT_DIR").ok_or_else(|| io::Error::other("OUT_DIR is not set"))?;
-    fs::write(Path::new(&out).join("pages.rs"), list)
+    fs::write(out.join("web_files.rs"), list)
+}
+
+fn gzip(bytes: &[u8]) -> io::Result<Vec<u8>> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
+    encoder.write_all(bytes)?;
+    encoder.finish()
 }
 
 /// Adds all files under a folder, named by their path in the web app.

@@ -155,24 +155,30 @@ fn every_folder_uses_only_those_above_it() {
 fn server_modules_have_no_cycles() {
     // These folders only group modules, each of which counts on its own.
     let groups = ["commands", "identity", "runtime", "system", "transport"];
-    let mut sources = sources("server/src").unwrap();
-    for (file, text) in &mut sources {
-        // Without its folder, this module would be taken for the top-level `files`.
-        *file = file.replace("system/files", "system/file_system");
-        *text = text.replace("system::files", "system::file_system");
-        for group in groups {
-            *file = file.trim_start_matches(&format!("{group}/")).to_string();
-            *text = text.replace(&format!("{group}::"), "");
+    for (folder, module, used) in [
+        ("runtime/src", "driver", "inbox"),
+        ("services/src", "run", "signals"),
+        ("server/src", "cli", "up"),
+    ] {
+        let mut sources = sources(folder).unwrap();
+        for (file, text) in &mut sources {
+            // Without its folder, this module would be taken for the top-level `files`.
+            *file = file.replace("system/files", "system/file_system");
+            *text = text.replace("system::files", "system::file_system");
+            for group in groups {
+                *file = file.trim_start_matches(&format!("{group}/")).to_string();
+                *text = text.replace(&format!("{group}::"), "");
+            }
         }
+        let uses = uses(&sources);
+        assert!(uses[module].contains_key(used), "{folder} is not read as it should be");
+        let ring = find_cycle(uses);
+        assert!(
+            ring.is_empty(),
+            "put what these pass to each other into a module below them all, as `inbox` is:\n{}",
+            ring.join("\n")
+        );
     }
-    let uses = uses(&sources);
-    assert!(uses["driver"].contains_key("inbox"), "the files are not read as they should be");
-    let ring = find_cycle(uses);
-    assert!(
-        ring.is_empty(),
-        "put what these pass to each other into a module below them all, as `inbox` is:\n{}",
-        ring.join("\n")
-    );
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Moves and deletes pieces, as `crates/server/src/files` and an uploading client do.
+//! Moves and deletes pieces, as `crates/runtime/src/files` and an uploading client do.
 
 use chatty_core::event::Identity;
 use chatty_core::node::files::WantedFile;

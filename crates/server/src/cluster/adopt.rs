@@ -10,18 +10,18 @@ use chatty_core::id::Slot;
 use chatty_core::types::roster::{Member, Roster, VOTERS_MAX};
 use chatty_net::pki::Validity;
 use chatty_net::{Authority, Connection, DialError, Trust};
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_services::config::Config;
+use chatty_services::enrolment::adoption::{AuthorityKey, Confirmation, Inspection};
+use chatty_services::enrolment::{self, CallError, Request};
+use chatty_services::init::{self, Adoption, Layout};
+use chatty_services::system::console::{print_err, print_out};
 use clap::Args;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 use super::{Outcome, public_name, server_name};
-use crate::config::Config;
-use crate::enrolment::adoption::{AuthorityKey, Confirmation, Inspection};
-use crate::enrolment::{self, CallError, Request};
-use crate::init::{self, Adoption, Layout};
-use crate::system::console::{print_err, print_out};
-use crate::system::file_owner::as_owner_of;
 
 /// The arguments of `adopt`.
 #[derive(Debug, Default, Args)]

@@ -4,12 +4,12 @@ use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use chatty_runtime::system::files;
+use chatty_services::config::{self, Config};
+use chatty_services::control::{self, ControlError};
 use nix::unistd::Uid;
 
 use super::Outcome;
-use crate::config::{self, Config};
-use crate::control::{self, ControlError};
-use crate::system::files;
 
 /// The folder of the system service.
 pub(super) const SERVICE_HOME: &str = "/var/lib/chatty";

@@ -7,19 +7,19 @@ use chatty_core::io::Standing;
 use chatty_core::store::{Batch, Store as _};
 use chatty_core::types::roster::StoredRoster;
 use chatty_net::Authority;
+use chatty_runtime::store;
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, FileError, Readable};
+use chatty_services::config::{self, Config, Sections};
+use chatty_services::data_dir::DataDir;
+use chatty_services::enrolment::Grant;
+use chatty_services::enrolment::settings::Settings;
+use chatty_services::identity::credentials::identity_of;
+use chatty_services::system::console::print_err;
 use toml::Value;
 
 use super::home::Home;
 use super::{Address, Outcome};
-use crate::config::{self, Config, Sections};
-use crate::data_dir::DataDir;
-use crate::enrolment::Grant;
-use crate::enrolment::settings::Settings;
-use crate::identity::credentials::identity_of;
-use crate::store;
-use crate::system::console::print_err;
-use crate::system::file_owner::as_owner_of;
-use crate::system::files::{self, FileError, Readable};
 
 /// The port that browsers use unless an address names another.
 pub(super) const HTTPS_PORT: u16 = 443;

@@ -3,12 +3,13 @@
 use std::path::Path;
 use std::time::Duration;
 
+use chatty_services::config;
+use chatty_services::control::{self, ControlError, OnTimeout};
+use chatty_services::identity::authority;
+use chatty_services::system::console::print_out;
+
 use super::home::Home;
 use super::{Outcome, members, service};
-use crate::config;
-use crate::control::{self, ControlError, OnTimeout};
-use crate::identity::authority;
-use crate::system::console::print_out;
 
 /// How long a server may take to move its clients before it is stopped.
 pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(1);

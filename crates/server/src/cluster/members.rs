@@ -4,17 +4,17 @@ use std::time::{Duration, Instant};
 
 use chatty_core::id::Slot;
 use chatty_net::Fingerprint;
+use chatty_runtime::store::roster_file;
+use chatty_runtime::system::files;
+use chatty_services::config::{self, Config, Https};
+use chatty_services::control::{self, ControlError, RosterCommand};
+use chatty_services::identity::{authority, owner_link};
+use chatty_services::system::console::{print_err, print_out};
+use chatty_services::system::hosts::is_public_host;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
 use super::{Address, Outcome, service};
-use crate::config::{self, Config, Https};
-use crate::control::{self, ControlError, RosterCommand};
-use crate::identity::{authority, owner_link};
-use crate::store::roster_file;
-use crate::system::console::{print_err, print_out};
-use crate::system::files;
-use crate::system::hosts::is_public_host;
 
 /// The fingerprint of a server's authority.
 pub(super) fn fingerprint(config: &Config) -> Outcome<Fingerprint> {

@@ -34,8 +34,7 @@ use std::str::FromStr;
 use chatty_core::id::Slot;
 use chatty_core::types::setting_kind::public_name;
 use chatty_net::is_address;
-
-use crate::system::console::print_err;
+use chatty_services::system::console::print_err;
 
 /// The UDP port of a server, unless its address names another.
 const DEFAULT_PORT: u16 = 7400;

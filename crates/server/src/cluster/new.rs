@@ -8,22 +8,22 @@ use chatty_core::id::{ClusterId, ServerId, Slot};
 use chatty_core::types::roster::{ClusterView, Member, Roster, Stage};
 use chatty_net::pki::NO_EXPIRY;
 use chatty_net::{Authority, Identity};
+use chatty_runtime::store::roster_file;
+use chatty_runtime::system::{files, random};
+use chatty_services::config::{self, Config, Https};
+use chatty_services::control::{self, RosterCommand};
+use chatty_services::data_dir;
+use chatty_services::enrolment::Grant;
+use chatty_services::enrolment::settings::Settings;
+use chatty_services::gateway::web;
+use chatty_services::identity::credentials::token_key_text;
+use chatty_services::system::console::{print_err, print_out};
 use clap::Args;
 
 use super::home::Home;
 use super::install::{HTTPS_PORT, install};
 use super::options::ClusterOptions;
 use super::{Address, Outcome, members, server_name, service};
-use crate::config::{self, Config, Https};
-use crate::control::{self, RosterCommand};
-use crate::data_dir;
-use crate::enrolment::Grant;
-use crate::enrolment::settings::Settings;
-use crate::gateway::web;
-use crate::identity::credentials::token_key_text;
-use crate::store::roster_file;
-use crate::system::console::{print_err, print_out};
-use crate::system::{files, random};
 
 /// How many servers the first join link admits, which makes three.
 const FIRST_LINK_PLACES: u8 = 2;
@@ -74,7 +74,7 @@ fn check_same(new: &New, config: &Config) -> Outcome {
     let stored = roster_file::read(&config.data)?;
     let is_same = stored.is_some_and(|stored| stored.view.roster.public_name == new.options.public)
         && config.address() == new.address.to_string()
-        && crate::identity::authority::key_file(&config.data).exists();
+        && chatty_services::identity::authority::key_file(&config.data).exists();
     if is_same {
         print_err("This machine already has that server, so its settings are unchanged.");
         return Ok(());

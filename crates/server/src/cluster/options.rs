@@ -5,14 +5,14 @@ use std::path::PathBuf;
 
 use chatty_core::id::Slot;
 use chatty_core::types::site::{MAIN_SITE, Site};
+use chatty_runtime::system::files;
+use chatty_services::config::{Proxies, parse_origin};
+use chatty_services::enrolment::settings::Settings;
 use clap::Args;
 use serde::{Deserialize, Serialize};
 
 use super::install::HTTPS_PORT;
 use super::{Address, Outcome, any_ip, public_name};
-use crate::config::{Proxies, parse_origin};
-use crate::enrolment::settings::Settings;
-use crate::system::files;
 
 /// The port for HTTPS if this user may not use [`HTTPS_PORT`], or another program has it.
 const OTHER_HTTPS_PORT: u16 = 8443;

@@ -5,6 +5,17 @@ use std::path::{Path, PathBuf};
 
 use chatty_core::id::{ClusterId, Slot};
 use chatty_net::Authority;
+use chatty_runtime::store::roster_file;
+use chatty_runtime::system::files::{self, Readable};
+use chatty_runtime::system::random;
+use chatty_services::backup::setup::{Setup, WEB_KEY_FILES};
+use chatty_services::config::{self, Config};
+use chatty_services::control::{self, ControlError, OnTimeout, RosterCommand};
+use chatty_services::data_dir;
+use chatty_services::identity::credentials::token_key_text;
+use chatty_services::identity::new_keys;
+use chatty_services::init::Layout;
+use chatty_services::system::console::{print_err, print_out};
 use clap::Args;
 
 use super::home::{Home, NO_SERVER};
@@ -12,17 +23,6 @@ use super::lifecycle::DRAIN_LIMIT;
 use super::new;
 use super::refound::Refounding;
 use super::{Address, Outcome, confirm, prompt, public_name, server_name, service};
-use crate::backup::setup::{Setup, WEB_KEY_FILES};
-use crate::config::{self, Config};
-use crate::control::{self, ControlError, OnTimeout, RosterCommand};
-use crate::data_dir;
-use crate::identity::credentials::token_key_text;
-use crate::identity::new_keys;
-use crate::init::Layout;
-use crate::store::roster_file;
-use crate::system::console::{print_err, print_out};
-use crate::system::files::{self, Readable};
-use crate::system::random;
 
 pub(super) const NEW_KEYS_EFFECT: &str = "\
 New keys make this server a cluster of one, with a new URL. Messages, rooms, accounts and passwords are kept.

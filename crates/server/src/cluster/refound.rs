@@ -10,15 +10,16 @@ use chatty_core::store::{Batch, Store as _};
 use chatty_core::types::roster::{ClusterView, Era, Member, Roster, Stage, StoredRoster};
 use chatty_net::pki::NO_EXPIRY;
 use chatty_net::{Authority, Identity};
+use chatty_runtime::store;
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, Readable};
+use chatty_runtime::system::random;
+use chatty_runtime::system::wall_clock::unix_ms;
+use chatty_services::config;
+use chatty_services::data_dir::DataDir;
+use chatty_services::identity::authority;
 
 use super::Outcome;
-use crate::data_dir::DataDir;
-use crate::identity::authority;
-use crate::system::file_owner::as_owner_of;
-use crate::system::files::{self, Readable};
-use crate::system::random;
-use crate::system::wall_clock::unix_ms;
-use crate::{config, store};
 
 /// The cluster that the server is to found.
 pub(crate) struct Refounding {

@@ -8,20 +8,21 @@ use std::time::SystemTime;
 use chatty_core::id::Slot;
 use chatty_core::types::strings::calendar::utc_minute;
 use chatty_net::Authority;
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, FileError, Readable};
+use chatty_runtime::system::wall_clock::unix_ms;
+use chatty_services::backup::{self, Summary};
+use chatty_services::config;
+use chatty_services::data_dir;
+use chatty_services::enrolment::settings::Settings;
+use chatty_services::enrolment::{self, CallError, Request};
+use chatty_services::system::console::print_err;
 use clap::Parser;
 
 use super::home::Home;
 use super::options::ClusterOptions;
 use super::recover::{self, NEW_KEYS_EFFECT, Recover};
 use super::{Address, Outcome, confirm, new, server_name, service};
-use crate::backup::{self, Summary};
-use crate::enrolment::settings::Settings;
-use crate::enrolment::{self, CallError, Request};
-use crate::system::console::print_err;
-use crate::system::file_owner::as_owner_of;
-use crate::system::files::{self, FileError, Readable};
-use crate::system::wall_clock::unix_ms;
-use crate::{config, data_dir};
 
 /// The options after `--`.
 #[derive(Parser)]

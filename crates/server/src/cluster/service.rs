@@ -7,16 +7,16 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, FileError, Readable};
+use chatty_services::config::{self, Config};
+use chatty_services::control;
+use chatty_services::data_dir::{self, DataDirError};
+use chatty_services::system::console::print_err;
 use nix::unistd::User;
 
 use super::Outcome;
 use super::home::{Home, SERVICE_HOME};
-use crate::config::{self, Config};
-use crate::control;
-use crate::data_dir::{self, DataDirError};
-use crate::system::console::print_err;
-use crate::system::file_owner::as_owner_of;
-use crate::system::files::{self, FileError, Readable};
 
 /// The name of the user and of the unit.
 const NAME: &str = "chatty";

@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use chatty_core::types::strings::calendar::utc_minute;
+use chatty_services::backup::{self, Destination};
+use chatty_services::config;
+use chatty_services::system::console::{print_err, print_out};
 
-use crate::backup::{self, Destination};
 use crate::cluster::Outcome;
-use crate::config;
-use crate::system::console::{print_err, print_out};
 
 pub(super) fn backup(config: &Path, out: &Path, with_keys: bool) -> Outcome {
     let config = config::load(config)?;

@@ -7,24 +7,26 @@ use std::time::Duration;
 use chatty_core::id::Slot;
 use chatty_core::io::GuestPolicy;
 use chatty_net::pki::SERVER_VALIDITY;
+use chatty_runtime::system::wall_clock::unix_ms;
+use chatty_services::check;
+use chatty_services::config;
+use chatty_services::control::{self, OnTimeout};
+use chatty_services::identity::certificate::NEVER_EXPIRES_DAYS;
+use chatty_services::init::{self, Cluster, ClusterSpec, InitError};
+use chatty_services::logging;
+use chatty_services::runtime::{restart, stored_settings};
+use chatty_services::system::console::{print_err, print_out};
+use chatty_services::system::systemd;
 use clap::{Args, Parser, Subcommand};
 
 use crate::cluster::serve::{self, arguments};
 use crate::cluster::{self, Address, adopt, home::NO_SERVER, members, recover, server_name};
 use crate::commands::backups;
 use crate::commands::locate::{AnyServer, OneServer};
+use crate::commands::reset_clock;
 use crate::commands::{settings, sso_setup};
-use crate::control::OnTimeout;
-use crate::identity::certificate::NEVER_EXPIRES_DAYS;
-use crate::init::{self, Cluster, ClusterSpec, InitError};
 use crate::run::{self, RunError};
-use crate::runtime::stored_settings;
-use crate::system::console::{print_err, print_out};
-use crate::system::systemd;
-use crate::system::wall_clock::unix_ms;
-use crate::{
-    commands::check, commands::reset_clock, config, control, logging, runtime::restart, up,
-};
+use crate::up;
 
 /// The exit code of a server that a recovery has excluded. Restarting it is pointless.
 const EXCLUDED: u8 = 4;
@@ -483,7 +485,7 @@ fn execute(command: Command) -> CommandResult {
         Command::VerifyBackup { file } => backups::verify(&file),
         Command::Import { options, server } => crate::import::run(&options, &server.first()?),
         Command::Export { folder, server } => {
-            let summary = crate::export::export(&server.first()?, &folder)?;
+            let summary = chatty_services::export::export(&server.first()?, &folder)?;
             Ok(print_out(format!("exported to {}: {summary}", folder.display()))?)
         }
         Command::Purge { server } => purge(&server),

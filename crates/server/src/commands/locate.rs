@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use chatty_services::config::Config;
 use clap::Args;
 
 use crate::cluster::Outcome;
 use crate::cluster::home::{self, NO_SERVER};
-use crate::config::Config;
 use crate::up;
 
 /// For a command that concerns one particular server.

@@ -1,9 +1,10 @@
 //! The command line, and the commands that run outside a server process.
 
-pub mod check;
 pub mod cli;
 mod backups;
 mod locate;
 mod settings;
 mod sso_setup;
 pub(crate) mod reset_clock;
+
+pub use chatty_services::check;

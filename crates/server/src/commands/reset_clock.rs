@@ -1,12 +1,12 @@
 //! `chatty-server reset-clock`: makes a stopped server forget its cluster time, after all clocks were ahead.
 
 use chatty_core::store::{Batch, SavedTime, Store as _, StoreError};
-
-use crate::commands::check::CheckError;
-use crate::config::Config;
-use crate::data_dir::{self, DataDir};
-use crate::system::file_owner::as_owner_of;
-use crate::{identity::credentials, store};
+use chatty_runtime::store;
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_services::check::CheckError;
+use chatty_services::config::Config;
+use chatty_services::data_dir::{self, DataDir};
+use chatty_services::identity::credentials;
 
 /// Why the time was not reset.
 #[derive(Debug, thiserror::Error)]

@@ -4,12 +4,12 @@ use std::io::{self, IsTerminal as _};
 
 use chatty_core::node::setting_table::Setting;
 use chatty_core::types::setting_kind::Kind;
+use chatty_services::control::{self, SettingChange, SettingRow, SettingsCommand};
+use chatty_services::system::console::print_out;
 use clap::{Args, Subcommand};
 
 use super::locate::AnyServer;
 use crate::cluster::{Outcome, confirm};
-use crate::control::{self, SettingChange, SettingRow, SettingsCommand};
-use crate::system::console::print_out;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ConfigCommand {

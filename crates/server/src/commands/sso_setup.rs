@@ -12,6 +12,8 @@ use chatty_core::node::setting_table::{
 };
 use chatty_core::types::secret::Secret;
 use chatty_core::types::setting_kind::public_name;
+use chatty_services::control::{self, SettingChange, SsoSetup};
+use chatty_services::system::console::{print_err, print_out};
 use clap::{Args, Subcommand};
 use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
@@ -19,8 +21,6 @@ use rustls::pki_types::pem::PemObject as _;
 
 use super::locate::AnyServer;
 use crate::cluster::Outcome;
-use crate::control::{self, SettingChange, SsoSetup};
-use crate::system::console::{print_err, print_out};
 
 const SECRET_BYTES_MAX: usize = 1024;
 

@@ -9,20 +9,20 @@ use chatty_archive::record::{self, RoomKind};
 use chatty_archive::{Archive, Error, Format, Limits, Options, Selection, Tally};
 use chatty_core::chat::room_import::{ImportedRoom, ImportedRoomKind, RoomOutcome};
 use chatty_core::id::RoomId;
+use chatty_services::config::{self, Config};
+use chatty_services::control;
+use chatty_services::identity::credentials;
+use chatty_services::import::protocol::{Request, Response, VERSION};
+use chatty_services::system::console::print_out;
 use clap::{Args, ValueEnum};
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::connection::{Connection, unexpected};
 use super::download::{DownloadArgs, Downloader};
 use super::messages::{MessageSender, RoomLimits};
-use super::protocol::{Request, Response, VERSION};
 use super::state::StateSender;
 use super::summary::Summary;
 use super::users;
-use crate::config::{self, Config};
-use crate::control;
-use crate::identity::credentials;
-use crate::system::console::print_out;
 
 /// How many rooms are looked up in one request.
 const ROOMS_PER_REQUEST: usize = 4096;

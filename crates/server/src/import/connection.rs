@@ -3,10 +3,9 @@
 use std::io::{self, BufReader};
 use std::os::unix::net::UnixStream;
 
+use chatty_services::import::protocol::{Request, Response};
+use chatty_services::system::console::print_err;
 use indicatif::ProgressBar;
-
-use super::protocol::{Request, Response};
-use crate::system::console::print_err;
 
 /// Sends requests, and shows what they wait for.
 pub(super) struct Connection<'a> {

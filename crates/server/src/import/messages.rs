@@ -9,11 +9,11 @@ use chatty_core::event::{EVENT_OVERHEAD_BYTES, Identity};
 use chatty_core::id::RoomId;
 use chatty_core::node::import_log::IMPORT_WINDOW_BYTES;
 use chatty_core::store::imports::ImportOutcome;
+use chatty_services::import::protocol::{Request, Response};
 
 use super::attachments::CheckedFile;
 use super::connection::{Connection, unexpected};
 use super::convert::{Converted, Converter};
-use super::protocol::{Request, Response};
 use super::state::Pins;
 use super::summary::Summary;
 use super::threads::Threads;

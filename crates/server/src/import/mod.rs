@@ -12,8 +12,6 @@
 //! - `attachments`: reading and checking the archive's files
 //! - `download`: fetching the files that Slack's export links to
 //! - `summary`: what the command reports
-//! - `protocol`: the requests and responses between the two
-//! - `service`: the server's side
 
 mod attachments;
 mod command;
@@ -24,9 +22,6 @@ mod messages;
 mod state;
 mod threads;
 mod users;
-mod protocol;
-mod service;
 mod summary;
 
 pub(crate) use command::{ImportArgs, run};
-pub(crate) use service::ImportService;

@@ -10,10 +10,10 @@ use chatty_core::chat::room_import::RoomOutcome;
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::replica::{ImportedState, StateOutcome};
+use chatty_services::import::protocol::{Request, Response};
 
 use super::attachments::read_up_to;
 use super::connection::{Connection, unexpected};
-use super::protocol::{Request, Response};
 use super::summary::Summary;
 
 /// About how many pins or rooms one request has. The server waits until each request is replicated.

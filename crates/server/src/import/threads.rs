@@ -6,10 +6,10 @@ use std::io;
 use chatty_archive::{Archive, record};
 use chatty_core::id::{AccountId, Mid, RoomId};
 use chatty_core::types::message::{MessageRef, Reply};
+use chatty_services::import::protocol::{Request, Response};
 
 use super::connection::{Connection, unexpected};
 use super::convert::{Converted, hash, message_id};
-use super::protocol::{Request, Response};
 
 /// Links the replies of one archive, oldest first.
 pub(super) struct Threads<'a> {

@@ -5,10 +5,10 @@ use std::io;
 use chatty_archive::images::{self, Kind, SOURCE_BYTES_MAX};
 use chatty_archive::{Archive, record};
 use chatty_core::chat::room_import::ImportedUser;
+use chatty_services::import::protocol::{Request, Response};
 
 use super::attachments::read_up_to;
 use super::connection::{Connection, unexpected};
-use super::protocol::{Request, Response};
 use super::summary::Summary;
 
 pub(super) fn send(

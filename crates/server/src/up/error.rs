@@ -4,10 +4,9 @@ use std::io;
 use std::path::PathBuf;
 
 use chatty_core::id::Slot;
-
-use crate::config::ConfigError;
-use crate::init::InitError;
-use crate::system::files::FileError;
+use chatty_runtime::system::files::FileError;
+use chatty_services::config::ConfigError;
+use chatty_services::init::InitError;
 
 /// Formats the suggested `--port` value.
 fn first(free: Option<u16>) -> String {

@@ -4,9 +4,10 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, ToSocketAddrs as _, UdpSocket};
 use std::path::{Path, PathBuf};
 
+use chatty_runtime::system::files;
+use chatty_services::init::Layout;
+
 use super::UpError;
-use crate::init::Layout;
-use crate::system::files;
 
 /// How many alternative port ranges are tried, and their spacing.
 const TRIES: u16 = 100;

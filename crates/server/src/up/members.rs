@@ -11,6 +11,13 @@ use std::path::Path;
 use chatty_core::id::Slot;
 use chatty_core::session::ServerAddr;
 use chatty_core::types::roster::{ClusterView, Member};
+use chatty_runtime::store::roster_file;
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, Readable};
+use chatty_services::config::{self, Config};
+use chatty_services::control::{self, RosterCommand};
+use chatty_services::init::{self, Adoption, Cluster, Layout, ServerLayout};
+use chatty_services::system::console::{print_err, print_out};
 use rustix::process::Signal;
 
 use super::process::Process;
@@ -19,13 +26,6 @@ use super::{STOP_LIMIT, UpError, location, start, status};
 use crate::cluster::adopt::{self, Adopt};
 use crate::cluster::refound::Refounding;
 use crate::cluster::{Outcome, join, members};
-use crate::config::{self, Config};
-use crate::control::{self, RosterCommand};
-use crate::init::{self, Adoption, Cluster, Layout, ServerLayout};
-use crate::store::roster_file;
-use crate::system::console::{print_err, print_out};
-use crate::system::file_owner::as_owner_of;
-use crate::system::files::{self, Readable};
 
 /// Adds a server, and waits until it has caught up.
 pub(crate) fn add(dir: Option<&Path>) -> Outcome {

@@ -26,12 +26,11 @@ use std::time::{Duration, Instant};
 
 use chatty_core::io::GuestPolicy;
 use chatty_core::session::ServerAddr;
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, FileError, Readable};
+use chatty_services::init::{self, Cluster, ClusterSpec, Layout, PORT, SERVERS, Setup};
+use chatty_services::system::console::{print_err, print_out};
 use rustix::process::Signal;
-
-use crate::init::{self, Cluster, ClusterSpec, Layout, PORT, SERVERS, Setup};
-use crate::system::console::{print_err, print_out};
-use crate::system::file_owner::as_owner_of;
-use crate::system::files::{self, FileError, Readable};
 
 pub use error::UpError;
 use process::Process;

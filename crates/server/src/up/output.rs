@@ -4,10 +4,11 @@ use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use chatty_services::config;
+use chatty_services::init::{Cluster, quoted};
+
 use super::process::Process;
 use super::status::ServerStatus;
-use crate::config;
-use crate::init::{Cluster, quoted};
 
 /// The timeout for connecting to a local web app.
 const CONNECT_LIMIT: Duration = Duration::from_secs(1);

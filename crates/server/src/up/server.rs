@@ -8,21 +8,21 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use chatty_core::id::Slot;
+use chatty_runtime::store::roster_file;
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, FileError};
+use chatty_services::config::{self, Config};
+use chatty_services::control;
+use chatty_services::data_dir::{self, DataDir, DataDirError};
+use chatty_services::enrolment::adoption::store_authority;
+use chatty_services::identity::credentials;
+use chatty_services::init::{self, Adoption, Layout, ServerLayout};
+use chatty_services::system::console::print_err;
 use rustix::process::Signal;
 
 use super::process::Process;
 use super::{POLL_INTERVAL, STOP_LIMIT, UpError, location};
 use crate::cluster::Outcome;
-use crate::config::{self, Config};
-use crate::control;
-use crate::data_dir::{self, DataDir, DataDirError};
-use crate::enrolment::adoption::store_authority;
-use crate::identity::credentials;
-use crate::init::{self, Adoption, Layout, ServerLayout};
-use crate::store::roster_file;
-use crate::system::console::print_err;
-use crate::system::file_owner::as_owner_of;
-use crate::system::files::{self, FileError};
 
 /// A server's log, in its folder.
 pub(super) const LOG: &str = "log";

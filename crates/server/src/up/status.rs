@@ -7,9 +7,9 @@ use chatty_core::id::RequestId;
 use chatty_core::session::{Item, LinkState, Plain, Request, ServerState, Status};
 use chatty_core::wire::Wire as _;
 use chatty_net::{Endpoint, FrameReader, FrameWriter, Trust};
+use chatty_services::init::Cluster;
 
 use super::UpError;
-use crate::init::Cluster;
 
 /// Time for a server to answer.
 const ANSWER_LIMIT: Duration = Duration::from_millis(2500);

@@ -9,14 +9,14 @@ use std::path::{Path, PathBuf};
 use chatty_core::id::Slot;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::setting_kind::parse_switch;
+use chatty_runtime::system::files::{self, FileError};
+use chatty_runtime::system::random;
+use chatty_services::enrolment::discovery::Peers;
 use clap::{ArgAction, Args, Command};
 
 use super::super::home::Home;
 use super::super::options::{ClusterOptions, SiteOptions};
 use super::super::{Address, Outcome, install, server_name};
-use crate::enrolment::discovery::Peers;
-use crate::system::files::{self, FileError};
-use crate::system::random;
 
 const PREFIX: &str = "CHATTY_";
 /// It has no flag, because other users can see arguments.

@@ -2,8 +2,7 @@
 
 use chatty_core::id::{ServerId, Slot};
 use chatty_core::types::roster::Stage;
-
-use crate::enrolment::discovery::{Answers, MemberState, PeerState};
+use chatty_services::enrolment::discovery::{Answers, MemberState, PeerState};
 
 /// A server that is not a member.
 pub(super) struct Candidate<'a> {

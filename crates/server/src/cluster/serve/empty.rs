@@ -7,12 +7,12 @@ use chatty_core::id::{ClusterId, ServerId, Slot};
 use chatty_net::endpoint::is_enrolment;
 use chatty_net::pki::NO_EXPIRY;
 use chatty_net::{Accepted, Authority, Connection, Endpoint, Identity, ServerEndpointConfig};
+use chatty_runtime::system::random;
+use chatty_services::enrolment::discovery::{Caller, PeerState, Peers};
+use chatty_services::enrolment::{Request, respond};
 use tokio::task::JoinSet;
 
 use super::super::Outcome;
-use crate::enrolment::discovery::{Caller, PeerState, Peers};
-use crate::enrolment::{Request, respond};
-use crate::system::random;
 
 /// The most requests at the same time.
 const CALLERS_MAX: usize = 64;

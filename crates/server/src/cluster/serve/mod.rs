@@ -13,20 +13,23 @@ use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 use std::time::Duration;
 
+use chatty_runtime::store::roster_file;
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, Readable};
+use chatty_runtime::system::state_file::StateFile;
+use chatty_services::config::{self, Config};
+use chatty_services::control;
+use chatty_services::data_dir;
+use chatty_services::enrolment::discovery::Peers;
+use chatty_services::identity::authority;
+use chatty_services::logging;
+use chatty_services::runtime::restart;
+use chatty_services::system::console::print_err;
+
 use super::home::Home;
 use super::options::ClusterOptions;
 use super::{Outcome, install, join, new, restore};
-use crate::config::{self, Config};
-use crate::enrolment::discovery::Peers;
-use crate::identity::authority;
 use crate::run::{self, RunError};
-use crate::runtime::restart;
-use crate::store::roster_file;
-use crate::system::console::print_err;
-use crate::system::file_owner::as_owner_of;
-use crate::system::files::{self, Readable};
-use crate::system::state_file::StateFile;
-use crate::{control, data_dir, logging};
 use arguments::Serve;
 
 /// The file with the options for the web app that were last applied.

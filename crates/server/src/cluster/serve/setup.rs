@@ -3,6 +3,13 @@
 use std::fs::File;
 
 use chatty_core::id::{ClusterId, Slot};
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, Readable};
+use chatty_runtime::system::random;
+use chatty_services::enrolment::discovery::{MemberState, Peers};
+use chatty_services::enrolment::join_link::JoinLink;
+use chatty_services::runtime::signals::Signals;
+use chatty_services::system::console::print_err;
 
 use super::super::home::Home;
 use super::super::join::{self, Join};
@@ -11,13 +18,6 @@ use super::arguments::Serve;
 use super::decision::{Candidate, Decision, members};
 use super::empty::EmptyListener;
 use super::{Folder, HOSTING_FILE, RETRY_INTERVAL};
-use crate::enrolment::discovery::{MemberState, Peers};
-use crate::enrolment::join_link::JoinLink;
-use crate::runtime::signals::Signals;
-use crate::system::console::print_err;
-use crate::system::file_owner::as_owner_of;
-use crate::system::files::{self, Readable};
-use crate::system::random;
 
 /// Returns once the folder holds a member.
 pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> Outcome {

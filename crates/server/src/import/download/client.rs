@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use chatty_archive::Download;
 use chatty_core::types::file::SNIFF_BYTES;
+use chatty_services::system::http_client::{Tls, connect, exchange};
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Body as _, Incoming};
 use hyper::header::{
@@ -22,7 +23,6 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_rustls::client::TlsStream;
 
 use super::hosts::{Host, Token};
-use crate::system::http_client::{Tls, connect, exchange};
 
 const REDIRECTS_MAX: usize = 5;
 const RETRIES_MAX: u32 = 4;

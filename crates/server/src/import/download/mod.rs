@@ -14,11 +14,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chatty_archive::{Download, Tally};
+use chatty_services::system::http_client::Tls;
 use clap::Args;
 use futures_util::{StreamExt as _, stream};
 use indicatif::ProgressBar;
 
-use crate::system::http_client::Tls;
 use client::{Client, Connector, DownloadError};
 use hosts::Token;
 

@@ -1,0 +1,580 @@
+//! The event loop around the replica. One task owns the replica, and the loop never waits for a
+//! peer, a client or the disk.
+//!
+//! A tick takes pending inputs, up to 64 KiB or 5 ms, passes them to the replica, flushes it, and
+//! executes each output. At low load a tick starts with the first input; at high load inputs are
+//! batched for a few milliseconds (see [`pacing`]). Results come back through the inbox.
+
+mod fanout_batch;
+mod disk;
+mod activity;
+mod links;
+mod pacing;
+mod release;
+
+use std::collections::BTreeMap;
+use std::pin::pin;
+use std::time::{Duration, Instant, SystemTime};
+
+use chatty_core::id::{Origin, SessionId, Slot};
+use chatty_core::io::{Input, Output, Severity, Standing};
+use chatty_core::node::membership::MemberStatus;
+use chatty_core::replica::Replica;
+use chatty_core::store::Query;
+use chatty_core::store::scrub::ScrubPosition;
+use chatty_core::time::{Now, Time};
+use chatty_core::wire::frame::Frame as CoreFrame;
+
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+
+use crate::cluster_state::ClusterState;
+use crate::files::Files;
+use crate::heartbeat::{Activity, BEAT_INTERVAL, Heartbeat};
+use crate::inbox::{Inbox, InboxEvent, InboxSender, ReplicaRequest};
+use crate::links::{DuplicateChecks, Links};
+use crate::measurements::Probe;
+use crate::passwords::PasswordWorker;
+use crate::system::wall_clock::unix_ms;
+use crate::transport::close::{DONE, REFUSED};
+use crate::transport::encode::{TooLong, encode};
+use crate::transport::send_queue::{EncodedFrame, Hold};
+use crate::transport::session_queue::SessionQueue;
+use activity::{input_activity, output_activity};
+pub use disk::Disk;
+use fanout_batch::Bundle;
+use pacing::Pacer;
+pub use release::Releaser;
+use release::SLICE;
+
+/// The maximum bytes of input per tick.
+const TICK_BYTES: usize = 64 * 1024;
+/// The maximum time spent on inputs per tick.
+const TICK_TIME: Duration = Duration::from_millis(5);
+/// The maximum time from a stop request until clients are redirected and everything is written.
+const STOP_LIMIT: Duration = Duration::from_millis(1000);
+/// The part of that time for writing and acknowledging earlier sends.
+const ACK_LIMIT: Duration = Duration::from_millis(250);
+/// The same log message from the replica is logged at most once in this interval.
+const LOG_INTERVAL: Duration = Duration::from_secs(60);
+/// The maximum number of messages remembered for that.
+const LOGGED_MAX: usize = 64;
+/// How often the links' traffic is counted.
+const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The monotonic and wall clocks, in the replica's types.
+#[derive(Clone, Copy, Debug)]
+pub struct Clock(Instant);
+
+impl Clock {
+    /// Starts the monotonic clock at zero.
+    pub fn start() -> Self {
+        Self(Instant::now())
+    }
+
+    /// Returns the current time.
+    pub fn now(self) -> Now {
+        Now {
+            time: Time::from_micros(
+                u64::try_from(self.0.elapsed().as_micros()).unwrap_or(u64::MAX),
+            ),
+            wall_ms: unix_ms(SystemTime::now()),
+        }
+    }
+
+    fn instant(self, time: Time) -> tokio::time::Instant {
+        (self.0 + Duration::from_micros(time.as_micros())).into()
+    }
+}
+
+/// Starts sending the replica's new push notifications.
+type SendPushes = Box<dyn FnMut(&mut Replica) + Send + Sync>;
+
+/// The parts of a server that its driver controls or reports to.
+pub struct DriverServices {
+    pub disk: Disk,
+    pub attachments: Files,
+    pub send_pushes: SendPushes,
+    pub links: Links,
+    pub cluster: watch::Sender<ClusterState>,
+    pub file_ledger: watch::Sender<u64>,
+    pub heartbeat: Heartbeat,
+    pub probe: Probe,
+    pub releaser: Releaser,
+}
+
+/// The replica and its I/O.
+pub struct Driver {
+    replica: Replica,
+    clock: Clock,
+    disk: Disk,
+    attachments: Files,
+    passwords: PasswordWorker,
+    send_pushes: SendPushes,
+    links: Links,
+    /// What the other tasks know of the cluster, and what hellos announce.
+    cluster: watch::Sender<ClusterState>,
+    /// The version of the file ledger.
+    files: watch::Sender<u64>,
+    duplicate_checks: DuplicateChecks,
+    sessions: BTreeMap<SessionId, SessionQueue>,
+    pacer: Pacer,
+    /// Items being batched, until the next item has other recipients.
+    bundle: Bundle,
+    releaser: Releaser,
+    sender: InboxSender,
+    inbox: Inbox,
+    writing: Writing,
+    stage: Stage,
+    /// When to close the sessions that have not left after a drain redirected them.
+    hand_over_at: Option<Instant>,
+    traffic_due: Instant,
+    heartbeat: Heartbeat,
+    probe: Probe,
+    recent_logs: BTreeMap<String, Instant>,
+    /// Runs whose last link was short-lived.
+    short_lived: BTreeMap<Slot, Origin>,
+    /// The database damage that was found, if any.
+    damage: Option<String>,
+    /// Whether a stop was requested.
+    is_stop_requested: bool,
+}
+
+/// Why a run ended without a shutdown request.
+#[derive(Debug)]
+pub enum DriverError {
+    /// The database is damaged and must be repaired before the next run.
+    Damaged(String),
+    /// Damage was found while stopping, so there is no restart.
+    DamagedAtEnd(String),
+    /// A fatal error.
+    Failed(String),
+}
+
+/// How much of the pending input a tick consumed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum InboxDrained {
+    All,
+    Some,
+}
+
+/// Whether a batch is being written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Writing {
+    Yes,
+    No,
+}
+
+enum Stage {
+    Running,
+    /// Stopping since this time. Sessions are notified and then closed.
+    Stopping(Instant),
+    Failed(String),
+}
+
+impl Driver {
+    /// Starts the password worker.
+    pub fn start(
+        replica: Replica,
+        clock: Clock,
+        sender: InboxSender,
+        inbox: Inbox,
+        services: DriverServices,
+    ) -> std::io::Result<Self> {
+        let DriverServices {
+            disk,
+            attachments,
+            send_pushes,
+            links,
+            cluster,
+            file_ledger,
+            heartbeat,
+            probe,
+            releaser,
+        } = services;
+        let passwords = PasswordWorker::start(&sender)?;
+        Ok(Self {
+            replica,
+            clock,
+            disk,
+            attachments,
+            passwords,
+            send_pushes,
+            links,
+            cluster,
+            files: file_ledger,
+            duplicate_checks: DuplicateChecks::default(),
+            sessions: BTreeMap::new(),
+            pacer: Pacer::start(Instant::now()),
+            bundle: Bundle::default(),
+            releaser,
+            sender,
+            inbox,
+            writing: Writing::No,
+            stage: Stage::Running,
+            hand_over_at: None,
+            traffic_due: Instant::now(),
+            heartbeat,
+            probe,
+            recent_logs: BTreeMap::new(),
+            short_lived: BTreeMap::new(),
+            damage: None,
+            is_stop_requested: false,
+        })
+    }
+
+    /// Starts the loop. It runs until a requested shutdown has been announced to clients, or ends
+    /// with a fatal error.
+    pub fn spawn(self) -> JoinHandle<Result<(), DriverError>> {
+        tokio::spawn(self.run())
+    }
+
+    async fn run(mut self) -> Result<(), DriverError> {
+        let mut next_tick = Instant::now();
+        // Postponing a timer is cheap, whereas a new one can cost a system call to wake the runtime.
+        let mut timer = pin!(tokio::time::sleep_until(self.next_wakeup()));
+        self.stop_if_no_member();
+        loop {
+            self.heartbeat.beat();
+            self.heartbeat.set_activity(Activity::Waiting);
+            if next_tick > Instant::now() {
+                tokio::time::sleep_until(next_tick.into()).await;
+            }
+            timer.as_mut().reset(self.next_wakeup());
+            let first = tokio::select! { biased;
+                event = self.inbox.next() => Some(event),
+                () = &mut timer => None,
+            };
+            let began = Instant::now();
+            next_tick = match self.tick(first) {
+                InboxDrained::All => began + self.pacer.gap(),
+                InboxDrained::Some => began,
+            };
+            match std::mem::replace(&mut self.stage, Stage::Running) {
+                Stage::Running => {}
+                Stage::Failed(reason) => return Err(DriverError::Failed(reason)),
+                Stage::Stopping(since) => {
+                    self.stage = Stage::Stopping(since);
+                    let done = self.sessions.is_empty() && self.writing == Writing::No;
+                    if done || since.elapsed() >= STOP_LIMIT {
+                        break;
+                    }
+                }
+            }
+        }
+        // Don't wait for a write that keeps failing; it was never acknowledged.
+        if self.writing == Writing::No {
+            self.disk.stop();
+        }
+        match self.damage {
+            Some(reason) if self.is_stop_requested => Err(DriverError::DamagedAtEnd(reason)),
+            Some(reason) => Err(DriverError::Damaged(reason)),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the next deadline. It is never far off, so that the watchdog sees the loop running.
+    fn next_wakeup(&self) -> tokio::time::Instant {
+        let due = self.replica.next_deadline().map(|time| self.clock.instant(time));
+        let stop = match self.stage {
+            Stage::Stopping(since) if since.elapsed() < ACK_LIMIT => {
+                Some((since + ACK_LIMIT).into())
+            }
+            Stage::Stopping(since) => Some((since + STOP_LIMIT).into()),
+            Stage::Running | Stage::Failed(_) => None,
+        };
+        let duplicate_check = self.duplicate_checks.next_deadline(&self.links).map(Into::into);
+        let hand_over = self.hand_over_at.map(Into::into);
+        let next_beat = tokio::time::Instant::now() + BEAT_INTERVAL;
+        [due, stop, duplicate_check, hand_over].into_iter().flatten().fold(next_beat, Ord::min)
+    }
+
+    fn tick(&mut self, first: Option<(InboxEvent, usize)>) -> InboxDrained {
+        let began = Instant::now();
+        let mut left = TICK_BYTES;
+        while let Some(report) = self.inbox.next_report() {
+            self.handle(report);
+        }
+        let mut next = first;
+        let mut taken = InboxDrained::All;
+        while let Some((event, bytes)) = next.take() {
+            self.on_event(event);
+            left = left.saturating_sub(bytes);
+            if left > 0 && began.elapsed() < TICK_TIME {
+                next = self.inbox.next_ready();
+            } else {
+                taken = InboxDrained::Some;
+            }
+        }
+        while let Some(ready) = self.duplicate_checks.take_accepted(&self.links) {
+            self.link(ready);
+        }
+        let now = self.clock.now();
+        if self.replica.next_deadline().is_some_and(|due| due <= now.time) {
+            self.heartbeat.set_activity(Activity::Timeout);
+            self.replica.handle_timeout(now);
+        }
+        self.heartbeat.set_activity(Activity::Flush);
+        self.replica.flush(now);
+        while let Some(output) = self.replica.poll_output() {
+            self.heartbeat.set_activity(output_activity(&output));
+            self.on_output(output);
+        }
+        self.deliver();
+        (self.send_pushes)(&mut self.replica);
+        let now = Instant::now();
+        self.pacer.end_tick(now);
+        if now >= self.traffic_due {
+            self.traffic_due = now + TRAFFIC_INTERVAL;
+            self.links.count_traffic(&mut self.replica.link_records().traffic);
+        }
+        self.probe.tick_ended(&self.replica, now);
+        if self.hand_over_at.take_if(|at| *at <= now).is_some() {
+            self.sessions.values().for_each(SessionQueue::finish);
+        }
+        self.publish_state();
+        let files = self.replica.files().version();
+        self.files.send_if_modified(|known| std::mem::replace(known, files) != files);
+        if let Stage::Stopping(since) = self.stage
+            && (self.writing == Writing::No || since.elapsed() >= ACK_LIMIT)
+        {
+            // The remaining sessions have been redirected and know the outcome of their sends.
+            self.sessions.values().for_each(SessionQueue::finish);
+        }
+        taken
+    }
+
+    /// Passes the bundle to its sessions' queues, either for immediate sending or to be batched
+    /// with what follows.
+    fn deliver(&mut self) {
+        let bundle = std::mem::take(&mut self.bundle);
+        let items = u32::try_from(bundle.items.len()).unwrap_or(u32::MAX);
+        let (mut encoded, mut deliveries) = (None, None);
+        let hold = self.pacer.hold();
+        let is_held = !hold.is_zero() || bundle.sessions.len() > SLICE;
+        let mut held = Vec::new();
+        for &id in &bundle.sessions {
+            let Some(queue) = self.sessions.get(&id) else { continue };
+            self.pacer.add(items);
+            let added = match queue {
+                SessionQueue::Encoded(queue) => {
+                    let encoded = encoded.get_or_insert_with(|| bundle.encode());
+                    queue.add(encoded.clone(), is_held)
+                }
+                SessionQueue::Irc(queue) => {
+                    let shared = deliveries.get_or_insert_with(|| bundle.deliveries(&self.replica));
+                    queue.add(shared.clone(), is_held)
+                }
+            };
+            if added == Hold::First {
+                held.push(queue.clone());
+            }
+        }
+        self.releaser.release_after(hold, held);
+    }
+
+    /// Publishes the members and the disk health if they changed, and stops a server that is no
+    /// longer a member.
+    fn publish_state(&mut self) {
+        if self.cluster.borrow().is_current(&self.replica) {
+            return;
+        }
+        let old = self.cluster.send_replace(ClusterState::of(&self.replica));
+        let health = self.replica.broadcast().disk_health();
+        if health == Standing::RolledBack && old.disk_health != health {
+            self.announce_rollback();
+        }
+        self.stop_if_no_member();
+    }
+
+    fn stop_if_no_member(&mut self) {
+        let status = self.replica.membership().status();
+        if matches!(status, MemberStatus::Removed | MemberStatus::Excluded)
+            && let Stage::Running = self.stage
+        {
+            self.stop();
+        }
+    }
+
+    /// Peers use the disk health from the hello that opened their link. A rollback that one peer
+    /// detected must reach all of them, so the links are reopened.
+    fn announce_rollback(&mut self) {
+        for link in self.links.ids() {
+            let reason = "this server's disk was rolled back: reconnecting to announce it";
+            self.log_link_end(link, "closed", reason);
+            self.links.close(link, DONE, reason);
+            self.handle(Input::LinkDown(link));
+        }
+    }
+
+    fn on_event(&mut self, event: InboxEvent) {
+        match event {
+            InboxEvent::Input(input) => {
+                if matches!(input, Input::Request(..) | Input::Frame(..)) {
+                    self.pacer.add(1);
+                }
+                match &input {
+                    Input::Persisted(..) => {
+                        self.writing = Writing::No;
+                        self.probe.write_ended();
+                    }
+                    Input::SessionDown(id) => drop(self.sessions.remove(id)),
+                    Input::Frame(link, CoreFrame::Pong(pong)) => self.on_pong(*link, *pong),
+                    Input::Frame(link, CoreFrame::TimePong(it)) => self.on_pong(*link, it.pong),
+                    Input::Frame(link, CoreFrame::OffsetPong(it)) => {
+                        self.on_pong(*link, it.time.pong)
+                    }
+                    _ => {}
+                }
+                self.handle(input);
+            }
+            InboxEvent::LinkReady(ready) => self.on_link_ready(*ready),
+            InboxEvent::LinkLost(link, lost) => self.on_link_lost(link, &lost),
+            InboxEvent::SessionUp(id, queue, came) => {
+                self.sessions.insert(id, queue);
+                self.handle(Input::SessionUp(id));
+                self.handle(Input::ClientSource(id, came));
+            }
+            InboxEvent::Hint(address) => {
+                if let Some(link) = self.links.at(address) {
+                    self.handle(Input::Hint(link));
+                }
+            }
+            InboxEvent::Request(request) => self.on_request(request),
+            InboxEvent::Stop => {
+                self.is_stop_requested = true;
+                if let Stage::Running = self.stage {
+                    tracing::info!("stopping");
+                    self.stop();
+                }
+            }
+            InboxEvent::Damaged(reason) => self.on_damage(reason),
+            InboxEvent::WriterEnded(reason) => {
+                self.writing = Writing::No;
+                self.on_damage(reason);
+            }
+            InboxEvent::Fatal(reason) => self.stage = Stage::Failed(reason),
+        }
+    }
+
+    fn stop(&mut self) {
+        self.stage = Stage::Stopping(Instant::now());
+        self.handle(Input::Stop);
+    }
+
+    /// Stops the run cleanly, so that the damage can be repaired.
+    fn on_damage(&mut self, reason: String) {
+        if self.damage.is_none() {
+            tracing::error!("DAMAGED: the database in the data folder: {reason}");
+            self.damage = Some(reason);
+        }
+        if let Stage::Running = self.stage {
+            self.stop();
+        }
+    }
+
+    fn on_request(&mut self, request: ReplicaRequest) {
+        self.heartbeat.set_activity(Activity::Operator);
+        match request {
+            ReplicaRequest::Drain => {
+                self.handle(Input::Drain);
+                self.hand_over_at = Some(Instant::now() + ACK_LIMIT);
+            }
+            ReplicaRequest::Resume => {
+                self.hand_over_at = None;
+                self.handle(Input::Resume);
+            }
+            ReplicaRequest::Call(call) => call(&mut self.replica, self.clock.now()),
+        }
+    }
+
+    fn handle(&mut self, input: Input) {
+        self.heartbeat.set_activity(input_activity(&input));
+        self.replica.handle(self.clock.now(), input);
+    }
+
+    fn on_output(&mut self, output: Output) {
+        match output {
+            Output::Send { links, class, frame, cost } => match encode(&*frame) {
+                Ok(bytes) => {
+                    for link in links {
+                        self.links.send(link, class, EncodedFrame { bytes: bytes.clone(), cost });
+                    }
+                }
+                Err(TooLong(bytes)) => {
+                    tracing::error!(bytes, "a frame to other servers is too large to send");
+                    for link in links {
+                        self.sender.send(InboxEvent::Input(Input::Wrote(link, class, cost)));
+                    }
+                }
+            },
+            Output::DropQueue(link, class) => self.links.drop_queue(link, class),
+            Output::Close(link, reason) => {
+                self.log_link_end(link, "closed", &reason);
+                self.links.close(link, REFUSED, &reason);
+            }
+            Output::Persist(token, batch) => {
+                if self.damage.is_some() {
+                    return; // this run acknowledges no more writes
+                }
+                self.writing = Writing::Yes;
+                self.probe.write_began(&batch, self.replica.own_log());
+                if self.disk.write(token, batch).is_err() {
+                    self.fail("the disk writer thread exited");
+                }
+            }
+            Output::Read(token, Query::Scrub { at: ScrubPosition::File(message, from), .. }) => {
+                self.attachments.scrub(token, message, from);
+            }
+            Output::Read(token, query) => {
+                if self.disk.read(token, query).is_err() {
+                    self.fail("the disk reader threads exited");
+                }
+            }
+            Output::Password(token, work) => self.passwords.submit(token, work),
+            Output::Deliver { sessions, item, cost } => {
+                if !self.bundle.accepts(&sessions) {
+                    self.deliver();
+                    self.bundle = Bundle::to(sessions);
+                }
+                self.bundle.add(item, cost);
+            }
+            Output::CloseSession(id) => {
+                self.deliver();
+                if let Some(queue) = self.sessions.get(&id) {
+                    queue.finish();
+                }
+            }
+            Output::DropSession(id) => {
+                self.deliver();
+                if let Some(queue) = self.sessions.get(&id) {
+                    queue.abort();
+                }
+            }
+            Output::Damaged(reason) => self.on_damage(reason),
+            Output::Log(severity, line) => self.log(severity, line),
+        }
+    }
+
+    fn fail(&mut self, reason: &str) {
+        if self.damage.is_none() && !matches!(self.stage, Stage::Failed(_)) {
+            self.stage = Stage::Failed(reason.into());
+        }
+    }
+
+    /// Logs a message, suppressing repeats so that retries do not flood the log.
+    fn log(&mut self, severity: Severity, line: String) {
+        self.recent_logs.retain(|_, at| at.elapsed() < LOG_INTERVAL);
+        if self.recent_logs.contains_key(&line) {
+            return;
+        }
+        match severity {
+            Severity::Info => tracing::info!("{line}"),
+            Severity::Warn => tracing::warn!("{line}"),
+            Severity::Error => tracing::error!("{line}"),
+        }
+        if self.recent_logs.len() < LOGGED_MAX {
+            self.recent_logs.insert(line, Instant::now());
+        }
+    }
+}

@@ -1,0 +1,257 @@
+//! The primitive lookups, on one snapshot of the database. A reader sees only whole batches, and
+//! never waits for the writer.
+
+use std::cell::RefCell;
+use std::iter;
+use std::ops::Bound;
+
+use chatty_core::event::Identity;
+use chatty_core::id::{AccountId, Log, RoomId, Slot};
+use chatty_core::store::activity::ActivityRecord;
+use chatty_core::store::annotations::AnnotationRecord;
+use chatty_core::store::register::{Register, RegisterKey};
+use chatty_core::store::{Entry, NameHolder, RoomChecksum, StoreError, Successor, View};
+use chatty_core::time::Key;
+use fjall::{Guard, Keyspace, Readable, Snapshot, UserValue};
+
+use super::activity_rows;
+use super::encoding::{
+    CHUNK_EVENTS, KEY_BYTES, event_key, event_seq, identity_key, key_bytes, position_key,
+    read_annotations, read_chunk, read_identity, read_key, read_position, read_register,
+    read_register_key, read_slot, read_successor, read_sum, register_key, slot_key, sum_key,
+};
+use super::recent_ids::RecentIds;
+use super::tables::{Tables, store_error};
+
+/// The database as it was at one moment.
+#[doc(hidden)]
+pub struct SnapshotView<'a> {
+    tables: &'a Tables,
+    at: Snapshot,
+    /// Only set for the writer, which alone knows everything that was written.
+    recent_ids: Option<&'a RefCell<RecentIds>>,
+}
+
+impl<'a> SnapshotView<'a> {
+    /// Takes a snapshot.
+    pub(super) fn now(tables: &'a Tables) -> Self {
+        Self { tables, at: tables.db.snapshot(), recent_ids: None }
+    }
+
+    /// Takes a snapshot for the writer, which is about to write the identities that it looks up.
+    pub(super) fn for_writing(tables: &'a Tables, newest: &'a RefCell<RecentIds>) -> Self {
+        Self { recent_ids: Some(newest), ..Self::now(tables) }
+    }
+
+    /// The time of the newest message id there is, in unix milliseconds; 0: there is none.
+    pub(super) fn newest_mid_ms(&self) -> Result<u64, StoreError> {
+        let Some(row) = self.at.last_key_value(&self.tables.mid) else { return Ok(0) };
+        Ok(read_identity(&row.key().map_err(store_error)?)?.mid.unix_ms())
+    }
+
+    /// The row that contains the event, or an earlier row if the log is shorter.
+    fn row_of(&self, log: Log, seq: u64) -> Option<Guard> {
+        let first = event_key(log, seq.saturating_sub(CHUNK_EVENTS - 1));
+        self.at.range(&self.tables.log, first..=event_key(log, seq)).next_back()
+    }
+
+    /// All events of the row in which that one is.
+    pub(super) fn chunk_of(&self, log: Log, seq: u64) -> Result<Vec<Entry>, StoreError> {
+        let Some(row) = self.row_of(log, seq) else { return Ok(Vec::new()) };
+        let (key, value) = row.into_inner().map_err(store_error)?;
+        read_chunk(log, event_seq(&key)?, &value).collect()
+    }
+
+    /// The number of a log's last event; 0: it has none.
+    pub(super) fn last_of(&self, log: Log) -> Result<u64, StoreError> {
+        let all = event_key(log, 0)..=event_key(log, u64::MAX);
+        let Some(row) = self.at.range(&self.tables.log, all).next_back() else { return Ok(0) };
+        let (key, value) = row.into_inner().map_err(store_error)?;
+        let last = read_chunk(log, event_seq(&key)?, &value).last().transpose()?;
+        Ok(last.map_or(0, |entry| entry.event.seq))
+    }
+
+    fn get(&self, from: &Keyspace, key: impl AsRef<[u8]>) -> Result<Option<UserValue>, StoreError> {
+        self.at.get(from, key).map_err(store_error)
+    }
+}
+
+impl View for SnapshotView<'_> {
+    type Error = StoreError;
+
+    fn events(
+        &self,
+        log: Log,
+        from: u64,
+        to: u64,
+        bytes_max: usize,
+    ) -> Result<Vec<Entry>, StoreError> {
+        let from = from.max(1);
+        if from > to {
+            return Ok(Vec::new());
+        }
+        let mut entries: Vec<Entry> = Vec::new();
+        let mut bytes = 0;
+        let mut seq = from;
+        let after = (Bound::Excluded(event_key(log, from)), Bound::Included(event_key(log, to)));
+        let after = iter::once_with(|| self.at.range(&self.tables.log, after)).flatten();
+        for row in self.row_of(log, from).into_iter().chain(after) {
+            let (key, value) = row.into_inner().map_err(store_error)?;
+            for entry in read_chunk(log, event_seq(&key)?, &value) {
+                let entry = entry?;
+                if entry.event.seq < from {
+                    continue;
+                }
+                if entry.event.seq != seq {
+                    return Err(StoreError::Corrupt(format!(
+                        "event {seq} of log {log} is missing"
+                    )));
+                }
+                bytes += entry.event.cost();
+                if bytes > bytes_max && !entries.is_empty() {
+                    return Ok(entries);
+                }
+                entries.push(entry);
+                if seq == to {
+                    return Ok(entries);
+                }
+                seq += 1;
+            }
+        }
+        Ok(entries)
+    }
+
+    fn keys_before(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, StoreError> {
+        let range = position_key(room, Key::MIN)..position_key(room, below);
+        let newest_first = self.at.range(&self.tables.tl, range).rev().take(limit);
+        newest_first.map(|row| read_position(&row.key().map_err(store_error)?)).collect()
+    }
+
+    fn keys_after(&self, room: RoomId, above: Key, limit: usize) -> Result<Vec<Key>, StoreError> {
+        let from = Bound::Excluded(position_key(room, above));
+        let to = Bound::Included(position_key(room, Key::MAX));
+        let oldest_first = self.at.range(&self.tables.tl, (from, to)).take(limit);
+        oldest_first.map(|row| read_position(&row.key().map_err(store_error)?)).collect()
+    }
+
+    fn keys(&self, identity: &Identity) -> Result<Vec<Key>, StoreError> {
+        if self.recent_ids.is_some_and(|newest| newest.borrow_mut().is_new(identity)) {
+            return Ok(Vec::new());
+        }
+        let Some(value) = self.get(&self.tables.mid, identity_key(identity))? else {
+            return Ok(Vec::new());
+        };
+        read_keys(identity, &value)
+    }
+
+    fn identities(
+        &self,
+        after: Option<&Identity>,
+        upto_ms: u64,
+        limit: usize,
+    ) -> Result<Vec<(Identity, Vec<Key>)>, StoreError> {
+        let from = after.map_or(Bound::Unbounded, |after| Bound::Excluded(identity_key(after)));
+        let rows = self.at.range(&self.tables.mid, (from, Bound::Unbounded));
+        let mut found = Vec::new();
+        for row in rows.take(limit) {
+            let (key, value) = row.into_inner().map_err(store_error)?;
+            let identity = read_identity(&key)?;
+            if identity.mid.unix_ms() > upto_ms {
+                break;
+            }
+            found.push((identity, read_keys(&identity, &value)?));
+        }
+        Ok(found)
+    }
+
+    fn register(&self, key: &RegisterKey) -> Result<Option<Register>, StoreError> {
+        let value = self.get(&self.tables.reg, register_key(key))?;
+        value.map(|value| read_register(key, &value)).transpose()
+    }
+
+    fn feature_keys(&self, feature: u16, room: RoomId) -> Result<Vec<RegisterKey>, StoreError> {
+        // The subkey comes last, and 0 is encoded as one byte.
+        let mut prefix = register_key(&RegisterKey::Feature(feature, room, 0));
+        prefix.pop();
+        let rows = self.at.prefix(&self.tables.reg, prefix);
+        rows.map(|row| read_register_key(&row.key().map_err(store_error)?)).collect()
+    }
+
+    fn annotations(&self, message: &Identity) -> Result<Option<AnnotationRecord>, StoreError> {
+        let value = self.get(&self.tables.annotations, identity_key(message))?;
+        value.map(|value| read_annotations(message, &value)).transpose()
+    }
+
+    fn activity(
+        &self,
+        account: AccountId,
+        message: &Identity,
+    ) -> Result<Option<ActivityRecord>, StoreError> {
+        let key = activity_rows::record_key(account, message);
+        let value = self.get(&self.tables.activity, &key)?;
+        value.map(|value| Ok(activity_rows::read_record(&key, &value)?.2)).transpose()
+    }
+
+    fn activity_of(
+        &self,
+        account: AccountId,
+        room: Option<RoomId>,
+        limit: usize,
+    ) -> Result<Vec<(Identity, ActivityRecord)>, StoreError> {
+        let rows =
+            self.at.prefix(&self.tables.activity, activity_rows::records_prefix(account, room));
+        let read = |row: Guard| {
+            let (key, value) = row.into_inner().map_err(store_error)?;
+            activity_rows::read_record(&key, &value).map(|(_, message, record)| (message, record))
+        };
+        rows.take(limit).map(read).collect()
+    }
+
+    fn activity_accounts(&self, message: &Identity) -> Result<Vec<(AccountId, bool)>, StoreError> {
+        let rows = self.at.prefix(&self.tables.activity, activity_rows::links_prefix(message));
+        let read = |row: Guard| {
+            let (key, value) = row.into_inner().map_err(store_error)?;
+            Ok((activity_rows::read_link(&key)?.1, *value == [1]))
+        };
+        rows.map(read).collect()
+    }
+
+    fn superseded(
+        &self,
+        after: Option<Key>,
+        limit: usize,
+    ) -> Result<Vec<(Key, Successor)>, StoreError> {
+        let bad = || StoreError::Corrupt("the key of a superseded write is damaged".into());
+        let from = after.map_or(Bound::Unbounded, |after| Bound::Excluded(key_bytes(after)));
+        let rows = self.at.range(&self.tables.lost, (from, Bound::Unbounded)).take(limit);
+        rows.map(|row| {
+            let (key, successor) = row.into_inner().map_err(store_error)?;
+            Ok((read_key(&key).ok_or_else(bad)?, read_successor(&successor)?))
+        })
+        .collect()
+    }
+
+    fn sum(&self, room: RoomId) -> Result<RoomChecksum, StoreError> {
+        let key = sum_key(room);
+        let Some(value) = self.get(&self.tables.meta, key)? else {
+            return Ok(RoomChecksum::default());
+        };
+        let bad = || StoreError::Corrupt(format!("the sum of room {room} does not parse"));
+        read_sum(&key, &value).map(|(_, sum)| sum).ok_or_else(bad)
+    }
+
+    fn slot(&self, slot: &Slot) -> Result<Option<NameHolder>, StoreError> {
+        let key = slot_key(slot);
+        let Some(value) = self.get(&self.tables.meta, &key)? else { return Ok(None) };
+        let bad =
+            || StoreError::Corrupt(format!("the identity record of server {slot} does not parse"));
+        read_slot(&key, &value).map(Some).ok_or_else(bad)
+    }
+}
+
+pub(super) fn read_keys(identity: &Identity, value: &[u8]) -> Result<Vec<Key>, StoreError> {
+    let bad = || {
+        StoreError::Corrupt(format!("the timeline position of message {} is damaged", identity.mid))
+    };
+    value.chunks(KEY_BYTES).map(|key| read_key(key).ok_or_else(bad)).collect()
+}

@@ -1,0 +1,34 @@
+//! Keeps a quiet future from being polled along with the busy ones in its task.
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+
+/// Polls `future` only after it was woken itself. `select!` polls every branch on each wakeup, which
+/// in a writer's task means for each delivery.
+pub fn with_own_waker<F: Future>(future: F) -> impl Future<Output = F::Output> {
+    let mut set = FuturesUnordered::from_iter([future]);
+    async move { set.select_next_some().await }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::future::poll_fn;
+    use std::pin::pin;
+
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[test]
+    fn future_is_polled_again_only_after_its_own_wakeup() {
+        let (polls, (sender, mut receiver)) = (Cell::new(0), tokio::sync::oneshot::channel());
+        let mut quiet = pin!(with_own_waker(poll_fn(|context| {
+            polls.set(polls.get() + 1);
+            receiver.poll_unpin(context)
+        })));
+        assert!((0..5).all(|_| quiet.as_mut().now_or_never().is_none()));
+        sender.send(7).unwrap();
+        assert_eq!((quiet.now_or_never(), polls.get()), (Some(Ok(7)), 2));
+    }
+}

@@ -1,0 +1,195 @@
+//! Restores a backup as the data of a new server. The server needs a new identity, so that the
+//! others count only what it has from now on. Under its old identity they would rely on events that
+//! the old disk had and the backup lacks.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+
+use chatty_core::id::ClusterId;
+use chatty_core::store::{Batch, NameHolder, Store};
+use chatty_runtime::files::folder::{self, FileFolder};
+use chatty_runtime::store::{FjallStore, roster_file};
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, FileError};
+
+use super::format::{Content, Summary, scan, verify};
+use super::{BackupError, attachments};
+use crate::check::CheckError;
+use crate::config::Config;
+use crate::data_dir::{self, DataDir};
+use crate::identity::credentials;
+use crate::init;
+
+/// The database while it is being written.
+const UNFINISHED: &str = "db.new";
+/// The data folder's identity file.
+const IDENTITY: &str = "identity.toml";
+/// The high-water mark beside the database.
+const HIGH_WATER_MARK: &str = "db.high";
+
+/// Restores a backup into a new server's empty data folder. The server's certificate was either
+/// issued for it already, or is issued here by the authority in the cluster's folder. The whole
+/// backup is verified before anything is changed.
+///
+/// # Errors
+/// See [`BackupError`]. If writing fails, the next restore starts over.
+pub fn restore(
+    config: &Config,
+    from: &Path,
+    cluster_dir: Option<&Path>,
+) -> Result<Summary, BackupError> {
+    if roster_file::paths(&config.data).iter().any(|file| file.exists()) {
+        return Err(BackupError::HasRoster { name: config.name.clone() });
+    }
+    let summary = verify_file(from)?;
+    data_dir::check_free(&config.data).map_err(CheckError::from)?;
+    check_empty(&config.data)?;
+    if let Some(dir) = cluster_dir {
+        let cluster = init::cluster_id(dir)?;
+        check_cluster(&summary, cluster)?;
+        check_folder(config, dir, cluster)?;
+        let issued = init::reissue(dir, config.name.as_str())?;
+        let held = credentials::load(config).map_err(CheckError::from)?;
+        if held.identity != issued {
+            let issued = init::Layout::of(dir).server(&config.name).cert();
+            return Err(BackupError::CertificateElsewhere {
+                issued,
+                wanted: config.certificate.clone(),
+            });
+        }
+    }
+    let identity = credentials::load(config).map_err(CheckError::from)?.identity;
+    check_cluster(&summary, identity.cluster)?;
+    if summary.servers.contains(&identity.server) {
+        return Err(BackupError::IdentityNotNew { server: identity.server, slot: identity.slot });
+    }
+
+    // An interrupted restore may have left this, for another identity.
+    let leftover = config.data.join(IDENTITY);
+    files::remove(&leftover).map_err(FileError::new(&leftover, "removing"))?;
+    let data = DataDir::open(&config.data, &identity).map_err(CheckError::from)?;
+    let opened = fs::File::open(from).map_err(FileError::new(from, "opening"))?;
+    let restored = write_database(&config.data, from, opened, &summary);
+    drop(data);
+    restored
+}
+
+/// Verifies a backup that is going to be restored, and therefore read again.
+fn verify_file(from: &Path) -> Result<Summary, BackupError> {
+    if fs::metadata(from).map_or(from == Path::new("-"), |found| !found.is_file()) {
+        return Err(BackupError::NotAFile { file: from.to_owned() });
+    }
+    verify(from)
+}
+
+/// Creates the database and the attachments of a locked data folder from a verified backup.
+///
+/// # Errors
+/// See [`BackupError`].
+#[doc(hidden)]
+pub fn write_database(
+    data: &Path,
+    from: &Path,
+    opened: fs::File,
+    summary: &Summary,
+) -> Result<Summary, BackupError> {
+    let broken = |source| BackupError::Store { data: data.to_owned(), source };
+    let mark = data.join(HIGH_WATER_MARK);
+    files::remove(&mark).map_err(FileError::new(&mark, "removing"))?;
+    // Build the database under a temporary name, so that it appears atomically and last.
+    let new = data.join(UNFINISHED);
+    files::remove_folder(&new).map_err(FileError::new(&new, "removing"))?;
+    let mut store = as_owner_of(&new, || FjallStore::open(&new)).map_err(broken)?;
+    let slots = summary.holders.iter().map(|(slot, server, generation)| NameHolder {
+        slot: slot.clone(),
+        server: *server,
+        generation: *generation,
+        minor: None,
+    });
+    let holders = Batch { slots: slots.collect(), ..Batch::default() };
+    store.commit(&holders).map_err(broken)?;
+    let folder = FileFolder::in_data_folder(data);
+    let again = scan(from, opened, |content| match content {
+        Content::Events(entries) => {
+            store.commit(&Batch { entries, ..Batch::default() }).map(drop).map_err(broken)
+        }
+        Content::FilePart(part) => attachments::restore(&folder, &part)
+            .map_err(|error| FileError::new(&data.join(folder::NAME), "writing")(error).into()),
+    })?;
+    drop(store);
+    fs::rename(&new, data_dir::database(data)).map_err(FileError::new(&new, "renaming"))?;
+    files::sync_folder(data).map_err(FileError::new(data, "writing"))?;
+    Ok(again)
+}
+
+fn check_cluster(summary: &Summary, certificate: ClusterId) -> Result<(), BackupError> {
+    let backup = summary.source.cluster;
+    if backup == certificate {
+        Ok(())
+    } else {
+        Err(BackupError::OtherCluster { backup, certificate })
+    }
+}
+
+/// Checks, as far as possible, that this server belongs to the folder's cluster, because one of
+/// that cluster's certificates is about to be replaced.
+fn check_folder(config: &Config, dir: &Path, cluster: ClusterId) -> Result<(), BackupError> {
+    let present = files::read(&config.certificate).ok();
+    let present = present.and_then(|pem| credentials::identity_of(&pem).ok());
+    match present.map(|(identity, _)| identity.cluster).filter(|of| *of != cluster) {
+        None => Ok(()),
+        Some(of) => {
+            let (file, dir) = (config.certificate.clone(), dir.to_owned());
+            Err(BackupError::OtherFolder { file, of, dir, cluster })
+        }
+    }
+}
+
+/// Checks that the folder has no data. Leftovers of an interrupted restore or of a server that
+/// never ran are ignored.
+fn check_empty(data: &Path) -> Result<(), BackupError> {
+    let entries = match fs::read_dir(data) {
+        Ok(entries) => entries,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        Err(error) => return Err(FileError::new(data, "reading")(error).into()),
+    };
+    for entry in entries {
+        let name = entry.map_err(FileError::new(data, "reading"))?.file_name();
+        let name = name.to_string_lossy();
+        // The identity file does not imply data: an interrupted restore leaves only that.
+        let harmless = [
+            "lock",
+            "control.sock",
+            "control.sock.new",
+            IDENTITY,
+            "identity.toml.new",
+            HIGH_WATER_MARK,
+            UNFINISHED,
+            folder::NAME,
+            // mkfs creates this on a dedicated volume.
+            "lost+found",
+        ];
+        if !harmless.contains(&name.as_ref()) {
+            return Err(BackupError::NotEmpty { data: data.to_owned(), what: name.into_owned() });
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use tempfile::TempDir;
+
+    use super::*;
+
+    #[test]
+    fn only_a_folder_with_a_database_counts_as_not_empty() {
+        let data = TempDir::new().unwrap();
+        fs::create_dir(data.path().join("lost+found")).unwrap();
+        check_empty(data.path()).unwrap();
+        fs::create_dir(data.path().join("db")).unwrap();
+        let error = check_empty(data.path()).unwrap_err();
+        assert!(error.to_string().contains("is not empty (db)"), "{error}");
+    }
+}

@@ -1,0 +1,89 @@
+//! What a backup holds besides the data, so that a cluster can be set up again from it alone.
+
+use std::collections::BTreeMap;
+
+use chatty_core::session::ServerAddr;
+use chatty_core::types::roster::ClusterView;
+use chatty_core::types::secret::Secret;
+use chatty_runtime::links::peer_retention;
+use chatty_runtime::store::roster_file;
+use chatty_runtime::system::files;
+use serde::{Deserialize, Serialize};
+
+use super::BackupError;
+use crate::config::Config;
+use crate::enrolment::settings::Settings;
+use crate::identity::authority;
+
+const DAY_MS: u64 = 86_400_000;
+/// The private root and the certificates for browsers, in the data folder.
+pub const WEB_KEY_FILES: [&str; 4] = [
+    "web-root.key",
+    "web-certificate.key",
+    "web-previous-certificate.key",
+    "web-direct-certificate.key",
+];
+
+/// A server's configuration. The stored cluster settings are among the events.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Setup {
+    pub settings: Settings,
+    pub servers: Vec<ServerAddr>,
+    pub view: Option<ClusterView>,
+    pub keys: Option<Keys>,
+}
+
+/// The contents of the cluster's key files.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Keys {
+    pub authority_certificate: String,
+    pub authority_key: Secret,
+    pub token_key: Secret,
+    /// Those of [`WEB_KEY_FILES`] that exist.
+    pub web: BTreeMap<String, Secret>,
+}
+
+impl Setup {
+    pub(crate) fn of(config: &Config, with_keys: bool) -> Result<Self, BackupError> {
+        let view = roster_file::read(&config.data)?.map(|it| it.view);
+        let servers = view.as_ref().map_or_else(|| config.servers.clone(), ClusterView::servers);
+        let mut settings =
+            Settings::of(config).map_err(|error| BackupError::Unfinished(error.to_string()))?;
+        // A restored server is alone, so a stricter value in this file would erase what the cluster kept.
+        let retention =
+            peer_retention::in_effect(&config.data, &config.name, config.retention, &servers);
+        for (key, limit) in [("days", retention.age_ms / DAY_MS), ("messages", retention.messages)]
+        {
+            settings.retention.remove(key);
+            settings.retention.extend(
+                i64::try_from(limit)
+                    .ok()
+                    .filter(|it| *it > 0)
+                    .map(|it| (key.to_owned(), it.into())),
+            );
+        }
+        Ok(Self {
+            settings,
+            servers,
+            keys: with_keys
+                .then(|| view.as_ref().map_or(Err(BackupError::NoKeys), |_| Keys::of(config)))
+                .transpose()?,
+            view,
+        })
+    }
+}
+
+impl Keys {
+    fn of(config: &Config) -> Result<Self, BackupError> {
+        let mut web = BTreeMap::new();
+        for name in WEB_KEY_FILES.into_iter().filter(|name| config.data.join(name).exists()) {
+            web.insert(name.to_owned(), Secret::new(files::read(&config.data.join(name))?));
+        }
+        Ok(Self {
+            authority_certificate: files::read(&config.authority)?,
+            authority_key: Secret::new(files::read(&authority::key_file(&config.data))?),
+            token_key: Secret::new(files::read(&config.token_key)?),
+            web,
+        })
+    }
+}

@@ -1,0 +1,191 @@
+//! `chatty-server check`: runs all startup checks without changing anything.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::SystemTime;
+
+use chatty_core::node::setting_table::GUESTS;
+use chatty_net::endpoint::{BindError, can_reach};
+use chatty_net::{CredentialsError, Endpoint, ServerEndpointConfig, check_validity};
+use chatty_runtime::gateway::guests::GuestRule;
+
+use crate::config::{self, Config, ConfigError, GuestPolicy};
+use crate::control;
+use crate::data_dir::{self, DataDirError};
+use crate::gateway::web;
+use crate::identity::credentials::{self, LoadCredentialsError, ServerCredentials};
+use crate::runtime::stored_settings;
+
+/// Why a server would not start.
+#[derive(Debug, thiserror::Error)]
+pub enum CheckError {
+    /// The configuration is invalid.
+    #[error(transparent)]
+    Config(#[from] ConfigError),
+    /// The credential files are unusable.
+    #[error(transparent)]
+    Credentials(#[from] LoadCredentialsError),
+    /// The port or the certificate is unusable.
+    #[error("{}: {source}", file.display())]
+    Bind {
+        /// The file at fault.
+        file: PathBuf,
+        /// The underlying error.
+        source: BindError,
+    },
+    /// The data folder is unusable.
+    #[error(transparent)]
+    DataDir(#[from] DataDirError),
+    /// The async runtime could not start.
+    #[error("cannot create threads or timers: {0}")]
+    Runtime(std::io::Error),
+}
+
+/// Runs the startup checks: the configuration, the certificate (against its key, the authority and
+/// the clock), the port and the data folder. This server may itself be using the port and folder.
+///
+/// # Errors
+/// The first problem found.
+pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), CheckError> {
+    let config = config::load(file)?;
+    check_address(&config)?;
+    let credentials = credentials::load(&config)?;
+    let running = match data_dir::check(&config.data, &credentials.identity) {
+        Err(in_use @ DataDirError::InUse { .. }) => {
+            let listens = control::listen_address(&config).map_err(|_| in_use)?;
+            data_dir::check_owner(&config.data, &credentials.identity)?;
+            Some(listens)
+        }
+        checked => {
+            checked?;
+            None
+        }
+    };
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .map_err(CheckError::Runtime)?;
+    // If the running server does not report its address, assume that it holds the port.
+    let is_own = |listens: Option<SocketAddr>| {
+        listens.is_none_or(|address| address.port() == config.listen.port())
+    };
+    match runtime.block_on(async { bind(&config, &credentials).map(drop) }) {
+        Err(CheckError::Bind { source: BindError::AddressInUse { .. }, .. })
+            if running.is_some_and(is_own) =>
+        {
+            credentials.check_token_key(&config)?;
+        }
+        bound => bound?,
+    }
+    // The server would start but accept no writes, so report it now.
+    check_validity(credentials.validity, SystemTime::now()).map_err(|error| CheckError::Bind {
+        file: config.certificate.clone(),
+        source: BindError::Credentials(error),
+    })?;
+    Ok((config, credentials))
+}
+
+/// Describes what would keep people from using the web app. These problems do not prevent a start.
+#[must_use]
+pub fn web_problems(config: &Config) -> Vec<String> {
+    let lost = listen_problems(config, &config.web.listen).into_iter();
+    let notices = root_notice(config).into_iter().chain(guest_notice(config));
+    lost.chain(web::trust_problem(&config.web)).chain(notices).collect()
+}
+
+/// Like [`web_problems`], for the IRC gateway.
+#[must_use]
+pub fn irc_problems(config: &Config) -> Vec<String> {
+    let Some(irc) = &config.irc else { return Vec::new() };
+    let mut problems = listen_problems(config, &irc.listen);
+    if is_closed_by_file(config, config.guest_rules().irc) {
+        let reason = "only people with a password can connect; set guests = \"yes\" in [irc] to let anyone connect";
+        problems.push(reason.to_owned());
+    }
+    problems
+}
+
+/// Describes each of these TCP addresses that cannot be bound.
+fn listen_problems(config: &Config, addresses: &[SocketAddr]) -> Vec<String> {
+    // A running server occupies its own ports.
+    let is_running = matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
+    let problem = |address: &SocketAddr| {
+        let error = web::bind(*address, addresses).err().filter(|_| !is_running)?;
+        Some(format!("cannot listen on {address} (TCP): {error}"))
+    };
+    addresses.iter().filter_map(problem).collect()
+}
+
+/// Returns the fingerprint that users compare when they install the private root.
+fn root_notice(config: &Config) -> Option<String> {
+    let fingerprint = web::root_fingerprint(config)?;
+    Some(format!("devices need the root certificate with the SHA-256 fingerprint {fingerprint}"))
+}
+
+/// Returns a notice if the web app refuses guests, which is the default when it is publicly
+/// reachable.
+fn guest_notice(config: &Config) -> Option<String> {
+    let is_closed =
+        !config.web.listen.is_empty() && is_closed_by_file(config, config.guest_rules().web);
+    let reason = "only people with an account or an invitation can join; set guests = \"yes\" in [web] to let \
+     anyone join";
+    is_closed.then(|| reason.to_owned())
+}
+
+/// Whether a listener refuses guests although the cluster setting does not say so.
+fn is_closed_by_file(config: &Config, rule: GuestRule) -> bool {
+    let stored = stored_settings::read(config);
+    stored.switch(GUESTS) != Some(false) && rule.policy(&stored) == GuestPolicy::Refused
+}
+
+/// Checks that the server listens in the address family that the others dial. A start skips this
+/// check, because such a server still has the links that it dials itself.
+fn check_address(config: &Config) -> Result<(), ConfigError> {
+    let listen = config.listen;
+    match config.address().parse::<SocketAddr>() {
+        Ok(found) if !can_reach(listen.ip(), found.ip()) => Err(ConfigError::Value {
+            file: config.file.clone(),
+            line: None,
+            key: "listen".to_owned(),
+            what: format!(
+                "this server is unreachable: [[servers]] lists it at {found}, but {listen} is in a different \
+                 address family; use \"[::]:{}\" for IPv4 and IPv6",
+                listen.port()
+            ),
+        }),
+        // A host name is only resolved when it is dialled.
+        _ => Ok(()),
+    }
+}
+
+/// Verifies the certificate and the token key, and takes the port. Must be called inside a tokio
+/// runtime.
+///
+/// # Errors
+/// [`CheckError::Bind`], [`CheckError::ServerCredentials`].
+pub(crate) fn bind(
+    config: &Config,
+    credentials: &ServerCredentials,
+) -> Result<Endpoint, CheckError> {
+    let endpoint = ServerEndpointConfig {
+        listen: config.listen,
+        credentials: credentials.credentials.clone(),
+        authority_pem: credentials.authority_pem.clone(),
+        reset_secret: credentials.reset_secret,
+    };
+    let endpoint = Endpoint::server(endpoint).map_err(|source| {
+        // The certificate itself was already parsed.
+        let file = match source {
+            BindError::Credentials(CredentialsError::UnreadableKey) => config.key.clone(),
+            BindError::Credentials(CredentialsError::Pki(_)) => config.authority.clone(),
+            BindError::Credentials(_) => config.certificate.clone(),
+            _ => config.file.clone(),
+        };
+        CheckError::Bind { file, source }
+    })?;
+    credentials.check_token_key(config)?;
+    Ok(endpoint)
+}
+
+#[cfg(test)]
+mod tests;

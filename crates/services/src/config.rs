@@ -1,0 +1,586 @@
+//! The server's configuration file, `server.toml`.
+//!
+//! The file that `init` writes documents every key (`template`). An error is one line with the
+//! file, the line, the key and how to fix it (`reader`).
+
+mod duplicate;
+mod irc;
+mod reader;
+mod log_level;
+mod lookalikes;
+mod monitoring;
+mod overrides;
+mod proxies;
+mod push;
+mod search;
+mod sizes;
+mod template;
+mod web;
+
+use std::net::SocketAddr;
+use std::num::NonZeroU8;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use chatty_core::config::{Feeds, Limits, Timing};
+use chatty_core::event::Retention;
+use chatty_core::id::Slot;
+use chatty_core::node::settings::Settings;
+use chatty_core::session::ServerAddr;
+use chatty_core::types::file::FILE_BYTES_MAX;
+use chatty_core::types::roster::MEMBERS_MAX;
+use chatty_net::is_address;
+use chatty_runtime::store::roster_file;
+use chatty_runtime::system::files::{self, FileError};
+use serde::{Deserialize, Serialize};
+use toml::de::DeValue;
+
+pub use irc::Irc;
+pub use monitoring::Monitoring;
+#[doc(hidden)]
+pub use overrides::FileKeys;
+pub use proxies::Proxies;
+pub use push::Push;
+use reader::{Section, Source, describe_value};
+#[doc(hidden)]
+pub use sizes::parse_size;
+use sizes::size;
+pub(crate) use template::template;
+#[doc(hidden)]
+pub use template::{Sections, member_template};
+use web::ListedServer;
+#[doc(hidden)]
+pub use web::page as parse_origin;
+pub use web::{Acme, Certificate, GuestPolicy, Https, Web};
+pub(crate) use web::{is_loopback, loopback_origin};
+
+/// The most servers that a mesh may have.
+pub const SERVERS_MAX: usize = MEMBERS_MAX;
+
+/// The default interval between checks for expired messages.
+const CHECK_SECONDS: u64 = 3600;
+/// The default of `purge_seconds`: 20 hours, which leaves time to finish within a day.
+const PURGE_SECONDS: u64 = 72_000;
+
+/// The default free space to keep on the volume, in MiB: enough for the database to flush its
+/// memtables and compact its largest tables.
+const DISK_RESERVE_MIB: u64 = 256;
+
+/// The default limit of concurrent clients from one address: a quarter of the total.
+const ADDRESS_SESSIONS: usize = 5000;
+
+/// The default time for which the event loop may stall.
+const WATCHDOG: Duration = Duration::from_secs(30);
+
+/// The minimum size of the client, peer and disk queues in KiB: a few of the longest messages.
+const QUEUE_KIB_MIN: u64 = 64;
+
+/// The top-level keys and sections.
+const KEYS: [&str; 18] = [
+    "name",
+    "listen",
+    "data",
+    "certificate",
+    "key",
+    "authority",
+    "token_key",
+    "feeds",
+    "guests",
+    "web",
+    "irc",
+    "limits",
+    "retention",
+    "search",
+    "push",
+    "log",
+    "monitoring",
+    "servers",
+];
+const LIMITS: [&str; 23] = [
+    "sessions",
+    "address_sessions",
+    "attach_lag",
+    "session_rate",
+    "room_rate",
+    "guest_rate",
+    "guest_burst",
+    "accounts",
+    "password_length",
+    "rooms",
+    "rooms_founded",
+    "conversations",
+    "conversations_each",
+    "list_rate",
+    "file_size",
+    "account_files_size",
+    "cluster_files_size",
+    "session_queue_kib",
+    "live_queue_kib",
+    "unsaved_kib",
+    "disk_reserve_mib",
+    "watchdog_seconds",
+    "settled_seconds",
+];
+
+/// A server's configuration.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Config {
+    /// The file it was read from.
+    pub file: PathBuf,
+    /// This server's name.
+    pub name: Slot,
+    /// The UDP address for peers and clients.
+    pub listen: SocketAddr,
+    /// The data folder.
+    pub data: PathBuf,
+    /// The server's certificate.
+    pub certificate: PathBuf,
+    /// Its key.
+    pub key: PathBuf,
+    /// The certificate of the cluster's authority.
+    pub authority: PathBuf,
+    /// The cluster's key for session tokens.
+    pub token_key: PathBuf,
+    /// All servers when the file was read, this one included: those of the roster in the data
+    /// folder if there is one, and otherwise `[[servers]]`. A running server follows the roster.
+    pub servers: Vec<ServerAddr>,
+    /// How many links push each log to this server.
+    pub feeds: Feeds,
+    /// Whether people without an account may join with a native client.
+    pub guests: GuestPolicy,
+    /// The web app and its listeners.
+    pub web: Web,
+    /// The IRC gateway, if it is on.
+    pub irc: Option<Irc>,
+    /// Resource limits.
+    pub limits: Limits,
+    /// The maximum number of concurrent clients from one address (for IPv6, one /64 network).
+    pub address_sessions: usize,
+    /// The free bytes to keep on the data volume. Below that, writes are refused.
+    pub disk_reserve: u64,
+    /// How long rooms without a policy of their own keep their messages.
+    pub retention: Retention,
+    /// How often rooms are checked for expired messages.
+    pub retention_period: Duration,
+    /// How long erased text may stay in the files before a purge starts.
+    pub purge_delay: Duration,
+    /// How long a client must be connected before it can be asked to move to a less loaded server.
+    /// Zero disables this.
+    pub settled: Duration,
+    /// How long the event loop may stall.
+    pub watchdog: Duration,
+    /// Whether the server keeps a search index. Without one, each search scans the newest messages.
+    pub has_search_index: bool,
+    /// The settings for push notifications.
+    pub push: Push,
+    /// The log settings.
+    pub log: LogConfig,
+    /// The listener for health checks and metrics.
+    pub monitoring: Monitoring,
+}
+
+impl Config {
+    /// The settings that should be equal on all servers.
+    pub(crate) fn shared_settings(&self) -> Settings {
+        Settings {
+            retention: self.retention,
+            admits_guests: Some(self.guests == GuestPolicy::Allowed),
+        }
+    }
+
+    /// Returns the address at which the others reach this server.
+    pub fn address(&self) -> &str {
+        let own = self.servers.iter().find(|server| server.name == self.name);
+        own.map_or("", |server| &server.addr)
+    }
+}
+
+/// The log settings.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogConfig {
+    /// A filter as `tracing-subscriber` reads it.
+    pub level: String,
+    /// The output format.
+    pub format: LogFormat,
+}
+
+/// The format of log lines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+pub enum LogFormat {
+    /// Human-readable text.
+    #[default]
+    Human,
+    /// One JSON object per line.
+    Json,
+}
+
+/// Why a configuration was rejected. Nothing was changed.
+#[derive(Debug, thiserror::Error)]
+pub enum ConfigError {
+    /// The file cannot be read.
+    #[error(transparent)]
+    File(#[from] FileError),
+    /// The file is not valid TOML.
+    #[error("{}, line {line} ({text:?}): {what}", file.display())]
+    Parse {
+        /// The file.
+        file: PathBuf,
+        /// The line number.
+        line: usize,
+        /// The text of that line.
+        text: String,
+        /// What is wrong.
+        what: String,
+    },
+    /// A key is unknown, missing or has an invalid value.
+    #[error("{}{}: {key}: {what}", file.display(), on_line(*line))]
+    Value {
+        /// The file.
+        file: PathBuf,
+        /// The line number, if the error has one.
+        line: Option<usize>,
+        /// The key.
+        key: String,
+        /// What is wrong and what to do.
+        what: String,
+    },
+}
+
+fn on_line(line: Option<usize>) -> String {
+    line.map_or(String::new(), |line| format!(", line {line}"))
+}
+
+/// A server list entry as it is written in files.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RawServer {
+    pub(crate) name: String,
+    pub(crate) addr: String,
+}
+
+/// Reads and validates a configuration. Relative paths are resolved against its folder.
+///
+/// # Errors
+/// See [`ConfigError`].
+pub fn load(file: &Path) -> Result<Config, ConfigError> {
+    parse_with(file, &files::read(file)?, |data| {
+        Ok(roster_file::read(data)?.map(|stored| stored.view.servers()))
+    })
+}
+
+/// The server's name in a configuration file, which need not be valid otherwise.
+#[doc(hidden)]
+pub fn name_in(file: &Path) -> Option<Slot> {
+    let table: toml::Table = files::read(file).ok()?.parse().ok()?;
+    Slot::new(table.get("name")?.as_str()?).ok()
+}
+
+/// Parses one of our TOML files, with an error that shows the offending line.
+#[doc(hidden)]
+pub fn from_toml<T: serde::de::DeserializeOwned>(
+    file: &Path,
+    text: &str,
+) -> Result<T, ConfigError> {
+    toml::from_str(text).map_err(|error| not_toml(file, text, &error))
+}
+
+fn not_toml(file: &Path, text: &str, error: &toml::de::Error) -> ConfigError {
+    let start = error.span().map_or(0, |span| span.start);
+    let line = text.get(..start).unwrap_or_default().matches('\n').count();
+    let wrong = text.lines().nth(line).unwrap_or_default();
+    let advice = if error.message().starts_with("duplicate key") {
+        duplicate::explain(text, line)
+    } else {
+        lookalikes::explain(wrong).map(str::to_owned)
+    };
+    ConfigError::Parse {
+        file: file.to_owned(),
+        line: line + 1,
+        text: wrong.trim().to_owned(),
+        what: advice.unwrap_or_else(|| error.message().replace('\n', ", ")),
+    }
+}
+
+/// Parses and validates the text of the given configuration file.
+///
+/// # Errors
+/// See [`ConfigError`].
+pub fn parse(file: &Path, text: &str) -> Result<Config, ConfigError> {
+    parse_with(file, text, |_| Ok(None))
+}
+
+/// `roster` reads the servers of the roster in a data folder.
+fn parse_with(
+    file: &Path,
+    text: &str,
+    roster: impl FnOnce(&Path) -> Result<Option<Vec<ServerAddr>>, FileError>,
+) -> Result<Config, ConfigError> {
+    let mut top = Section::parse_file(Source { file, text }, &KEYS)?;
+    let (name, at) = top.text("name", "s1")?;
+    let name =
+        Slot::new(name).map_err(|_| at.error("use 1 to 32 of a-z, 0-9 and '-', as in \"s1\""))?;
+    let (listen, at) = top.text("listen", "[::]:7400")?;
+    let address = listen.parse::<SocketAddr>().ok().filter(|address| address.port() != 0);
+    let listen = address.ok_or_else(|| {
+        at.error(format!(
+            "{listen:?} is not address:port; use an IP address of this machine, as in \
+             \"10.0.0.1:7400\", or \"[::]:7400\" for all of them"
+        ))
+    })?;
+    let folder = file.parent().unwrap_or(Path::new("."));
+    let mut path = |key, example| top.text(key, example).map(|(path, _)| folder.join(path));
+    let data = path("data", "data")?;
+    let certificate = path("certificate", "server.pem")?;
+    let key = path("key", "server.key")?;
+    let authority = path("authority", "authority.pem")?;
+    let token_key = path("token_key", "token.key")?;
+    let feeds = feeds(&mut top)?;
+    let guests = web::guests(&mut top, GuestPolicy::Allowed)?;
+    // With a fixed list, an unreadable data folder is reported by whatever opens it.
+    let (servers, listed) = match roster(&data) {
+        Ok(Some(members)) => roster_servers(&mut top, &name, listen, members)?,
+        Err(error) if !top.has("servers") => return Err(error.into()),
+        Ok(None) if !top.has("servers") && key.starts_with(&data) => {
+            let what = format!(
+                "{} has no server list; if this server has lost its data, run `chatty-server join`",
+                data.display()
+            );
+            return Err(ConfigError::Value {
+                file: file.into(),
+                line: None,
+                key: "data".into(),
+                what,
+            });
+        }
+        Ok(None) | Err(_) => servers_of(&mut top, &name)?,
+    };
+    let web = web::web(&mut top, listen, &listed)?;
+    let irc = irc::irc(&mut top, &name, &web)?;
+
+    let mut given = top.section("limits", &LIMITS)?;
+    let defaults = Limits::default();
+    let limits = Limits {
+        sessions: given.number("sessions", 1, defaults.sessions)?,
+        attach_lag: given.number("attach_lag", 1, defaults.attach_lag)?,
+        session_rate: given.number("session_rate", 1, defaults.session_rate)?,
+        room_rate: given.number("room_rate", 1, defaults.room_rate)?,
+        guest_rate: given.number("guest_rate", 1, defaults.guest_rate)?,
+        guest_burst: given.number("guest_burst", 1, defaults.guest_burst)?,
+        accounts: given.number("accounts", 1, defaults.accounts)?,
+        password_chars: given.number("password_length", 1, defaults.password_chars)?,
+        rooms: given.number("rooms", 1, defaults.rooms)?,
+        rooms_founded: given.number("rooms_founded", 1, defaults.rooms_founded)?,
+        conversations: given.number("conversations", 1, defaults.conversations)?,
+        conversations_each: given.number("conversations_each", 1, defaults.conversations_each)?,
+        list_rate: given.number("list_rate", 1, defaults.list_rate)?,
+        file_bytes: size(&mut given, "file_size", FILE_BYTES_MAX, defaults.file_bytes)?,
+        account_file_bytes: size(
+            &mut given,
+            "account_files_size",
+            u64::MAX,
+            defaults.account_file_bytes,
+        )?,
+        cluster_file_bytes: size(
+            &mut given,
+            "cluster_files_size",
+            u64::MAX,
+            defaults.cluster_file_bytes,
+        )?,
+        session_queue_bytes: queue(&mut given, "session_queue_kib", defaults.session_queue_bytes)?,
+        live_queue_bytes: queue(&mut given, "live_queue_kib", defaults.live_queue_bytes)?,
+        unsaved_bytes: queue(&mut given, "unsaved_kib", defaults.unsaved_bytes)?,
+        ..defaults
+    };
+    let address_sessions = given.number("address_sessions", 1, ADDRESS_SESSIONS)?;
+    let disk_reserve = given.number("disk_reserve_mib", 0, DISK_RESERVE_MIB)?;
+    // With a shorter limit the watchdog would fire immediately.
+    let watchdog = seconds(&mut given, "watchdog_seconds", 1, WATCHDOG)?;
+    let settled = seconds(&mut given, "settled_seconds", 0, Timing::default().settled)?;
+
+    let mut given =
+        top.section("retention", &["days", "messages", "check_seconds", "purge_seconds"])?;
+    let retention = Retention {
+        age_ms: given.number("days", 0, 0_u64)?.saturating_mul(86_400_000),
+        messages: given.number("messages", 0, 0_u64)?,
+    };
+    let retention_period = Duration::from_secs(given.number("check_seconds", 1, CHECK_SECONDS)?);
+    let purge_delay = Duration::from_secs(given.number("purge_seconds", 1, PURGE_SECONDS)?);
+    let log = log(&mut top)?;
+    Ok(Config {
+        file: file.to_owned(),
+        name,
+        listen,
+        data,
+        certificate,
+        key,
+        authority,
+        token_key,
+        servers,
+        feeds,
+        guests,
+        web,
+        irc,
+        limits,
+        address_sessions,
+        retention,
+        retention_period,
+        purge_delay,
+        settled,
+        disk_reserve: disk_reserve.saturating_mul(1 << 20),
+        watchdog,
+        has_search_index: search::has_index(&mut top)?,
+        push: push::push(&mut top)?,
+        log,
+        monitoring: monitoring::monitoring(&mut top)?,
+    })
+}
+
+fn queue(section: &mut Section<'_>, key: &str, usual: usize) -> Result<usize, ConfigError> {
+    Ok(section.number(key, QUEUE_KIB_MIN, usual / 1024)?.saturating_mul(1024))
+}
+
+fn seconds(
+    section: &mut Section<'_>,
+    key: &str,
+    least: u64,
+    usual: Duration,
+) -> Result<Duration, ConfigError> {
+    let usual = u32::try_from(usual.as_secs()).unwrap_or(u32::MAX);
+    Ok(Duration::from_secs(section.number(key, least, usual)?.into()))
+}
+
+fn feeds(top: &mut Section<'_>) -> Result<Feeds, ConfigError> {
+    let Some((at, value)) = top.take("feeds") else { return Ok(Feeds::DEFAULT) };
+    let feeds = match &value {
+        DeValue::String(text) if text.eq_ignore_ascii_case("all") => Some(Feeds::All),
+        DeValue::Integer(digits) => u8::from_str_radix(digits.as_str(), digits.radix())
+            .ok()
+            .and_then(NonZeroU8::new)
+            .map(Feeds::Some),
+        _ => None,
+    };
+    feeds.ok_or_else(|| {
+        at.error(format!(
+            "{} is not valid; use \"all\" or a number from 1 to 255",
+            describe_value(&value)
+        ))
+    })
+}
+
+fn log(top: &mut Section<'_>) -> Result<LogConfig, ConfigError> {
+    let mut given = top.section("log", &["level", "format"])?;
+    let level = match given.optional_text("level", "info")? {
+        None => "info".to_owned(),
+        Some((text, at)) => log_level::filter(&text).map_err(|what| at.error(what))?,
+    };
+    let format = match given.optional_text("format", "human")? {
+        None => LogFormat::default(),
+        Some((text, at)) => match text.to_lowercase().as_str() {
+            "human" => LogFormat::Human,
+            "json" => LogFormat::Json,
+            _ => {
+                return Err(
+                    at.error(format!("{text:?} is not a log format; use \"human\" or \"json\""))
+                );
+            }
+        },
+    };
+    Ok(LogConfig { level, format })
+}
+
+/// The servers of a roster. Only the `page` keys of a `[[servers]]` list still apply.
+fn roster_servers(
+    top: &mut Section<'_>,
+    me: &Slot,
+    listen: SocketAddr,
+    mut members: Vec<ServerAddr>,
+) -> Result<(Vec<ServerAddr>, Vec<ListedServer>), ConfigError> {
+    let (fixed, entries) =
+        if top.has("servers") { servers_of(top, me)? } else { Default::default() };
+    if !members.iter().any(|server| server.name == *me) {
+        // It has been removed, and runs only to make sure that the others know.
+        members.push(ServerAddr { name: me.clone(), addr: listen.to_string() });
+    }
+    let listed = |server: &ServerAddr| {
+        let entry = fixed.iter().zip(&entries).find(|(fixed, _)| fixed.name == server.name);
+        let page = entry.and_then(|(_, entry)| entry.page.clone());
+        ListedServer { is_me: server.name == *me, addr: server.addr.clone(), page }
+    };
+    let listed = members.iter().map(listed).collect();
+    Ok((members, listed))
+}
+
+fn servers_of(
+    top: &mut Section<'_>,
+    me: &Slot,
+) -> Result<(Vec<ServerAddr>, Vec<ListedServer>), ConfigError> {
+    let example = "servers = [{ name = \"s1\", addr = \"10.0.0.1:7400\" }]";
+    let sections = top.sections("servers", &["name", "addr", "page"], example)?;
+    let (mut raw, mut positions, mut listed) = (Vec::new(), Vec::new(), Vec::new());
+    for mut section in sections {
+        let (name, _) = section.text("name", "s1")?;
+        let (addr, _) = section.text("addr", "10.0.0.1:7400")?;
+        let page = match section.optional_text("page", "https://s1.example.org")? {
+            None => None,
+            Some((text, at)) => Some(web::page(&text).map_err(|what| at.error(what))?),
+        };
+        listed.push(ListedServer { is_me: name == me.as_str(), addr: addr.clone(), page });
+        raw.push(RawServer { name, addr });
+        positions.push(section.location());
+    }
+    let wrong = |at: Option<usize>, what: String| match at.and_then(|at| positions.get(at)) {
+        Some(position) => position.error(what),
+        None => {
+            let (file, key) = (top.file().to_owned(), "servers".to_owned());
+            ConfigError::Value { file, line: None, key, what }
+        }
+    };
+    let servers = servers(&raw).map_err(|error| wrong(error.at, error.what))?;
+    if servers.iter().any(|server| server.name == *me) {
+        return Ok((servers, listed));
+    }
+    let names: Vec<&str> = servers.iter().map(|server| server.name.as_str()).collect();
+    let what = format!("{me} itself is not in the list ({}); add it", names.join(", "));
+    Err(wrong(None, what))
+}
+
+/// Why a server list is invalid.
+pub(crate) struct ServerListError {
+    /// The index of the invalid entry, or `None` if the list as a whole is invalid.
+    pub(crate) at: Option<usize>,
+    /// What is wrong.
+    pub(crate) what: String,
+}
+
+/// Validates a server list.
+pub(crate) fn servers(raw: &[RawServer]) -> Result<Vec<ServerAddr>, ServerListError> {
+    if raw.is_empty() || raw.len() > SERVERS_MAX {
+        let what = format!("a cluster has 1 to {SERVERS_MAX} servers, not {}", raw.len());
+        return Err(ServerListError { at: None, what });
+    }
+    let mut servers: Vec<ServerAddr> = Vec::new();
+    for (at, RawServer { name, addr }) in raw.iter().enumerate() {
+        let wrong = |what| Err(ServerListError { at: Some(at), what });
+        let name = match Slot::new(name.as_str()) {
+            Ok(name) => name,
+            Err(name) => {
+                return wrong(format!(
+                    "{name:?} is not a valid name; use 1 to 32 of a-z, 0-9 and '-'"
+                ));
+            }
+        };
+        if !is_address(addr) {
+            return wrong(format!("the addr {addr:?} of {name} is not host:port"));
+        }
+        if servers.iter().any(|other| other.name == name || other.addr == *addr) {
+            return wrong(format!(
+                "{name} at {addr} has the same name or address as another server"
+            ));
+        }
+        servers.push(ServerAddr { name, addr: addr.clone() });
+    }
+    Ok(servers)
+}
+
+#[cfg(test)]
+mod tests;

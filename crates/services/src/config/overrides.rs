@@ -1,0 +1,104 @@
+//! How the stored cluster settings combine with `server.toml`.
+
+use chatty_core::node::setting_table::{
+    ALL, GUESTS, PUSH_CONTACT, PUSH_ENABLED, PUSH_EXTRA_HOSTS, PUSH_INCLUDE_TEXT, SettingValues,
+};
+use chatty_core::types::push::Authority;
+use chatty_core::types::setting_kind::switch_text;
+use chatty_runtime::gateway::guests::{GuestRule, GuestRules};
+use chatty_runtime::system::files;
+use toml::{Table, Value};
+
+use super::{Config, GuestPolicy, Push};
+
+/// The keys that a configuration file sets, as opposed to their defaults.
+#[doc(hidden)]
+pub struct FileKeys(Table);
+
+impl FileKeys {
+    pub fn read(config: &Config) -> Self {
+        Self(files::read(&config.file).ok().and_then(|it| it.parse().ok()).unwrap_or_default())
+    }
+
+    fn get(&self, key: &str) -> Option<&Value> {
+        match key.split_once('.') {
+            Some((section, key)) => self.0.get(section)?.get(key),
+            None => self.0.get(key),
+        }
+    }
+
+    pub(crate) fn has(&self, key: &str) -> bool {
+        self.get(key).is_some()
+    }
+
+    /// Describes each line that has no effect because of a stored value.
+    pub fn overridden(&self, stored: &SettingValues) -> Vec<String> {
+        let is_open = |key: &&str| {
+            self.get(key).and_then(Value::as_str).is_some_and(|it| it.eq_ignore_ascii_case("yes"))
+        };
+        let listeners =
+            ["web.guests", "irc.guests"].into_iter().filter(is_open).map(|key| (key, GUESTS));
+        let lines = ALL.iter().map(|it| (it.key, *it)).chain(listeners);
+        lines
+            .filter_map(|(key, setting)| {
+                Some(format!(
+                    "{key} = {} in server.toml is overridden by the cluster setting {} = {}",
+                    self.get(key)?,
+                    setting.key,
+                    stored.get(setting)?
+                ))
+            })
+            .collect()
+    }
+}
+
+impl Config {
+    pub(crate) fn guest_rules(&self) -> GuestRules {
+        let keys = FileKeys::read(self);
+        let rule = |key, configured| GuestRule {
+            configured,
+            is_closed: configured == GuestPolicy::Refused && keys.has(key),
+        };
+        GuestRules {
+            native: GuestRule { configured: self.guests, is_closed: false },
+            web: rule("web.guests", self.web.guests),
+            irc: rule("irc.guests", self.irc.as_ref().map(|it| it.guests).unwrap_or_default()),
+        }
+    }
+
+    /// Whether the file lets people join without an invitation on any listener.
+    pub(crate) fn admits_guests_anywhere(&self) -> bool {
+        let web = (!self.web.listen.is_empty()).then_some(self.web.guests);
+        let irc = self.irc.as_ref().map(|irc| irc.guests);
+        [Some(self.guests), web, irc].contains(&Some(GuestPolicy::Allowed))
+    }
+
+    /// The file's values of the settings that the core's configuration lacks.
+    pub(crate) fn setting_values(&self) -> SettingValues {
+        let (mut values, push) = (SettingValues::default(), &self.push);
+        let differs = self.guests != self.web.guests && !self.web.listen.is_empty();
+        let exception = if differs { ", except in the web app" } else { "" };
+        values.set(GUESTS, Some(switch_text(self.guests == GuestPolicy::Allowed) + exception));
+        values.set(PUSH_ENABLED, Some(switch_text(push.is_enabled)));
+        values.set(PUSH_INCLUDE_TEXT, Some(switch_text(push.includes_text)));
+        values.set(PUSH_CONTACT, push.contact.clone());
+        values.set(
+            PUSH_EXTRA_HOSTS,
+            Some(Vec::from_iter(push.extra_hosts.iter().map(Authority::to_string)).join(",")),
+        );
+        values
+    }
+}
+
+impl Push {
+    pub(crate) fn overridden_by(self, stored: &SettingValues) -> Self {
+        Self {
+            is_enabled: stored.switch(PUSH_ENABLED).unwrap_or(self.is_enabled),
+            contact: stored.get(PUSH_CONTACT).map(Into::into).or(self.contact),
+            extra_hosts: stored.get(PUSH_EXTRA_HOSTS).map_or(self.extra_hosts, |it| {
+                it.split(',').filter_map(Authority::parse).collect()
+            }),
+            includes_text: stored.switch(PUSH_INCLUDE_TEXT).unwrap_or(self.includes_text),
+        }
+    }
+}

@@ -1,0 +1,354 @@
+//! The `[web]` section: the web app, and the TCP listener that native clients use on networks that
+//! block UDP.
+
+use std::net::{IpAddr, SocketAddr};
+use std::path::{Path, PathBuf};
+
+use chatty_core::id::Slot;
+pub use chatty_core::io::GuestPolicy;
+
+use super::reader::{KeyLocation, Section};
+use super::{Config, ConfigError, Proxies};
+
+/// The keys of the section.
+const KEYS: [&str; 10] = [
+    "listen",
+    "address",
+    "https",
+    "acme_directory",
+    "acme_authority",
+    "acme_email",
+    "certificate",
+    "key",
+    "trusted_proxies",
+    "guests",
+];
+/// The default ACME directory.
+const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
+
+/// How a server is reached over TCP.
+#[derive(Clone, Debug, PartialEq, Eq, Default)]
+pub struct Web {
+    /// The addresses to listen on. If empty, there is no web app and no TCP fallback.
+    pub listen: Vec<SocketAddr>,
+    /// The public origin of this server's web app: `https://`, a host and an optional port.
+    pub address: Option<String>,
+    /// How the server gets a certificate for browsers by itself.
+    pub https: Option<Https>,
+    /// The certificate presented to browsers, if the operator provides it.
+    pub certificate: Option<Certificate>,
+    /// The proxies whose `X-Forwarded-For` header is trusted.
+    pub trusted_proxies: Proxies,
+    /// Whether people without an account may join in the web app.
+    pub guests: GuestPolicy,
+    /// The address of each server's web app, if it is known to have one, in the order of `[[servers]]`.
+    pub addresses: Vec<Option<String>>,
+}
+
+impl Web {
+    /// Whether other machines can reach the web app, directly or through a proxy.
+    pub(super) fn is_public(&self) -> bool {
+        !self.trusted_proxies.is_empty()
+            || self.listen.iter().any(|address| !address.ip().is_loopback())
+            || self.address.as_ref().is_some_and(|page| page.starts_with("https://"))
+    }
+
+    /// Returns the TCP addresses at which native clients reach a server that listens on `udp` and
+    /// is listed as `known`. Omits those that clients try anyway: the port of `known`, and 443 on
+    /// the same host.
+    pub(crate) fn tcp_addresses(&self, udp: SocketAddr, known: &str) -> Vec<String> {
+        let (host, _) = known.rsplit_once(':').unwrap_or((known, ""));
+        let reached = |listener: &SocketAddr| {
+            let ip = listener.ip();
+            // Behind NAT, the public host differs from the machine's address.
+            if ip.is_unspecified() || ip == udp.ip() {
+                return Some(format!("{host}:{}", listener.port()));
+            }
+            // A loopback address is useless to other machines.
+            let is_closed = ip.to_canonical().is_loopback() && !is_loopback(host);
+            (!is_closed).then(|| listener.to_string())
+        };
+        let is_news = |at: &String| *at != known && *at != format!("{host}:443");
+        self.listen.iter().filter_map(reached).filter(is_news).collect()
+    }
+}
+
+impl Config {
+    /// Each server with the address of its web app, if it is known to have one.
+    pub(crate) fn web_addresses(&self) -> impl Iterator<Item = (Slot, Option<String>)> {
+        let names = self.servers.iter().map(|server| server.name.clone());
+        names.zip(self.web.addresses.clone())
+    }
+}
+
+/// How a server gets and renews its certificate for browsers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Https {
+    /// From a certificate authority, by ACME (RFC 8555).
+    Acme(Acme),
+    /// From the cluster's own root certificate, which users install on their devices.
+    Private,
+}
+
+/// The certificate authority to order from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Acme {
+    /// The URL of its directory.
+    pub directory: String,
+    /// A root certificate to trust for that URL, instead of the system's.
+    pub authority: Option<PathBuf>,
+    /// The contact address of the account.
+    pub email: Option<String>,
+}
+
+/// The files of a certificate that browsers trust.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Certificate {
+    /// The certificate and its intermediates.
+    pub chain: PathBuf,
+    /// Its key.
+    pub key: PathBuf,
+}
+
+/// A `[[servers]]` entry, with the fields needed to find its web app.
+pub(super) struct ListedServer {
+    pub(super) is_me: bool,
+    pub(super) addr: String,
+    pub(super) page: Option<String>,
+}
+
+/// Reads the section of a server that has this UDP address; `listed` are all servers.
+pub(super) fn web(
+    top: &mut Section<'_>,
+    udp: SocketAddr,
+    listed: &[ListedServer],
+) -> Result<Web, ConfigError> {
+    let mut given = top.section("web", &KEYS)?;
+    let example = "\"0.0.0.0:443\"";
+    let listen = match given.texts("listen", example)? {
+        None if udp.ip().is_loopback() => vec![udp],
+        None => Vec::new(),
+        Some(given) => {
+            let address = |(text, at): (String, KeyLocation<'_>)| {
+                let address = text.parse::<SocketAddr>().ok().filter(|address| address.port() != 0);
+                address.ok_or_else(|| {
+                    at.error(format!("{text:?} is not address:port; use one as in [{example}]"))
+                })
+            };
+            given.into_iter().map(address).collect::<Result<_, _>>()?
+        }
+    };
+    let address = match given.optional_text("address", "https://chat.example.org")? {
+        None => listed.iter().find(|server| server.is_me).and_then(|own| own.page.clone()),
+        Some((text, at)) => Some(page(&text).map_err(|what| at.error(what))?),
+    };
+    let certificate = certificate(&mut given)?;
+    let https = https(&mut given, certificate.is_some(), !listen.is_empty())?;
+    let mut trusted_proxies = Proxies::default();
+    for (text, at) in given.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
+        trusted_proxies.add(&text).map_err(|what| at.error(what))?;
+    }
+    let here = listen.iter().find(|address| address.ip().is_loopback());
+    let own_page = address.clone().or_else(|| here.map(|address| format!("http://{address}")));
+    let served = own_page.filter(|_| !listen.is_empty());
+    let address_of =
+        |server: &ListedServer| if server.is_me { served.clone() } else { web_address_of(server) };
+    let addresses = listed.iter().map(address_of).collect();
+    let web =
+        Web { listen, address, https, certificate, trusted_proxies, addresses, ..Web::default() };
+    let default = if web.is_public() { GuestPolicy::Refused } else { GuestPolicy::Allowed };
+    Ok(Web { guests: guests(&mut given, default)?, ..web })
+}
+
+/// Reads `https` and the keys that belong to it.
+fn https(
+    section: &mut Section<'_>,
+    has_certificate: bool,
+    has_listener: bool,
+) -> Result<Option<Https>, ConfigError> {
+    let https = match section.optional_text("https", "acme")? {
+        None => None,
+        Some((_, at)) if has_certificate => {
+            return Err(at.error("it conflicts with certificate and key; remove one or the other"));
+        }
+        Some((_, at)) if !has_listener => {
+            return Err(at.error("it needs a listener; add a line such as listen = [\"[::]:443\"]"));
+        }
+        Some((text, at)) => match text.to_lowercase().as_str() {
+            "acme" => Some(Https::Acme(acme(section)?)),
+            "private" => Some(Https::Private),
+            _ => {
+                return Err(at.error(format!("{text:?} is not valid; use \"acme\" or \"private\"")));
+            }
+        },
+    };
+    for key in ["acme_directory", "acme_authority", "acme_email"] {
+        if let Some((at, _)) = section.take(key) {
+            return Err(
+                at.error("it has no effect without https = \"acme\"; add that or remove it")
+            );
+        }
+    }
+    Ok(https)
+}
+
+fn acme(section: &mut Section<'_>) -> Result<Acme, ConfigError> {
+    let folder = section.file().parent().unwrap_or(Path::new("."));
+    let directory = match section.optional_text("acme_directory", LETS_ENCRYPT)? {
+        None => LETS_ENCRYPT.to_owned(),
+        // The ACME library panics on a URL that it cannot parse.
+        Some((url, _)) if url.starts_with("https://") && url.parse::<hyper::Uri>().is_ok() => url,
+        Some((url, at)) => {
+            return Err(at.error(format!("{url:?} is not an HTTPS URL such as {LETS_ENCRYPT:?}")));
+        }
+    };
+    let authority = section.optional_text("acme_authority", "acme-root.pem")?;
+    let email = match section.optional_text("acme_email", "admin@example.org")? {
+        Some((email, at)) if !email.contains('@') => {
+            return Err(at.error(format!("{email:?} is not an email address")));
+        }
+        email => email.map(|(email, _)| email),
+    };
+    Ok(Acme { directory, authority: authority.map(|(file, _)| folder.join(file)), email })
+}
+
+/// The files of a certificate that browsers trust, if they are named.
+fn certificate(section: &mut Section<'_>) -> Result<Option<Certificate>, ConfigError> {
+    let folder = section.file().parent().unwrap_or(Path::new("."));
+    if let Some((chain, _)) = section.optional_text("certificate", "fullchain.pem")? {
+        let (key, _) = section.text("key", "privkey.pem")?;
+        return Ok(Some(Certificate { chain: folder.join(chain), key: folder.join(key) }));
+    }
+    match section.optional_text("key", "privkey.pem")? {
+        None => Ok(None),
+        Some((_, at)) => Err(at.error(
+            "a key needs its certificate; add a line such as certificate = \"fullchain.pem\"",
+        )),
+    }
+}
+
+/// Reads a `guests` setting, with `default` as the default.
+pub(super) fn guests(
+    section: &mut Section<'_>,
+    default: GuestPolicy,
+) -> Result<GuestPolicy, ConfigError> {
+    let Some((text, at)) = section.optional_text("guests", "yes")? else { return Ok(default) };
+    match text.to_lowercase().as_str() {
+        "yes" => Ok(GuestPolicy::Allowed),
+        "no" => Ok(GuestPolicy::Refused),
+        _ => Err(at.error(format!("{text:?} is not valid; use \"yes\" or \"no\""))),
+    }
+}
+
+/// Returns the web app origin of a listed server. On loopback it defaults to the server's address.
+fn web_address_of(server: &ListedServer) -> Option<String> {
+    server.page.clone().or_else(|| loopback_origin(&server.addr))
+}
+
+/// The default web app origin of a server at this address, if that is on loopback.
+pub(crate) fn loopback_origin(addr: &str) -> Option<String> {
+    addr.parse().is_ok_and(|at: SocketAddr| at.ip().is_loopback()).then(|| format!("http://{addr}"))
+}
+
+/// Normalizes an origin as browsers do: lowercase, and without the default port.
+///
+/// # Errors
+/// What is wrong and how to fix it.
+#[doc(hidden)]
+pub fn page(text: &str) -> Result<String, String> {
+    let wrong = |what: &str| {
+        Err(format!(
+            "{text:?} {what}; use the address that people open, as in \
+             \"https://chat.example.org\""
+        ))
+    };
+    let lower = text.to_ascii_lowercase();
+    let Some((scheme, rest)) = lower.split_once("://") else {
+        return wrong("does not begin with https://");
+    };
+    let authority = rest.strip_suffix('/').unwrap_or(rest);
+    let (host, port) = match authority.rsplit_once(':') {
+        Some((host, port)) if !port.ends_with(']') => (host, Some(port)),
+        _ => (authority, None),
+    };
+    let is_number = |port: &str| {
+        port.bytes().all(|c| c.is_ascii_digit()) && port.parse::<u16>().is_ok_and(|port| port != 0)
+    };
+    let is_six = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
+    let is_six = is_six.is_some_and(|host| host.parse::<std::net::Ipv6Addr>().is_ok());
+    let is_name = !host.is_empty()
+        && host.bytes().all(|c| c.is_ascii_alphanumeric() || matches!(c, b'.' | b'-' | b'_'));
+    if !(is_six || is_name) || !port.is_none_or(is_number) {
+        return wrong("must contain only a host and an optional port");
+    }
+    let usual = match scheme {
+        "https" => "443",
+        "http" if is_loopback(host) => "80",
+        "http" => return wrong("is not encrypted"),
+        _ => return wrong("does not begin with https://"),
+    };
+    match port.filter(|port| *port != usual) {
+        Some(port) => Ok(format!("{scheme}://{host}:{port}")),
+        None => Ok(format!("{scheme}://{host}")),
+    }
+}
+
+/// Whether the host of an address is loopback.
+pub(crate) fn is_loopback(host: &str) -> bool {
+    let address = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
+    host == "localhost" || address.is_ok_and(|address| address.to_canonical().is_loopback())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn origins_are_normalized_as_in_browsers() {
+        let good = [
+            ("https://chat.example.org", "https://chat.example.org"),
+            ("HTTPS://Chat.Example.org:443/", "https://chat.example.org"),
+            ("https://[2001:db8::1]:8443", "https://[2001:db8::1]:8443"),
+            ("http://127.0.0.1:7400", "http://127.0.0.1:7400"),
+            ("http://localhost:80/", "http://localhost"),
+            ("http://[::1]:7400", "http://[::1]:7400"),
+        ];
+        for (given, written) in good {
+            assert_eq!(page(given).as_deref(), Ok(written));
+        }
+    }
+
+    #[test]
+    fn tcp_addresses_omit_defaults_and_unreachable_loopback() {
+        let announced = |udp: &str, known: &str, listen: &[&str]| {
+            let listen = listen.iter().map(|address| address.parse().unwrap()).collect();
+            let web = Web { listen, ..Web::default() };
+            web.tcp_addresses(udp.parse().unwrap(), known).join(" ")
+        };
+        let (udp, known) = ("10.0.0.1:7400", "chat.example.org:7400");
+        assert_eq!(announced(udp, known, &["0.0.0.0:7400", "10.0.0.1:443", "127.0.0.1:80"]), "");
+        let elsewhere = announced(udp, known, &["0.0.0.0:8443", "10.0.0.1:22", "192.0.2.7:443"]);
+        assert_eq!(elsewhere, "chat.example.org:8443 chat.example.org:22 192.0.2.7:443");
+        let here = "127.0.0.1:7400";
+        assert_eq!(announced(here, here, &[here, "[::1]:8443"]), "[::1]:8443");
+    }
+
+    #[test]
+    fn invalid_origin_is_reported_with_an_example() {
+        let bad = [
+            "chat.example.org",
+            "ftp://chat.example.org",
+            "http://chat.example.org",
+            "https://",
+            "https://a b",
+            "https://chat.example.org/chat",
+            "https://chat.example.org:0",
+            "https://me@chat.example.org",
+            "https://a;script-src",
+        ];
+        for given in bad {
+            let error = page(given).unwrap_err();
+            assert!(error.contains("as in \"https://chat.example.org\""), "{error}");
+        }
+    }
+}

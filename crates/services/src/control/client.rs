@@ -1,0 +1,250 @@
+//! The client side of the control socket: sends commands to a running server.
+
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::net::SocketAddr;
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use super::{
+    Command, ExportQuery, OnTimeout, Reply, RosterCommand, SettingsCommand, SsoSetup, socket,
+};
+use crate::config::Config;
+use crate::data_dir::{self, DataDirError};
+
+/// The maximum length of a reply line, in bytes.
+const REPLY_BYTES: u64 = 64 * 1024;
+/// How long a server has to exit after it agreed to stop.
+const EXIT_LIMIT: Duration = Duration::from_secs(10);
+
+/// How long a server has to report its address. A healthy server replies immediately.
+const ANSWER_LIMIT: Duration = Duration::from_secs(2);
+
+/// Why a command to a running server failed.
+#[derive(Debug, thiserror::Error)]
+pub enum ControlError {
+    /// Nothing is listening on the data folder's socket.
+    #[error("{}: no server uses this data folder ({source}); is it running, and do you have permission to \
+     access it?", data.display())]
+    NotRunning {
+        /// The data folder.
+        data: PathBuf,
+        /// The system error.
+        source: io::Error,
+    },
+    /// The server refused, for this reason.
+    #[error("{0}")]
+    Refused(String),
+    /// The connection failed.
+    #[error("the server's response was interrupted: {0}; see its log")]
+    Interrupted(#[from] io::Error),
+    /// The server finished the command but did not exit.
+    #[error(
+        "{}: the server agreed to stop, but still has its data folder locked after {EXIT_LIMIT:?}; see its \
+         log", data.display()
+    )]
+    DidNotExit {
+        /// The data folder.
+        data: PathBuf,
+    },
+}
+
+/// A command that was sent and awaits replies.
+struct PendingCommand(BufReader<UnixStream>);
+
+impl PendingCommand {
+    fn send(data: &Path, command: &Command) -> Result<Self, ControlError> {
+        let mut stream = socket::connect(data)
+            .map_err(|source| ControlError::NotRunning { data: data.to_owned(), source })?;
+        let mut line = serde_json::to_vec(command).map_err(io::Error::from)?;
+        line.push(b'\n');
+        stream.write_all(&line)?;
+        Ok(Self(BufReader::new(stream)))
+    }
+
+    fn reply(&mut self) -> Result<Reply, ControlError> {
+        let mut line = String::new();
+        (&mut self.0).take(REPLY_BYTES).read_line(&mut line)?;
+        if line.is_empty() {
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
+        }
+        match serde_json::from_str(&line).map_err(io::Error::from)? {
+            Reply::Error(reason) => Err(ControlError::Refused(reason)),
+            reply => Ok(reply),
+        }
+    }
+
+    /// Waits for the final reply, passing progress messages to `report`.
+    fn finish(&mut self, mut report: impl FnMut(&str)) -> Result<String, ControlError> {
+        loop {
+            match self.reply()? {
+                Reply::Progress(line) => report(&line),
+                Reply::Done(what) => return Ok(what),
+                Reply::Bytes | Reply::Error(_) => {
+                    return Err(ControlError::Refused(
+                        "unexpected response from the server".into(),
+                    ));
+                }
+            }
+        }
+    }
+}
+
+/// Drains a running server, waits until it has exited, and returns its final reply.
+///
+/// # Errors
+/// See [`ControlError`]. A server that could not be drained in time keeps running.
+pub fn drain(
+    config: &Config,
+    limit: Duration,
+    on_timeout: OnTimeout,
+    report: impl FnMut(&str),
+) -> Result<String, ControlError> {
+    let limit_ms = u64::try_from(limit.as_millis()).unwrap_or(u64::MAX);
+    let command = Command::Drain { limit_ms, otherwise: on_timeout };
+    let what = PendingCommand::send(&config.data, &command)?.finish(report)?;
+    let until = Instant::now() + EXIT_LIMIT;
+    // The lock is released when the process exits.
+    while let Err(DataDirError::InUse { .. }) = data_dir::check_free(&config.data) {
+        if Instant::now() >= until {
+            return Err(ControlError::DidNotExit { data: config.data.clone() });
+        }
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    Ok(what)
+}
+
+/// Makes a running server reload its certificate and log level, and returns the outcome.
+///
+/// # Errors
+/// See [`ControlError`]. Whatever could not be loaded stays unchanged.
+pub fn reload(config: &Config) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Reload)?.finish(|_| {})
+}
+
+/// Confirms the date of a running server, and returns the outcome.
+///
+/// # Errors
+/// See [`ControlError`].
+pub fn confirm_date(config: &Config) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::ConfirmDate)?.finish(|_| {})
+}
+
+/// Has a running server and those linked to it purge their files. `report` receives a line for each.
+///
+/// # Errors
+/// See [`ControlError`]. Deleted text may then remain on some servers.
+pub fn purge(config: &Config, report: impl FnMut(&str)) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Purge)?.finish(report)
+}
+
+/// Asks a running server for a link to the `/live` dashboard, valid for an hour.
+///
+/// # Errors
+/// See [`ControlError`].
+pub fn live_link(config: &Config) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Live)?.finish(|_| {})
+}
+
+/// Asks a running server for a link that makes whoever opens it first the owner. `report` receives
+/// the current owner.
+///
+/// # Errors
+/// See [`ControlError`].
+pub fn owner_link(config: &Config, report: impl FnMut(&str)) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Owner)?.finish(report)
+}
+
+/// Asks a running server for a password reset link. Returns one line for native clients and one for
+/// browsers.
+///
+/// # Errors
+/// See [`ControlError`].
+pub fn reset_link(config: &Config, nick: &str) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Reset { nick: nick.to_owned() })?.finish(|_| {})
+}
+
+/// Has a running server execute a command about the cluster's servers. `report` receives its progress.
+///
+/// # Errors
+/// See [`ControlError`].
+#[doc(hidden)]
+pub fn roster(
+    config: &Config,
+    command: RosterCommand,
+    report: impl FnMut(&str),
+) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Roster { command })?.finish(report)
+}
+
+/// Has a running server execute a command about the cluster settings.
+#[doc(hidden)]
+pub fn settings(config: &Config, command: SettingsCommand) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Settings { command })?.finish(|_| {})
+}
+
+/// Checks or sets up single sign-on.
+#[doc(hidden)]
+pub fn sso(
+    config: &Config,
+    setup: Option<SsoSetup>,
+    report: impl FnMut(&str),
+) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Sso { setup })?.finish(report)
+}
+
+/// Checks that a running server accepts clients.
+#[doc(hidden)]
+pub fn ready(config: &Config) -> Result<(), ControlError> {
+    let mut pending = PendingCommand::send(&config.data, &Command::Ready)?;
+    pending.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
+    pending.finish(|_| {}).map(drop)
+}
+
+/// Returns the listening address of the server that uses the data folder, or `None` if it does not
+/// reply because it is frozen or too old.
+///
+/// # Errors
+/// [`ControlError::NotRunning`].
+#[doc(hidden)]
+pub fn listen_address(config: &Config) -> Result<Option<SocketAddr>, ControlError> {
+    let answer = || {
+        let mut pending = PendingCommand::send(&config.data, &Command::Where)?;
+        pending.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
+        pending.finish(|_| {})
+    };
+    match answer() {
+        Ok(address) => Ok(address.parse().ok()),
+        Err(error @ ControlError::NotRunning { .. }) => Err(error),
+        Err(_) => Ok(None),
+    }
+}
+
+/// Asks a running server for a backup, and returns a reader of its bytes.
+///
+/// # Errors
+/// See [`ControlError`].
+pub fn backup(config: &Config, with_keys: bool) -> Result<impl Read + use<>, ControlError> {
+    open_stream(config, if with_keys { &Command::BackupWithKeys } else { &Command::Backup })
+}
+
+/// Returns the connection for an import through a running server.
+#[doc(hidden)]
+pub fn import(config: &Config) -> Result<BufReader<UnixStream>, ControlError> {
+    open_stream(config, &Command::Import)
+}
+
+/// Asks a running server for a part of an export, and returns its bytes.
+pub(crate) fn export(config: &Config, query: ExportQuery) -> Result<Vec<u8>, ControlError> {
+    let mut bytes = Vec::new();
+    open_stream(config, &Command::Export { query })?.read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+fn open_stream(config: &Config, command: &Command) -> Result<BufReader<UnixStream>, ControlError> {
+    let mut pending = PendingCommand::send(&config.data, command)?;
+    match pending.reply()? {
+        Reply::Bytes => Ok(pending.0),
+        _ => Err(ControlError::Refused("unexpected response from the server".into())),
+    }
+}

@@ -1,0 +1,204 @@
+//! The control protocol between `chatty-server` commands and a running server. It uses
+//! `control.sock` in the data folder, which only the server's user and root can access. The server
+//! side is in `operator`.
+//!
+//! Each connection carries one command, a JSON line such as `{"do":"drain"}`. The replies are JSON
+//! lines too, and the last one has `done` or `error`. A backup is the exception: its bytes follow
+//! the first reply, until the end of the stream. So do a part of an export, and the requests and
+//! responses of an import.
+
+mod client;
+mod socket;
+
+use chatty_core::id::{AccountId, RoomId, Slot};
+use chatty_core::time::Key;
+use chatty_core::types::secret::Secret;
+use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncWrite, AsyncWriteExt as _};
+
+pub(crate) use client::export;
+pub use client::{
+    ControlError, backup, confirm_date, drain, live_link, owner_link, purge, reload, reset_link,
+};
+#[doc(hidden)]
+pub use client::{import, listen_address, ready, roster, settings, sso};
+pub(crate) use socket::Socket;
+
+/// What precedes the browser's version of an owner link in a progress message.
+#[doc(hidden)]
+pub const BROWSER_LINK_NOTE: &str = "Open this link in a browser: ";
+
+/// An operator's command.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "do", rename_all = "lowercase", deny_unknown_fields)]
+pub(crate) enum Command {
+    /// Move the clients away, wait until the log is replicated, and stop.
+    Drain {
+        /// The timeout in milliseconds.
+        limit_ms: u64,
+        /// What to do on timeout.
+        #[serde(default)]
+        otherwise: OnTimeout,
+    },
+    /// Reload the certificate files and the log level.
+    Reload,
+    /// Report the UDP listening address.
+    Where,
+    /// Confirm a date that has jumped far ahead.
+    ConfirmDate,
+    /// Send a backup of everything on disk.
+    Backup,
+    /// The same with the cluster's keys.
+    BackupWithKeys,
+    /// Fail unless the server accepts clients.
+    Ready,
+    /// Send a part of an export.
+    Export {
+        /// Which part.
+        query: ExportQuery,
+    },
+    /// Remove deleted text from the files of all linked servers.
+    Purge,
+    /// Start the protocol in `import/protocol.rs`.
+    Import,
+    /// Create a link to the `/live` dashboard.
+    Live,
+    /// Make a link for a new owner of the cluster.
+    Owner,
+    /// Make a password reset link.
+    Reset {
+        /// The account's name.
+        nick: String,
+    },
+    /// Change or query the cluster's servers.
+    Roster {
+        /// What to do.
+        command: RosterCommand,
+    },
+    /// Read or change the cluster settings.
+    Settings {
+        /// What to do.
+        command: SettingsCommand,
+    },
+    /// Check single sign-on.
+    Sso {
+        /// What to change if the check passes.
+        setup: Option<SsoSetup>,
+    },
+}
+
+/// What an export asks for. The responses are defined in `export.rs`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum ExportQuery {
+    /// The next conversation.
+    Step { after: Option<RoomId> },
+    /// A conversation's next messages.
+    Page { room: RoomId, after: Key },
+    /// A room's pins and settings.
+    Details { room: RoomId },
+    /// A user's profile.
+    User { account: AccountId },
+    /// The custom emoji.
+    Emoji,
+    /// A photo or an emoji. Its ID is text, because its numbers are too large for JSON.
+    Image { id: String },
+}
+
+/// A command that needs a roster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[doc(hidden)]
+pub enum RosterCommand {
+    /// Make a join link for this many servers.
+    Invite { places: u8 },
+    /// Make all join links invalid.
+    RevokeLinks,
+    /// Remove a server.
+    Remove { name: Slot },
+    /// Correct a server's host:port.
+    SetAddress { name: Slot, address: String },
+    /// Move a server to a site, or to the main one.
+    SetSite { name: Slot, site: Option<chatty_core::types::site::Site> },
+    /// Start a new era without these servers.
+    Recover { lost: Vec<Slot> },
+    /// Wait until this server is a full member that accepts clients.
+    AwaitReady,
+}
+
+/// A command about the cluster settings.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[doc(hidden)]
+pub enum SettingsCommand {
+    /// Reply with all [`SettingRow`]s in JSON.
+    List,
+    /// Reply with what a change would erase, or with nothing if it needs no confirmation.
+    Preview(SettingChange),
+    /// Make a change.
+    Change(SettingChange),
+}
+
+/// A setting's new value, or its removal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct SettingChange {
+    pub key: String,
+    pub value: Option<String>,
+}
+
+/// New settings for single sign-on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct SsoSetup {
+    pub changes: Vec<SettingChange>,
+    pub secret: Option<Secret>,
+    pub is_forced: bool,
+}
+
+/// A setting's value on one server, and where it comes from.
+#[derive(Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct SettingRow {
+    pub key: String,
+    pub value: String,
+    pub source: String,
+    pub(crate) description: String,
+}
+
+/// What a server does when a drain times out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum OnTimeout {
+    /// It keeps running.
+    #[default]
+    Resume,
+    /// It stops anyway, and reports what is not replicated.
+    Stop,
+}
+
+/// What the server answers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Reply {
+    /// A progress message.
+    Progress(String),
+    /// The command succeeded.
+    Done(String),
+    /// The command failed for this reason. Nothing was changed.
+    Error(String),
+    /// The bytes follow.
+    Bytes,
+}
+
+impl Reply {
+    /// Writes it as a line of JSON.
+    pub(crate) async fn send(&self, to: &mut (impl AsyncWrite + Unpin)) -> std::io::Result<()> {
+        let mut line = serde_json::to_vec(self)?;
+        line.push(b'\n');
+        to.write_all(&line).await
+    }
+}
+
+#[cfg(test)]
+mod tests;

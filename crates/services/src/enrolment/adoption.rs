@@ -1,0 +1,209 @@
+//! The requests of `chatty-server adopt`, and how a server with a fixed list answers them.
+//!
+//! An expired key may have been thrown away with its disk, so it no longer identifies a server.
+//! Such a server receives the authority's key encrypted with a code, which the operator enters on
+//! its machine.
+
+use std::error::Error;
+use std::path::PathBuf;
+use std::str::FromStr;
+
+use chatty_core::id::{Generation, Slot};
+use chatty_core::node::membership::Progress;
+use chatty_core::types::roster::{ClusterView, SignedRoster, StoredRoster};
+use chatty_net::pki::NO_EXPIRY;
+use chatty_net::{Authority, SendStream};
+use chatty_runtime::inbox::InboxSender;
+use chatty_runtime::system::file_owner::as_owner_of;
+use chatty_runtime::system::files::{self, FileError, Readable};
+use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
+use serde::{Deserialize, Serialize};
+
+use super::changes::{STOPPING, follow};
+use crate::config::Config;
+use crate::identity::certificate::CertificateReloader;
+use crate::identity::{authority, credentials};
+
+/// What a server reports before it is adopted. None of it is secret.
+#[derive(Serialize, Deserialize)]
+pub struct Inspection {
+    /// Its roster, if it has been adopted.
+    pub roster: Option<SignedRoster>,
+    /// The servers in its list, in order.
+    pub servers: Vec<Slot>,
+    /// The highest generation that it has met under each name.
+    pub generations: Vec<(Slot, Generation)>,
+    /// The [`Confirmation::digest`] of the code that was entered there.
+    pub confirmation: Option<String>,
+}
+
+/// The authority's key in PEM. Sending it also proves that the caller holds it.
+#[derive(Clone, Serialize, Deserialize)]
+pub enum AuthorityKey {
+    Plain(String),
+    /// Encrypted by [`Confirmation::seal`].
+    Sealed(Vec<u8>),
+}
+
+/// The secret code by which an operator vouches for a machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Confirmation(u128);
+
+impl Confirmation {
+    /// The code of this cluster. It is derived, so that a repeated `adopt` expects the same one.
+    pub fn of(authority: &Authority) -> Self {
+        let hash = blake3::derive_key("chatty 4 adoption code", authority.key_pem().as_bytes());
+        Self(u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()))
+    }
+
+    /// The code as the operator types it.
+    pub fn reveal(self) -> String {
+        format!("{:032x}", self.0)
+    }
+
+    /// Lets `adopt` see a missing or mistyped code before it hands anything over.
+    pub fn digest(self) -> String {
+        blake3::Hash::from(self.derive("chatty 4 adoption code digest")).to_string()
+    }
+
+    /// Records the code in a server's data folder.
+    pub fn save(self, config: &Config) -> Result<(), FileError> {
+        let write = || files::write(&Self::file(config), &self.reveal(), Readable::ByOwner);
+        as_owner_of(&config.data, write)
+    }
+
+    fn load(config: &Config) -> Option<Self> {
+        files::read(&Self::file(config)).ok()?.parse().ok()
+    }
+
+    fn file(config: &Config) -> PathBuf {
+        config.data.join("confirmation.key")
+    }
+
+    fn derive(self, purpose: &str) -> [u8; 32] {
+        blake3::derive_key(purpose, &self.0.to_be_bytes())
+    }
+
+    /// The nonce is fixed, because a code only ever encrypts the key that it was derived from.
+    fn cipher(self) -> Option<(LessSafeKey, Nonce)> {
+        let key = UnboundKey::new(&CHACHA20_POLY1305, &self.derive("chatty 4 adoption cipher"));
+        Some((LessSafeKey::new(key.ok()?), Nonce::assume_unique_for_key([0; 12])))
+    }
+
+    /// Encrypts the authority's key with its own code.
+    pub fn seal(authority: &Authority) -> Option<AuthorityKey> {
+        let (key, nonce) = Self::of(authority).cipher()?;
+        let mut bytes = authority.key_pem().into_bytes();
+        key.seal_in_place_append_tag(nonce, Aad::empty(), &mut bytes).ok()?;
+        Some(AuthorityKey::Sealed(bytes))
+    }
+
+    fn open(self, mut sealed: Vec<u8>) -> Option<String> {
+        let (key, nonce) = self.cipher()?;
+        String::from_utf8(key.open_in_place(nonce, Aad::empty(), &mut sealed).ok()?.to_vec()).ok()
+    }
+}
+
+impl FromStr for Confirmation {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let code = u128::from_str_radix(text, 16).ok().filter(|_| text.len() == 32);
+        code.map(Self).ok_or("use the 32 digits that `chatty-server adopt` printed")
+    }
+}
+
+/// Returns an [`Inspection`] in JSON.
+pub(super) async fn inspect(config: &Config, inbox: &InboxSender) -> Result<String, String> {
+    let servers = config.servers.iter().map(|server| server.name.clone()).collect();
+    let confirmation = Confirmation::load(config).map(Confirmation::digest);
+    let inspection = inbox.request(move |replica, _| {
+        let holders = replica.broadcast().holders();
+        let generations = holders.map(|it| (it.slot.clone(), it.generation)).collect();
+        let roster = replica.membership().announced().cloned();
+        Inspection { roster, servers, generations, confirmation }
+    });
+    serde_json::to_string(&inspection.await.ok_or(STOPPING)?).map_err(|error| error.to_string())
+}
+
+/// Stores the authority's key, switches to a certificate that does not expire, and then takes the
+/// roster. So a server with a roster is complete.
+pub(super) async fn adopt(
+    key: AuthorityKey,
+    view: ClusterView,
+    reloader: &CertificateReloader,
+    inbox: &InboxSender,
+    caller: &mut SendStream,
+) -> Result<String, String> {
+    let config = reloader.config();
+    // Syncing files blocks.
+    let stored = tokio::task::spawn_blocking(move || {
+        let pem = match key {
+            AuthorityKey::Plain(pem) => Some(pem),
+            AuthorityKey::Sealed(bytes) => {
+                Confirmation::load(&config).and_then(|it| it.open(bytes))
+            }
+        };
+        let pem = pem.ok_or("the confirmation code is missing or wrong")?;
+        let certificate = files::read(&config.authority).map_err(|error| error.to_string())?;
+        let authority = Authority::load(&certificate, &pem)
+            .map_err(|_| "this is not the key of this cluster's authority")?;
+        store_authority(&config, &authority, view).map_err(|error| error.to_string())
+    });
+    let stored = stored.await.map_err(|panic| format!("internal error: {panic}"))??;
+    if let Err(error) = reloader.reload_now().await {
+        // The web app's certificate is reloaded too, and may have a problem of its own.
+        tracing::warn!("{error}");
+    }
+    follow(inbox, caller, move |replica, now| {
+        replica.adopt(now, stored.clone());
+        match replica.membership().saved() {
+            Some(_) => Progress::Done,
+            None => Progress::Working("saving the server list".into()),
+        }
+    })
+    .await?;
+    tracing::info!("adopted: this server now holds the authority's key");
+    // The code protects nothing that is not in this folder now.
+    let _ = files::remove(&Confirmation::file(&reloader.config()));
+    Ok(String::new())
+}
+
+/// Writes the authority's key and a certificate that does not expire into a member's data folder.
+/// Returns the roster to store next.
+///
+/// # Errors
+/// The server is not in the roster, or a file cannot be used.
+pub fn store_authority(
+    config: &Config,
+    authority: &Authority,
+    view: ClusterView,
+) -> Result<StoredRoster, Box<dyn Error + Send + Sync>> {
+    let own = credentials::load(config)?;
+    let me = &own.identity;
+    let member = view.roster.member(me.server);
+    if !member.is_some_and(|it| it.name == me.slot && it.generation == me.generation) {
+        return Err(format!("this identity of {} is not in the server list", me.slot).into());
+    }
+    let certificate = authority.renew_server(me, &own.credentials.cert_pem, NO_EXPIRY)?;
+    // The key comes second, because it makes the server use the certificate.
+    files::write(&authority::certificate_file(&config.data), &certificate, Readable::ByAll)?;
+    files::write(&authority::key_file(&config.data), &authority.key_pem(), Readable::ByOwner)?;
+    Ok(StoredRoster::new(authority.roster_key(), view))
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::id::ClusterId;
+
+    use super::*;
+
+    #[test]
+    fn only_the_code_of_that_authority_opens_its_sealed_key() {
+        let [ours, other] = [1, 1].map(|id| Authority::generate(ClusterId::new(id)).unwrap());
+        let Some(AuthorityKey::Sealed(sealed)) = Confirmation::seal(&ours) else { panic!() };
+        let typed: Confirmation = Confirmation::of(&ours).reveal().parse().unwrap();
+        assert_eq!(typed.open(sealed.clone()), Some(ours.key_pem()));
+        assert_eq!(Confirmation::of(&other).open(sealed), None);
+    }
+}

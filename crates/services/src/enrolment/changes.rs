@@ -1,0 +1,149 @@
+//! Executes a change of the roster for a caller, and reports its progress.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use chatty_core::id::ServerId;
+use chatty_core::node::membership::{Progress, RosterChange};
+use chatty_core::node::setting_table::PUBLIC_NAME;
+use chatty_core::replica::Replica;
+use chatty_core::time::Now;
+use chatty_core::types::audit::AuditAction;
+use chatty_core::types::roster::StoredRoster;
+use chatty_runtime::inbox::InboxSender;
+use tokio::io::AsyncWrite;
+
+use crate::control::Reply;
+use crate::monitoring::is_about_space;
+
+/// How often the replica is asked.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The shortest interval between progress messages.
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+/// How long to wait without any progress. A stalled change is reverted sooner than this.
+const STALL_LIMIT: Duration = Duration::from_secs(60);
+/// How long a refusal must last. Links need a moment to come up after a restart or another change.
+const REFUSAL_WAIT: Duration = Duration::from_millis(1500);
+
+pub(crate) const STOPPING: &str = "the server is stopping";
+
+/// The roster on this server's disk.
+///
+/// # Errors
+/// There is none, with what to do.
+pub(crate) async fn stored_roster(inbox: &InboxSender) -> Result<Arc<StoredRoster>, String> {
+    let stored = inbox.request(|replica, _| replica.membership().saved().cloned()).await;
+    stored.ok_or(STOPPING)?.ok_or_else(|| {
+        "this cluster has a fixed server list; convert it once with `chatty-server adopt`".into()
+    })
+}
+
+/// Waits until a member is linked, or is not. Returns whether that happened in time.
+pub(crate) async fn await_link(
+    inbox: &InboxSender,
+    disk: ServerId,
+    is_linked: bool,
+    limit: Duration,
+) -> bool {
+    let reached = async {
+        while inbox.request(move |it, _| it.membership().is_linked(disk)).await != Some(is_linked) {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    };
+    tokio::time::timeout(limit, reached).await.is_ok()
+}
+
+/// Makes a change, and writes progress messages to `caller`.
+///
+/// # Errors
+/// It was refused or made no progress, or the caller is gone.
+pub(crate) async fn apply(
+    inbox: &InboxSender,
+    change: RosterChange,
+    caller: &mut (impl AsyncWrite + Unpin),
+) -> Result<(), String> {
+    let (change, has_started) = (Arc::new(change), Arc::new(AtomicBool::new(false)));
+    follow(inbox, caller, move |replica, now| {
+        let progress = replica.change_roster(now, &change);
+        // A server that has removed itself can't write a record afterwards.
+        let is_removal = matches!(*change, RosterChange::Remove(_));
+        let is_record_due = match progress {
+            Progress::Working(_) => !has_started.swap(true, Ordering::Relaxed) && is_removal,
+            Progress::Done => has_started.load(Ordering::Relaxed) && !is_removal,
+            Progress::Refused(_) => false,
+        };
+        if is_record_due {
+            audit(replica, now, &change);
+        }
+        progress
+    })
+    .await
+}
+
+/// Records a change in the audit log.
+fn audit(replica: &mut Replica, now: Now, change: &RosterChange) {
+    let name = |disk: &ServerId| {
+        let member = replica.membership().saved().and_then(|it| it.view.roster.member(*disk));
+        member.map(|it| it.name.to_string()).unwrap_or_default()
+    };
+    let (action, detail) = match change {
+        RosterChange::Add(candidate) => (AuditAction::ServerAdded, name(&candidate.disk)),
+        RosterChange::Remove(disk) => (AuditAction::ServerRemovalStarted, name(disk)),
+        RosterChange::SetAddress(disk, _) | RosterChange::SetSite(disk, _) => {
+            (AuditAction::ServerMoved, name(disk))
+        }
+        RosterChange::RevokeLinks(_) => (AuditAction::JoinLinksRevoked, String::new()),
+        RosterChange::SetPublicName(_) => (AuditAction::SettingChanged, PUBLIC_NAME.key.to_owned()),
+        RosterChange::Recover { .. } => (AuditAction::ClusterRecovered, String::new()),
+    };
+    replica.audit(now, action, &detail);
+}
+
+/// Repeats `step` in the replica's task until it is done, and writes its progress to `caller`.
+///
+/// # Errors
+/// As for [`apply`].
+pub(crate) async fn follow(
+    inbox: &InboxSender,
+    caller: &mut (impl AsyncWrite + Unpin),
+    step: impl Fn(&mut Replica, Now) -> Progress + Clone + Send + 'static,
+) -> Result<(), String> {
+    let (mut last, mut changed_at) = (Progress::Done, Instant::now());
+    let (mut reported, mut reported_at) = (String::new(), Instant::now());
+    loop {
+        let mut progress = inbox.request(step.clone()).await.ok_or(STOPPING)?;
+        if let Progress::Working(what) = &mut progress {
+            let problems = inbox.request(|replica, _| replica.problems()).await.unwrap_or_default();
+            if let Some(problem) = problems.iter().find(|it| is_about_space(it)) {
+                *what = format!("{what}. {} {}", problem.summary, problem.action);
+            }
+        }
+        if progress != last {
+            (last, changed_at) = (progress, Instant::now());
+        }
+        match &last {
+            Progress::Done => return Ok(()),
+            Progress::Refused(reason) if changed_at.elapsed() >= REFUSAL_WAIT => {
+                return Err(reason.clone());
+            }
+            Progress::Working(what) if changed_at.elapsed() >= STALL_LIMIT => {
+                return Err(format!(
+                    "no progress for a minute ({what}). It may still happen: check with `chatty \
+                     health`, and repeat this command"
+                ));
+            }
+            Progress::Working(what)
+                if *what != reported && reported_at.elapsed() >= REPORT_INTERVAL =>
+            {
+                (reported, reported_at) = (what.clone(), Instant::now());
+                Reply::Progress(what.clone())
+                    .send(caller)
+                    .await
+                    .map_err(|reason| reason.to_string())?;
+            }
+            Progress::Refused(_) | Progress::Working(_) => {}
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}

@@ -1,0 +1,144 @@
+//! How servers that share the secret of `chatty-server serve` find out about each other.
+//!
+//! Neither side can verify the other's certificate yet. Each proves the secret with a MAC over the TLS exporter and its
+//! role, so a proof is useless on another connection and can't be reflected.
+
+use std::collections::BTreeMap;
+
+use chatty_core::id::ServerId;
+use chatty_core::types::roster::ClusterView;
+use chatty_core::types::secret::Secret;
+use chatty_net::{Connection, Endpoint, Trust};
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+
+use super::Request;
+use super::client::{DIAL_LIMIT, exchange};
+
+const CALLER: &[u8] = b"caller";
+const RESPONDER: &[u8] = b"responder";
+
+/// This server, its peers and their secret.
+#[derive(Clone)]
+pub struct Peers {
+    pub address: String,
+    /// The addresses of all servers, in order.
+    pub list: Vec<String>,
+    pub secret: Option<Secret>,
+}
+
+/// A message with the proof that its sender knows the secret.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Proved<T> {
+    proof: [u8; 32],
+    body: T,
+}
+
+/// Who asks.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Caller {
+    pub list: Vec<String>,
+    /// The random ID of its folder, if it wants to create the cluster.
+    pub founder: Option<String>,
+}
+
+/// What a peer says about itself.
+#[derive(Serialize, Deserialize)]
+pub enum PeerState {
+    /// The server with this address has no data. If the caller wants to create the cluster, it agrees.
+    Empty(String),
+    Member(MemberState),
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct MemberState {
+    /// The fingerprint of its cluster's authority.
+    pub authority: String,
+    pub disk: ServerId,
+    pub address: String,
+    pub view: ClusterView,
+    /// For how many seconds it has had no link to each missing member.
+    pub missing: BTreeMap<ServerId, u64>,
+    /// The secret part of a join link.
+    pub ticket: Secret,
+}
+
+/// What each address answered, or why it did not.
+pub type Answers = BTreeMap<String, Result<PeerState, String>>;
+
+impl Peers {
+    fn proof(&self, connection: &Connection, role: &[u8]) -> Result<blake3::Hash, String> {
+        let secret = self.secret.as_ref().ok_or("it has no CHATTY_SECRET")?;
+        let mut exported = [0; 32];
+        connection
+            .export_keying_material(&mut exported, b"EXPORTER-chatty-serve", role)
+            .map_err(|_| "TLS failed")?;
+        Ok(blake3::keyed_hash(
+            &blake3::derive_key("chatty 5 secret of serve", secret.reveal().as_bytes()),
+            &exported,
+        ))
+    }
+
+    fn verify<T>(
+        &self,
+        connection: &Connection,
+        role: &[u8],
+        message: Proved<T>,
+    ) -> Result<T, String> {
+        // `blake3::Hash` compares in constant time.
+        (self.proof(connection, role)? == message.proof)
+            .then_some(message.body)
+            .ok_or_else(|| "it has another CHATTY_SECRET; use the same on all servers".into())
+    }
+
+    /// Answers a caller that proves the secret.
+    pub async fn answer<F>(
+        &self,
+        connection: &Connection,
+        request: Proved<Caller>,
+        state: impl FnOnce(Caller) -> F,
+    ) -> Result<String, String>
+    where
+        F: Future<Output = Result<PeerState, String>>,
+    {
+        let caller = self.verify(connection, CALLER, request)?;
+        let body = state(caller).await?;
+        serde_json::to_string(&Proved { proof: self.proof(connection, RESPONDER)?.into(), body })
+            .map_err(|error| error.to_string())
+    }
+
+    /// Asks the other servers in the list, except those at `skipped`.
+    pub async fn ask_all(&self, skipped: &[String], founder: Option<String>) -> Answers {
+        let caller = &Caller { list: self.list.clone(), founder };
+        let mut calls = Vec::new();
+        for address in &self.list {
+            if *address != self.address && !skipped.contains(address) {
+                calls.push(async move {
+                    (
+                        address.clone(),
+                        self.ask(address, caller.clone()).await.map_err(|error| error.to_string()),
+                    )
+                });
+            }
+        }
+        join_all(calls).await.into_iter().collect()
+    }
+
+    async fn ask(
+        &self,
+        address: &str,
+        body: Caller,
+    ) -> Result<PeerState, Box<dyn std::error::Error + Send + Sync>> {
+        let (endpoint, trust) = (Endpoint::client()?, Trust::for_discovery()?);
+        let (_, connection) = endpoint.dial_name(address, &trust, DIAL_LIMIT).await?;
+        let request =
+            Request::Discover(Proved { proof: self.proof(&connection, CALLER)?.into(), body });
+        let reply = tokio::time::timeout(
+            chatty_net::endpoint::patience(connection.min_rtt(), DIAL_LIMIT),
+            exchange(&connection, &request, |_| {}),
+        )
+        .await
+        .map_err(|_| "it does not answer")??;
+        Ok(self.verify(&connection, RESPONDER, serde_json::from_str(&reply)?)?)
+    }
+}

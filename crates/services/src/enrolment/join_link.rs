@@ -1,0 +1,68 @@
+//! Join links: `chatty://HOST:PORT,…/#AUTHORITY/server/SECRET`.
+
+use std::str::FromStr;
+
+use chatty_core::types::secret::Secret;
+use chatty_net::{Fingerprint, is_address};
+
+/// How long a link is valid, in milliseconds.
+pub(crate) const VALID_MS: u64 = 3_600_000;
+
+/// Where a cluster is, how to recognize it, and the permission to join it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct JoinLink {
+    pub addresses: Vec<String>,
+    pub authority: Fingerprint,
+    pub ticket: Secret,
+}
+
+impl JoinLink {
+    /// The link's text, which is a secret.
+    pub(crate) fn reveal(&self) -> String {
+        let Self { addresses, authority, ticket } = self;
+        format!("chatty://{}/#{authority}/server/{}", addresses.join(","), ticket.reveal())
+    }
+}
+
+impl FromStr for JoinLink {
+    type Err = &'static str;
+
+    /// Finds the link in pasted text, which may have quotes or the command around it.
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let parse = || {
+            let (_, link) = text.split_once("chatty://")?;
+            let link = link.split(|c: char| c.is_whitespace() || "\"'`>".contains(c)).next()?;
+            let (addresses, rest) = link.split_once("/#")?;
+            let (authority, ticket) = rest.split_once("/server/")?;
+            let addresses: Vec<String> = addresses.split(',').map(str::to_owned).collect();
+            let (authority, ticket) = (authority.parse().ok()?, Secret::new(ticket));
+            let is_valid = addresses.iter().all(|it| is_address(it)) && ticket.bytes().is_some();
+            is_valid.then_some(Self { addresses, authority, ticket })
+        };
+        parse().ok_or(
+            "this is not a join link for a server; run `chatty-server invite` on a server of the \
+             cluster, and paste the whole line that starts with chatty://",
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_is_found_in_pasted_text_and_other_links_are_rejected() {
+        let link = JoinLink {
+            addresses: vec!["s1.example.org:7400".into(), "[::1]:7401".into()],
+            authority: "ab".repeat(32).parse().unwrap(),
+            ticket: Secret::of(b"ticket"),
+        };
+        let text = link.reveal();
+        for pasted in [text.clone(), format!("\u{feff}  {text}\r\n"), format!("join '{text}'")] {
+            assert_eq!(pasted.parse(), Ok(link.clone()));
+        }
+        for other in [String::new(), text.replace("/server/", "/own/"), text.replace(":7400", "")] {
+            assert!(other.parse::<JoinLink>().unwrap_err().contains("chatty-server invite"));
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! `chatty-server export`. The command asks a running server for one conversation or one page at a
+//! time, so the server keeps no state for it. It reads the files from the data folder itself.
+
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::path::Path;
+
+use chatty_archive::{ExportSummary, NewFile, STILL_ERASING, Writer};
+use chatty_core::chat::features::profiles::{CustomEmoji, ImageId};
+use chatty_core::chat::features::room::export::ExportStep;
+use chatty_core::chat::features::room::export_details::{ExportDetails, ExportedUser};
+use chatty_core::event::Identity;
+use chatty_core::id::{AccountId, EventId, RoomId};
+use chatty_core::session::{Line, PAGE_LINES_MAX, ServerState};
+use chatty_core::store::{self, Query, Rows, Selection, StoreError, View as _};
+use chatty_core::time::Key;
+use chatty_core::types::audit::AuditAction;
+use chatty_core::types::file::{Attachment, Part};
+use chatty_core::types::to_bytes;
+use chatty_runtime::files::folder::FileFolder;
+use chatty_runtime::inbox::InboxSender;
+use chatty_runtime::store::FjallReader;
+use indicatif::{ProgressBar, ProgressFinish};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::config::Config;
+use crate::control::{self, ControlError, ExportQuery};
+use crate::system::console::print_err;
+
+#[derive(Serialize, Deserialize)]
+struct Page {
+    /// Each message, with its reactors if it doesn't name them all.
+    messages: Vec<(Line, Vec<(AccountId, String)>)>,
+    more: bool,
+}
+
+/// Why an export failed.
+#[derive(Debug, thiserror::Error)]
+pub enum ExportError {
+    #[error(transparent)]
+    Control(#[from] ControlError),
+    #[error("can't write the export: {0}")]
+    Write(#[from] io::Error),
+}
+
+/// Answers a query in the server.
+pub(crate) async fn answer(
+    query: ExportQuery,
+    inbox: &InboxSender,
+    reader: FjallReader,
+) -> Result<Vec<u8>, String> {
+    let stopping = || "the server is stopping".to_owned();
+    if inbox.request(|replica, _| replica.state()).await == Some(ServerState::CatchingUp) {
+        return Err("the server is catching up; wait, or export from another one".into());
+    }
+    match query {
+        ExportQuery::Step { after } => {
+            if after.is_none() {
+                inbox
+                    .request(|replica, now| replica.audit(now, AuditAction::ExportStarted, ""))
+                    .await;
+            }
+            let step = inbox.request(move |replica, _| replica.export_step(after)).await;
+            step.map(|step| to_bytes(&step)).ok_or_else(stopping)
+        }
+        ExportQuery::Page { room, after } => {
+            let page = tokio::task::spawn_blocking(move || read_page(&reader, room, after)).await;
+            Ok(to_bytes(&page.map_err(|_| stopping())?.map_err(|error| error.to_string())?))
+        }
+        ExportQuery::Details { room } => {
+            let details = inbox.request(move |replica, _| replica.export_details(room)).await;
+            Ok(to_bytes(&details.ok_or_else(stopping)?))
+        }
+        ExportQuery::User { account } => {
+            let user = inbox.request(move |replica, now| replica.export_user(now, account)).await;
+            Ok(to_bytes(&user.ok_or_else(stopping)?))
+        }
+        ExportQuery::Emoji => {
+            let emoji = inbox.request(|replica, _| replica.export_emoji()).await;
+            Ok(to_bytes(&emoji.ok_or_else(stopping)?))
+        }
+        ExportQuery::Image { id } => {
+            let id: ImageId = id.parse().map_err(|()| "malformed image ID")?;
+            let event = inbox.request(move |replica, _| replica.export_image(id)).await;
+            let event = event.ok_or_else(stopping)?;
+            let image = tokio::task::spawn_blocking(move || read_image(&reader, event, id)).await;
+            Ok(to_bytes(&image.map_err(|_| stopping())?.map_err(|error| error.to_string())?))
+        }
+    }
+}
+
+fn read_image(
+    reader: &FjallReader,
+    event: Option<EventId>,
+    id: ImageId,
+) -> Result<Option<Vec<u8>>, StoreError> {
+    let Some(EventId { log, seq }) = event else { return Ok(None) };
+    let entries = reader.with_view(|view| view.events(log, seq, seq, 1))?;
+    Ok(entries.first().and_then(|entry| entry.event.image(id)))
+}
+
+fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, StoreError> {
+    let selection = Selection::After { key, limit: PAGE_LINES_MAX };
+    let query = Query::Select { room, selection, within: reader.durable().borrow().clone().into() };
+    reader.with_view(|view| {
+        let Rows::Page(messages, more) = store::answer(view, &query)? else {
+            return Err(StoreError::Corrupt("a selection did not yield a page".into()));
+        };
+        let with_reactors = |entry: Line| {
+            let reactions = entry.event.details().annotations.unwrap_or_default().reactions;
+            let message =
+                entry.identity().filter(|_| reactions.iter().any(|it| it.count() > it.users.len()));
+            let record = message.map(|message| view.annotations(&message)).transpose()?.flatten();
+            let reactors = record.unwrap_or_default().reactions.into_iter();
+            Ok((entry, reactors.map(|reaction| (reaction.account, reaction.nick)).collect()))
+        };
+        Ok(Page {
+            messages: messages.into_iter().map(with_reactors).collect::<Result<_, _>>()?,
+            more,
+        })
+    })
+}
+
+/// Writes all conversations of a running server to a new folder.
+pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportError> {
+    let mut step: ExportStep = request(config, ExportQuery::Step { after: None })?;
+    let mut writer = Writer::create(folder, step.cluster)?;
+    let files = FileFolder::in_data_folder(&config.data);
+    let spinner = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);
+    while let Some(room) = step.room {
+        let details = match room.name {
+            Some(_) => request_if_supported(config, ExportQuery::Details { room: room.id })?,
+            None => ExportDetails::default(),
+        };
+        writer.room(&room, &step.members, details)?;
+        let mut next = Some(Key::MIN);
+        while let Some(after) = next {
+            let page: Page = request(config, ExportQuery::Page { room: room.id, after })?;
+            for (entry, reactors) in &page.messages {
+                if let Some((message, file)) = entry.identity().zip(entry.event.details().file)
+                    && let Err(error) = copy_file(&writer, &files, &message, &file)?
+                {
+                    let mid = message.mid;
+                    spinner.suspend(|| {
+                        print_err(format!("left out the file of message {mid}: {error}"))
+                    });
+                }
+                writer.message(&entry.event, reactors)?;
+            }
+            spinner.set_message(writer.summary().to_string());
+            next = page.messages.last().map(|(last, _)| last.key()).filter(|_| page.more);
+            if page.more && next.is_none() {
+                return Err(ControlError::Refused(STILL_ERASING.into()).into());
+            }
+        }
+        step = request(config, ExportQuery::Step { after: Some(room.id) })?;
+    }
+    write_profiles_and_emoji(config, &mut writer)?;
+    Ok(writer.finish()?)
+}
+
+fn write_profiles_and_emoji(config: &Config, writer: &mut Writer) -> Result<(), ExportError> {
+    let image = |id: ImageId| request(config, ExportQuery::Image { id: id.to_string() });
+    for account in writer.users() {
+        let user: ExportedUser = request_if_supported(config, ExportQuery::User { account })?;
+        let photo = user.profile.photo.map_or(Ok(None), image)?;
+        writer.profile(user, photo)?;
+    }
+    for emoji in request_if_supported::<Vec<CustomEmoji>>(config, ExportQuery::Emoji)? {
+        writer.emoji(emoji.name, image(emoji.image)?)?;
+    }
+    Ok(())
+}
+
+fn request<T: DeserializeOwned>(config: &Config, query: ExportQuery) -> Result<T, ControlError> {
+    let bytes = control::export(config, query)?;
+    postcard::from_bytes(&bytes).map_err(|error| io::Error::other(error).into())
+}
+
+/// A server of version 0.2.0 may still be running after its program was replaced. Its refusal has no code.
+fn request_if_supported<T: DeserializeOwned + Default>(
+    config: &Config,
+    query: ExportQuery,
+) -> Result<T, ControlError> {
+    match request(config, query) {
+        Err(ControlError::Refused(reason))
+            if reason.starts_with("invalid command (unknown variant") =>
+        {
+            Ok(T::default())
+        }
+        result => result,
+    }
+}
+
+/// Copies a file and its thumbnail. The outer error is the export's, and the inner one the source's.
+fn copy_file(
+    writer: &Writer,
+    files: &FileFolder,
+    message: &Identity,
+    file: &Attachment,
+) -> io::Result<io::Result<()>> {
+    let source = match files.open_verified(message, file) {
+        Ok(source) => source,
+        Err(error) => return Ok(Err(error)),
+    };
+    let copy = |new: Option<NewFile>, parts: &mut dyn Iterator<Item = Part>| {
+        let Some(new) = new else { return Ok(Ok(())) };
+        let mut sink: File = new.create()?;
+        for part in parts {
+            match source.read(part) {
+                Ok(bytes) => sink.write_all(&bytes)?,
+                Err(error) => return Ok(Err(error)),
+            }
+        }
+        new.finish(&sink).map(Ok)
+    };
+    let copied = copy(writer.new_file(file), &mut (0..file.pieces()).map(Part::Piece))?;
+    if copied.is_err() {
+        return Ok(copied);
+    }
+    copy(writer.new_thumbnail(file), &mut [Part::Thumbnail].into_iter())
+}

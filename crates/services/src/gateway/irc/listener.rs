@@ -1,0 +1,149 @@
+//! The TCP listeners for IRC. Each takes TLS from anywhere, and plain text from this machine.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr, TcpListener as StdListener};
+use std::time::Duration;
+
+use chatty_net::Fingerprint;
+use socket2::SockRef;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::{sleep, timeout};
+
+use super::{IrcGateway, Peer, Transport};
+use crate::gateway::web::{self, Certificates, TLS_HANDSHAKE};
+
+/// The delay before retrying an address that could not be bound.
+const BIND_RETRY: Duration = Duration::from_secs(1);
+/// The delay after a failure to accept, for example with too many open files.
+const ACCEPT_RETRY: Duration = Duration::from_millis(100);
+/// The time for a client to send its first byte and finish the TLS handshake.
+const HANDSHAKE_LIMIT: Duration = Duration::from_secs(30);
+/// The same for a client that will be refused.
+const REFUSAL_LIMIT: Duration = Duration::from_secs(5);
+/// How the requests start that any website can make a browser send. Their bodies must not be run as
+/// commands from this machine.
+const HTTP_REQUESTS: [&[u8]; 4] = [b"GET /", b"HEAD ", b"POST ", b"OPTIO"];
+
+/// Accepts connections until the task is aborted. `bound` is the first attempt to bind the address.
+pub(super) async fn run(
+    gateway: IrcGateway,
+    certificates: Certificates,
+    address: SocketAddr,
+    bound: io::Result<StdListener>,
+) {
+    let mut bound = bound.and_then(TcpListener::from_std);
+    if let Err(error) = &bound {
+        tracing::warn!("cannot serve IRC on {address} (TCP): {error}; retrying");
+    }
+    let listener = loop {
+        if let Ok(listener) = bound {
+            break listener;
+        }
+        sleep(BIND_RETRY).await;
+        bound = web::bind(address, &gateway.0.config.listen).and_then(TcpListener::from_std);
+    };
+    tracing::info!("serving IRC on {address} (TCP)");
+    loop {
+        match listener.accept().await {
+            Ok((stream, from)) => {
+                let from = from.ip().to_canonical();
+                tokio::spawn(admit(gateway.clone(), certificates.clone(), stream, from));
+            }
+            Err(error) => {
+                tracing::debug!(%error, "failed to accept an IRC connection");
+                sleep(ACCEPT_RETRY).await;
+            }
+        }
+    }
+}
+
+/// Starts serving a connection, or tells the client why it is refused.
+async fn admit(gateway: IrcGateway, certificates: Certificates, stream: TcpStream, from: IpAddr) {
+    let permit = gateway.0.sessions.acquire(from);
+    let (limit, _refusal) = match &permit {
+        Ok(_) => (HANDSHAKE_LIMIT, None),
+        Err(_) => match gateway.0.refusals.try_acquire() {
+            Ok(refusal) => (REFUSAL_LIMIT, Some(refusal)),
+            Err(_) => return,
+        },
+    };
+    let (transport, peer) = match timeout(limit, handshake(&certificates, stream, from)).await {
+        Ok(Ok(connection)) => connection,
+        Ok(Err(error)) => return tracing::debug!(%from, "IRC handshake failed: {error}"),
+        Err(_) => return tracing::debug!(%from, "IRC handshake timed out"),
+    };
+    match permit {
+        _ if !peer.uses_tls && !from.is_loopback() => {
+            transport.refuse("This server requires TLS. Turn it on in your client.").await;
+        }
+        Ok(permit) => gateway.spawn(transport, peer, permit),
+        Err(full) => transport.refuse(&full.reason).await,
+    }
+}
+
+/// Waits for the client's first bytes, and performs the TLS handshake if they start one.
+async fn handshake(
+    certificates: &Certificates,
+    stream: TcpStream,
+    address: IpAddr,
+) -> io::Result<(Transport, Peer)> {
+    web::tune(&stream)?;
+    let socket = SockRef::from(&stream);
+    web::limit_send_buffer(&socket);
+    // IRC has its own pings, which wake a phone less often.
+    socket.set_keepalive(false)?;
+    let mut first = [0; 5];
+    if stream.peek(&mut first).await? == 0 {
+        return Err(io::ErrorKind::UnexpectedEof.into());
+    }
+    if HTTP_REQUESTS.contains(&&first[..]) {
+        return Err(io::Error::other("the client sent an HTTP request"));
+    }
+    let peer = Peer { address, is_proxy: false, uses_tls: false, certificate: None };
+    if first[0] != TLS_HANDSHAKE {
+        return Ok((Transport::stream(stream), peer));
+    }
+    let stream = Box::pin(certificates.accept_irc(stream)).await?;
+    let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
+    let peer = Peer { uses_tls: true, certificate: certificate.map(Fingerprint::of), ..peer };
+    Ok((Transport::stream(stream), peer))
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::io::GuestPolicy;
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+
+    use super::*;
+    use crate::config::{self, Irc};
+    use crate::identity::credentials;
+    use crate::init::{self, ClusterSpec};
+    use chatty_runtime::gateway::Sessions;
+    use chatty_runtime::inbox::inbox;
+
+    #[tokio::test]
+    async fn plain_text_from_another_machine_is_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        let cluster = init::init(folder.path(), &ClusterSpec::default()).unwrap();
+        let config = config::load(&cluster.layout.server(&cluster.servers[0].name).config());
+        let certificates = Certificates::new(None, &credentials::load(&config.unwrap()).unwrap());
+        let guests = GuestPolicy::Allowed;
+        let irc =
+            Irc { listen: Vec::new(), guests, server_name: "a.b".into(), network: "c".into() };
+        let gateway = IrcGateway::new(
+            &irc,
+            Sessions::alone(cluster.servers[0].name.clone(), inbox().0, 1),
+            <_>::default(),
+            || None,
+        );
+
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        let (stream, _) = listener.accept().await.unwrap();
+        tokio::spawn(admit(gateway, certificates, stream, [192, 0, 2, 1].into()));
+        client.write_all(b"PING a\r\nQUIT\r\n").await.unwrap();
+        let mut lines = String::new();
+        client.read_to_string(&mut lines).await.unwrap();
+        assert_eq!(lines, "ERROR :This server requires TLS. Turn it on in your client.\r\n");
+    }
+}

@@ -1,0 +1,253 @@
+//! The stream of server-sent events.
+//!
+//! A server delivers each log in order, so an event's ID can cover everything before it in its log.
+//! The session is only read while the client reads, so the core's bounds for slow clients apply.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::time::Duration;
+
+use bytes::Bytes;
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::timeline::annotations::MessagesStale;
+use chatty_core::id::{AccountId, RoomId};
+use chatty_core::session::{Gap, Item, Moved, Shown};
+use chatty_core::types::time::Key;
+use chatty_runtime::gateway::local::LocalSession;
+use futures_util::stream;
+use http_body_util::{BodyExt as _, StreamBody};
+use hyper::Response;
+use hyper::body::Frame;
+use hyper::header::{CACHE_CONTROL, CONNECTION, CONTENT_TYPE, HeaderName};
+use schemars::{JsonSchema, SchemaGenerator};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tokio::time::{Instant, timeout_at};
+
+use super::call::{Call, attach, inspect};
+use super::cursor::{Cursor, LastEventId};
+use super::error::ApiError;
+use super::objects::{Change, Message};
+use super::output::Output;
+use super::parameters::{LAST_EVENT_ID, Number};
+use crate::gateway::web::WebGateway;
+use crate::gateway::web::assets::set_header;
+use crate::gateway::web::deadline::Deadline;
+use crate::gateway::web::files::StreamedResponse;
+
+/// The longest silence. Proxies commonly close a connection after a minute of it.
+const KEEP_ALIVE: Duration = Duration::from_secs(15);
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct StreamQuery {
+    /// End the stream this many seconds after it has caught up. By default it doesn't end.
+    duration: Option<Number<0, 86_400>>,
+}
+
+/// Events were missed, because there were too many or the client read too slowly.
+#[derive(Default, Serialize, JsonSchema)]
+#[schemars(rename = "Gap")]
+struct GapObject {
+    /// The conversation, or null if it may be any.
+    room: Option<String>,
+    /// Read its history with this as `after`. Some of those messages may have been delivered.
+    after: Option<String>,
+}
+
+/// An account was deleted with all its messages and reactions.
+#[derive(Serialize, JsonSchema)]
+struct Erased {
+    account: String,
+}
+
+pub(super) struct EventStream {
+    gateway: WebGateway,
+    deadline: Deadline,
+    session: LocalSession,
+    account: AccountId,
+    cursor: Cursor,
+    /// The names of the conversations that had events since the last token, which comes every second.
+    names: BTreeMap<RoomId, String>,
+    /// What is sent before the session's items.
+    greeting: Option<String>,
+    duration: Option<Duration>,
+    ends_at: Option<Instant>,
+    has_ended: bool,
+}
+
+pub(super) async fn stream(
+    call: Call,
+    query: StreamQuery,
+    (): (),
+) -> Result<EventStream, ApiError> {
+    let Call { gateway, head, from, deadline, .. } = call;
+    let last = head.headers.get(LAST_EVENT_ID.name).map(|id| {
+        let reason = "Last-Event-ID is not the ID of an event; leave it out to start now";
+        id.to_str().ok().and_then(LastEventId::parse).ok_or_else(|| ApiError::invalid(reason))
+    });
+    let last = last.transpose()?;
+    let (durable, running) =
+        inspect(&gateway, |replica| (replica.durable().clone(), replica.running_logs())).await?;
+    let (vector, is_exact) =
+        last.map_or_else(|| ((*durable).clone(), true), |it| it.expand(&durable));
+    let (session, welcome) = attach(&gateway, &head, from, Some(vector.clone())).await?;
+    let mut stream = EventStream {
+        gateway,
+        deadline,
+        session,
+        account: welcome.account,
+        cursor: Cursor::new(vector, &durable, running),
+        names: BTreeMap::new(),
+        greeting: None,
+        duration: query.duration.map(|Number(seconds)| Duration::from_secs(seconds)),
+        ends_at: None,
+        has_ended: false,
+    };
+    let greeting =
+        if is_exact { stream.keep_alive() } else { stream.event("gap", &GapObject::default()) };
+    stream.greeting = Some(greeting);
+    Ok(stream)
+}
+
+impl EventStream {
+    /// The ID comes last, so that a client that reads line by line never saves it before the data.
+    fn event(&self, name: &str, data: &impl Serialize) -> String {
+        let data = serde_json::to_string(data).unwrap_or_default();
+        format!("event: {name}\ndata: {data}\nid: {}\n\n", self.cursor)
+    }
+
+    /// It has the current ID, so that the client of a quiet stream doesn't fall behind.
+    fn keep_alive(&self) -> String {
+        format!(": keep-alive\nid: {}\n\n", self.cursor)
+    }
+
+    /// The next text to send, or `None` at the end.
+    async fn next(&mut self) -> Option<String> {
+        self.deadline.renew();
+        if self.has_ended || self.greeting.is_some() {
+            return self.greeting.take();
+        }
+        let keep_alive = Instant::now() + KEEP_ALIVE;
+        loop {
+            if self.ends_at.is_some_and(|end| end <= Instant::now()) {
+                self.has_ended = true;
+                return Some(self.keep_alive());
+            }
+            let until = self.ends_at.map_or(keep_alive, |end| end.min(keep_alive));
+            let text = match timeout_at(until, self.session.next()).await {
+                Ok(Ok(item)) => self.on_item(item).await,
+                Ok(Err(rejection)) => Err(rejection.into()),
+                Err(_) => Ok((until == keep_alive).then(|| self.keep_alive())),
+            };
+            match text {
+                Ok(None) => {}
+                Ok(text) => return text,
+                Err(error) => {
+                    self.has_ended = true;
+                    return Some(self.event("end", &error));
+                }
+            }
+        }
+    }
+
+    async fn on_item(&mut self, item: Item) -> Result<Option<String>, ApiError> {
+        Ok(match item {
+            Item::Moved(Moved { from, .. }) if self.cursor.covers(from.event()) => None,
+            Item::Event(shown) | Item::Moved(Moved { shown, .. }) => self.on_entry(shown).await?,
+            Item::Token(token) => {
+                token.vector.iter().for_each(|(log, upto)| self.cursor.raise(log, upto));
+                self.names.clear();
+                // The first token follows everything that the client missed.
+                if let Some(duration) = self.duration.take() {
+                    self.ends_at = Some(Instant::now() + duration);
+                }
+                None
+            }
+            Item::Gap(Gap { room, since, .. }) => {
+                let room = Some(self.name(room).await?);
+                let after = Some(Key { seq: since.seq.saturating_sub(1), ..since }.to_string());
+                Some(self.event("gap", &GapObject { room, after }))
+            }
+            Item::Fact(update) => {
+                let erased = MessagesStale::read(&update).and_then(|stale| stale.erased);
+                erased.map(|account| self.event("erased", &Erased { account: account.to_string() }))
+            }
+            Item::Leaving(_) => {
+                let reason =
+                    "this server is stopping or the cluster has changed; reconnect to any server";
+                return Err(ApiError::unavailable(reason));
+            }
+            _ => None,
+        })
+    }
+
+    async fn on_entry(
+        &mut self,
+        Shown { line: entry, late }: Shown,
+    ) -> Result<Option<String>, ApiError> {
+        let id = entry.key().event();
+        // This server may receive an event after the client got it from another one.
+        if self.cursor.covers(id) {
+            return Ok(None);
+        }
+        let room = self.name(entry.event.room).await?;
+        // Only what is sent advances the cursor, because a reply shares its ID with updates that aren't.
+        if let Some(update) = entry.event.update() {
+            let Some(change) = Change::of(update, room) else { return Ok(None) };
+            self.cursor.raise(id.log, id.seq);
+            return Ok(Some(self.event(change.r#type, &change)));
+        }
+        let Some(mut message) = Message::of(&entry, &room, self.account) else { return Ok(None) };
+        message.late = late;
+        self.cursor.raise(id.log, id.seq);
+        Ok(Some(self.event("message", &message)))
+    }
+
+    async fn name(&mut self, room: RoomId) -> Result<String, ApiError> {
+        if let Some(name) = self.names.get(&room) {
+            return Ok(name.clone());
+        }
+        let account = self.account;
+        let name = inspect(&self.gateway, move |it| it.conversation_name(account, room)).await?;
+        self.names.insert(room, name.clone());
+        Ok(name)
+    }
+}
+
+impl Output for EventStream {
+    fn describe(generator: &mut SchemaGenerator) -> Value {
+        let data = [
+            (json!(["message"]), generator.subschema_for::<Message>()),
+            (json!(["edit", "delete", "reaction"]), generator.subschema_for::<Change>()),
+            (json!(["gap"]), generator.subschema_for::<GapObject>()),
+            (json!(["erased"]), generator.subschema_for::<Erased>()),
+            (json!(["end"]), generator.subschema_for::<ApiError>()),
+        ];
+        let events = data.map(|(names, schema)| {
+            let data =
+                json!({"type": "string", "contentMediaType": "application/json", "contentSchema": schema});
+            let properties = json!({"event": {"enum": names}, "data": data, "id": {"type": "string"}});
+            json!({"type": "object", "properties": properties})
+        });
+        let description = "Server-sent events. A keep-alive with only an `id` comes first, and after \
+                           15 seconds of silence.";
+        let content = json!({"text/event-stream": {"schema": {"anyOf": events}}});
+        json!({"200": {"description": description, "content": content}})
+    }
+
+    fn into_response(self) -> StreamedResponse {
+        let frames = stream::unfold(self, |mut stream| async move {
+            let text = stream.next().await?;
+            Some((io::Result::Ok(Frame::data(Bytes::from(text))), stream))
+        });
+        let mut response = Response::new(StreamBody::new(frames).boxed_unsync());
+        set_header(&mut response, CONTENT_TYPE, "text/event-stream; charset=utf-8");
+        set_header(&mut response, CACHE_CONTROL, "no-store");
+        // The next request may have to reach another server with the same name.
+        set_header(&mut response, CONNECTION, "close");
+        // nginx would otherwise hold events back.
+        set_header(&mut response, HeaderName::from_static("x-accel-buffering"), "no");
+        response
+    }
+}

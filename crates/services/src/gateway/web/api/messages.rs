@@ -1,0 +1,222 @@
+//! Sending, editing, deleting and reacting to messages.
+
+use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use chatty_core::chat::features::timeline::files::SendFile;
+use chatty_core::chat::features::timeline::read_messages::Selection;
+use chatty_core::chat::features::timeline::replies::SendReply;
+use chatty_core::chat::features::timeline::urgent::SendMessage;
+use chatty_core::event::TEXT_BYTES_MAX;
+use chatty_core::id::Mid;
+use chatty_core::session::{Item, Level, Request, Send, Sent, Why, check_text};
+use chatty_core::types::annotation::check_reaction;
+use chatty_core::types::message::{Extras, MessageRef, MessageUpdate, Reply};
+use chatty_runtime::gateway::local::Rejection;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::call::{Call, Conversation, into_page, updates};
+use super::error::ApiError;
+use super::input::{Json, NoQuery};
+use super::parameters::{Account, IDEMPOTENCY_KEY, MessageId, MessageQuery};
+use crate::gateway::web::idempotency::IdempotencyKey;
+
+const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewMessage {
+    /// Markdown. The limit is in bytes of UTF-8.
+    #[schemars(length(min = 1, max = TEXT_BYTES_MAX))]
+    text: String,
+    /// The ID of the message that this one replies to.
+    reply_to: Option<MessageId>,
+    /// That message's `account`. Needed only if several authors used its ID.
+    reply_to_author: Option<Account>,
+    /// Whether the web app and the terminal show the reply only in its thread. Ignored without `reply_to`.
+    #[serde(default)]
+    thread_only: bool,
+    /// Whether it keeps notifying the users that it mentions with `@`, or its recipient, until they acknowledge it.
+    #[serde(default)]
+    urgent: bool,
+}
+
+/// A message that was sent.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Receipt {
+    room: String,
+    mid: String,
+    key: String,
+    /// `replicated` if a majority of the servers have it on disk. `stored` if that took over two
+    /// seconds: it is then on this server's disk, and the others get it when they are reachable.
+    #[schemars(extend("enum" = ["replicated", "stored"]))]
+    level: &'static str,
+    /// How many servers are known to have it.
+    replicas: u16,
+}
+
+impl Receipt {
+    pub(super) fn new(room: String, sent: &Sent) -> Self {
+        let level = match sent.level {
+            Level::Replicated => "replicated",
+            Level::Stored => "stored",
+        };
+        let (mid, key) = (sent.mid.to_string(), sent.key.to_string());
+        Self { room, mid, key, level, replicas: sent.replicas }
+    }
+}
+
+/// Where a message goes, and how a retry is recognized.
+pub(super) struct Destination {
+    pub(super) conversation: Conversation,
+    pub(super) reply: Option<Reply>,
+    pub(super) key: Option<IdempotencyKey>,
+}
+
+impl Destination {
+    pub(super) async fn of(
+        call: &mut Call,
+        reply_to: Option<MessageId>,
+        author: Option<Account>,
+    ) -> Result<Self, ApiError> {
+        let key = idempotency_key(call)?;
+        let conversation = call.conversation().await?;
+        let mut reply = None;
+        if let Some(mid) = reply_to {
+            let (parent, message) = call.find_message(&conversation, mid, author).await?;
+            reply = Some(Reply::to(parent.into(), message.event.details().reply));
+        }
+        Ok(Self { conversation, reply, key })
+    }
+
+    /// The ID that an earlier attempt used, or else a new one.
+    async fn mid(&self, call: &mut Call) -> Result<Mid, ApiError> {
+        let Some(key) = self.key else { return Ok(call.new_mid()?) };
+        let now_ms = call.now_ms();
+        let candidates = key.candidates(now_ms).map(|mid| MessageRef::new(call.account(), mid));
+        let items = call.select(&self.conversation, Selection::These(candidates.into())).await?;
+        let deleted = updates::<MessageUpdate>(&items).next().map(|update| update.message.mid);
+        let existing = into_page(items)?.lines.first().map(|message| message.event.mid);
+        Ok(existing.or(deleted).unwrap_or(key.mid(now_ms)))
+    }
+
+    /// Posts a message, and waits until it is replicated or that has timed out.
+    pub(super) async fn post(
+        &self,
+        call: &mut Call,
+        text: &str,
+        extras: &Extras,
+    ) -> Result<Sent, ApiError> {
+        let mid = self.mid(call).await?;
+        let mut sent = self.post_as(call, mid, text, extras).await;
+        if self.key.is_some() && sent.as_ref().is_err_and(|error| error.cause == Why::Expired) {
+            // The room retains less than the age of a key's ID. A duplicate is better than a loss.
+            let mid = call.new_mid()?;
+            sent = self.post_as(call, mid, text, extras).await;
+        }
+        match sent.map(|mut items| items.pop()) {
+            Ok(Some(Item::Sent(sent))) => Ok(sent),
+            Ok(_) => Err(ApiError::unexpected()),
+            Err(Rejection { cause: Why::Conflict, .. }) if self.key.is_some() => Err(reused_key()),
+            Err(rejection) => Err(rejection.into()),
+        }
+    }
+
+    async fn post_as(
+        &self,
+        call: &mut Call,
+        mid: Mid,
+        text: &str,
+        extras: &Extras,
+    ) -> Result<Vec<Item>, Rejection> {
+        let (to, text) = (self.conversation.target.clone(), text.to_owned());
+        call.request(|request| {
+            let send = Send { request, to, mid, text, level: Level::Replicated };
+            match (&extras.file, extras.reply) {
+                _ if extras.needs_activity() => SendMessage::request(send, extras.clone()),
+                (Some(file), reply) => SendFile::request(send, reply, (**file).clone()),
+                (None, Some(reply)) => SendReply::request(send, reply),
+                (None, None) => Request::Send(send),
+            }
+        })
+        .await
+    }
+}
+
+pub(super) fn reused_key() -> ApiError {
+    let reason =
+        "that Idempotency-Key was used for a different message; use a new key for each one";
+    ApiError::because(Why::Conflict, reason)
+}
+
+fn idempotency_key(call: &Call) -> Result<Option<IdempotencyKey>, ApiError> {
+    let Some(key) = call.head.headers.get(IDEMPOTENCY_KEY.name) else { return Ok(None) };
+    let key = key.as_bytes();
+    if !(1..=IDEMPOTENCY_KEY_BYTES_MAX).contains(&key.len())
+        || !key.iter().all(u8::is_ascii_graphic)
+    {
+        return Err(ApiError::invalid(format!(
+            "an Idempotency-Key must have 1 to {IDEMPOTENCY_KEY_BYTES_MAX} ASCII characters and no spaces"
+        )));
+    }
+    Ok(Some(IdempotencyKey::new(call.account(), key)))
+}
+
+pub(super) async fn send(
+    mut call: Call,
+    _: NoQuery,
+    Json(message): Json<NewMessage>,
+) -> Result<Json<Receipt>, ApiError> {
+    check_text(&message.text).map_err(ApiError::invalid)?;
+    let to = Destination::of(&mut call, message.reply_to, message.reply_to_author).await?;
+    let mut extras = Extras::new(to.reply, None);
+    (extras.is_thread_only, extras.is_urgent) = (message.thread_only, message.urgent);
+    let sent = to.post(&mut call, &message.text, &extras).await?;
+    Ok(Json(Receipt::new(to.conversation.name, &sent)))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Edit {
+    /// The new text, or the new caption of a file. The limit is in bytes of UTF-8.
+    #[schemars(length(min = 1, max = TEXT_BYTES_MAX))]
+    text: String,
+}
+
+pub(super) async fn edit(
+    mut call: Call,
+    query: MessageQuery,
+    Json(Edit { text }): Json<Edit>,
+) -> Result<Level, ApiError> {
+    check_text(&text).map_err(ApiError::invalid)?;
+    let (_, message, _) = call.message(query.author).await?;
+    call.change(EditMessage::new(message, text)).await
+}
+
+pub(super) async fn delete(mut call: Call, query: MessageQuery, (): ()) -> Result<Level, ApiError> {
+    let (_, message, _) = call.message(query.author).await?;
+    call.change(DeleteMessage::new(message)).await
+}
+
+async fn react(mut call: Call, query: MessageQuery, add: bool) -> Result<Level, ApiError> {
+    let emoji = call.path_value("emoji");
+    let reason = "that is not an emoji; put the emoji itself in the path, percent-encoded";
+    check_reaction(&emoji).map_err(|_| ApiError::not_found("no-such-emoji", reason))?;
+    let (_, message, _) = call.message(query.author).await?;
+    call.change(React::new(message, emoji, add)).await
+}
+
+pub(super) async fn add_reaction(
+    call: Call,
+    query: MessageQuery,
+    (): (),
+) -> Result<Level, ApiError> {
+    react(call, query, true).await
+}
+
+pub(super) async fn remove_reaction(
+    call: Call,
+    query: MessageQuery,
+    (): (),
+) -> Result<Level, ApiError> {
+    react(call, query, false).await
+}

@@ -1,0 +1,312 @@
+//! The embedded files of the web app, their caching and security headers, and helpers for building
+//! responses.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::Path;
+use std::{env, fs, io};
+
+use bytes::Bytes;
+use http_body_util::Full;
+use hyper::header::{
+    ACCEPT_ENCODING, ACCESS_CONTROL_ALLOW_ORIGIN, CACHE_CONTROL, CONTENT_ENCODING,
+    CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, HeaderName, HeaderValue, IF_NONE_MATCH,
+    REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
+};
+use hyper::{HeaderMap, Response, StatusCode};
+
+/// An HTTP response.
+pub(super) type HttpResponse = Response<Full<Bytes>>;
+
+/// A file's path in the web app, and its contents.
+type File = (&'static str, &'static [u8]);
+
+/// The files that the program embeds.
+pub type WebFiles = &'static [File];
+
+/// The environment variable that names a folder to serve instead of the embedded files. Tests use
+/// it to try a freshly built web app without rebuilding the server.
+const OVERRIDE_VARIABLE: &str = "CHATTY_PAGE";
+
+/// The suffixes and encodings of precompressed files, best first.
+static ENCODINGS: [(&str, &str); 2] = [(".br", "br"), (".gz", "gzip")];
+
+/// The web app's files.
+#[derive(Debug)]
+pub(super) struct Assets {
+    files: BTreeMap<String, Contents>,
+}
+
+#[derive(Debug)]
+struct Contents {
+    bytes: Bytes,
+    /// The entity tag.
+    tag: String,
+}
+
+impl Assets {
+    /// Loads the files.
+    pub(super) fn new(embedded: WebFiles) -> Self {
+        let own = |&(name, bytes): &File| (name.to_owned(), Bytes::from_static(bytes));
+        let files = match env::var_os(OVERRIDE_VARIABLE).filter(|folder| !folder.is_empty()) {
+            None => embedded.iter().map(own).collect(),
+            Some(folder) => read(Path::new(&folder)).unwrap_or_else(|error| {
+                tracing::error!(
+                    "{OVERRIDE_VARIABLE} is not a readable web app folder: {}: {error}",
+                    folder.display()
+                );
+                Vec::new()
+            }),
+        };
+        let contents = |(name, bytes): (String, Bytes)| {
+            let tag = format!("\"{}\"", blake3::hash(&bytes).to_hex());
+            (name, Contents { bytes, tag })
+        };
+        Self { files: files.into_iter().map(contents).collect() }
+    }
+
+    /// Serves a file. `/` and `/live` are the two HTML documents.
+    pub(super) fn file(&self, path: &str, request_headers: &HeaderMap) -> Option<HttpResponse> {
+        let name = match path {
+            "/" => "index.html",
+            "/live" => "live.html",
+            _ => path.strip_prefix('/')?,
+        };
+        let smaller =
+            ENCODINGS.iter().filter(|(_, encoding)| accepts_encoding(request_headers, encoding));
+        let mut smaller = smaller.filter_map(|(end, encoding)| {
+            Some((self.files.get(format!("{name}{end}").as_str())?, Some(*encoding)))
+        });
+        let (contents, encoding) =
+            smaller.next().or_else(|| Some((self.files.get(name)?, None)))?;
+        let is_known = request_headers.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
+        let is_known = is_known.is_some_and(|tags| tags.contains(&contents.tag));
+        let mut answer = if is_known {
+            empty(StatusCode::NOT_MODIFIED)
+        } else {
+            let mut answer = Response::new(Full::new(contents.bytes.clone()));
+            set_header(&mut answer, CONTENT_TYPE, content_type(name));
+            if let Some(encoding) = encoding {
+                set_header(&mut answer, CONTENT_ENCODING, encoding);
+            }
+            answer
+        };
+        if let Ok(tag) = HeaderValue::from_str(&contents.tag) {
+            answer.headers_mut().insert(ETAG, tag);
+        }
+        set_header(&mut answer, VARY, "accept-encoding");
+        if has_content_hash(name) {
+            set_header(&mut answer, CACHE_CONTROL, "max-age=31536000, immutable");
+            // Some are loaded on demand, when the server that served the page may be down.
+            set_header(&mut answer, ACCESS_CONTROL_ALLOW_ORIGIN, "*");
+        } else {
+            // Revalidate, so that a server upgrade updates the web app.
+            set_header(&mut answer, CACHE_CONTROL, "no-cache");
+        }
+        Some(answer)
+    }
+}
+
+/// Whether the name is like `machine-088b6fff.wasm` or `index-LW465AFC.js`.
+fn has_content_hash(name: &str) -> bool {
+    let hash = name.split_once('.').and_then(|(stem, _)| stem.rsplit_once('-'));
+    hash.is_some_and(|(_, hash)| {
+        hash.len() == 8 && hash.bytes().all(|it| it.is_ascii_hexdigit() || it.is_ascii_uppercase())
+    })
+}
+
+/// Adds the headers that every response carries.
+pub(super) fn add_security_headers<B>(answer: &mut Response<B>, policy: HeaderValue) {
+    answer.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
+    set_header(answer, X_CONTENT_TYPE_OPTIONS, "nosniff");
+    set_header(answer, REFERRER_POLICY, "no-referrer");
+}
+
+/// Reads the web app's files from a folder.
+fn read(folder: &Path) -> io::Result<Vec<(String, Bytes)>> {
+    let file = |entry: io::Result<fs::DirEntry>| {
+        let entry = entry?;
+        let name = entry.file_name().into_string().map_err(unreadable)?;
+        Ok((name, Bytes::from(fs::read(entry.path())?)))
+    };
+    fs::read_dir(folder)?.map(file).collect()
+}
+
+fn unreadable(name: OsString) -> io::Error {
+    io::Error::other(format!("{} is not a valid UTF-8 file name", name.display()))
+}
+
+/// A plain text response.
+pub(super) fn plain_text(status: StatusCode, text: impl Into<String>) -> HttpResponse {
+    response(status, "text/plain; charset=utf-8", text.into())
+}
+
+/// A JSON response.
+pub(super) fn json(text: impl Into<Bytes>) -> HttpResponse {
+    response(StatusCode::OK, "application/json", text)
+}
+
+/// A response that is not cached.
+pub(super) fn response(
+    status: StatusCode,
+    kind: &'static str,
+    body: impl Into<Bytes>,
+) -> HttpResponse {
+    let mut answer = Response::new(Full::new(body.into()));
+    *answer.status_mut() = status;
+    set_header(&mut answer, CONTENT_TYPE, kind);
+    set_header(&mut answer, CACHE_CONTROL, "no-store");
+    answer
+}
+
+/// A response without a body.
+pub(super) fn empty(status: StatusCode) -> HttpResponse {
+    let mut answer = Response::new(Full::default());
+    *answer.status_mut() = status;
+    answer
+}
+
+/// Sets a header of an answer.
+pub(super) fn set_header<B>(answer: &mut Response<B>, name: HeaderName, value: &'static str) {
+    answer.headers_mut().insert(name, HeaderValue::from_static(value));
+}
+
+/// The Content Security Policy: load code only from this server, and connect to and show files from
+/// only the cluster's servers. Previews of files that are being uploaded are `blob:` URLs.
+pub(super) fn policy(pages: &[String]) -> HeaderValue {
+    // A policy can't name an IPv6 address, so any host is allowed on that port.
+    let source = |page: &String| match (page.split_once('['), page.split_once(']')) {
+        (Some((scheme, _)), Some((_, port))) => format!("{scheme}*{port}"),
+        _ => page.clone(),
+    };
+    let pages = Vec::from_iter(pages.iter().map(source));
+    let mut connect = String::from("'self'");
+    for page in &pages {
+        // `http` and `ws`, `https` and `wss`.
+        connect.push_str(&format!(" {page} {}", page.replacen("http", "ws", 1)));
+    }
+    let servers: String = pages.iter().flat_map(|page| [" ", page.as_str()]).collect();
+    let policy = format!(
+        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; \
+         img-src 'self' data: blob:{servers}; media-src 'self' blob:{servers}; \
+         manifest-src 'self'; worker-src 'self'; connect-src {connect}; base-uri 'none'; \
+         form-action 'none'; frame-ancestors 'none'"
+    );
+    // The configuration only accepts addresses that are valid in a header.
+    HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static("default-src 'none'"))
+}
+
+/// Whether the browser understands that encoding.
+fn accepts_encoding(request_headers: &HeaderMap, encoding: &str) -> bool {
+    let known = request_headers
+        .get(ACCEPT_ENCODING)
+        .and_then(|known| known.to_str().ok())
+        .unwrap_or_default();
+    known
+        .split(',')
+        .any(|known| known.split(';').next().is_some_and(|name| name.trim() == encoding))
+}
+
+fn content_type(name: &str) -> &'static str {
+    match name.rsplit_once('.').map_or("", |(_, end)| end) {
+        "html" => "text/html; charset=utf-8",
+        "js" => "text/javascript; charset=utf-8",
+        "css" => "text/css; charset=utf-8",
+        "wasm" => "application/wasm",
+        "json" | "map" => "application/json",
+        "webmanifest" => "application/manifest+json",
+        "svg" => "image/svg+xml",
+        "png" => "image/png",
+        "ico" => "image/x-icon",
+        "txt" => "text/plain; charset=utf-8",
+        _ => "application/octet-stream",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn headers_of(given: &[(HeaderName, &str)]) -> HeaderMap {
+        let header = |(name, value): &(HeaderName, &str)| {
+            (name.clone(), HeaderValue::from_str(value).unwrap())
+        };
+        given.iter().map(header).collect()
+    }
+
+    /// Assets with these paths and contents.
+    fn pages(files: &[File]) -> Assets {
+        let contents = |&(name, bytes): &File| {
+            let (bytes, tag) = (Bytes::from_static(bytes), format!("\"{name}\""));
+            (name.to_owned(), Contents { bytes, tag })
+        };
+        Assets { files: files.iter().map(contents).collect() }
+    }
+
+    #[test]
+    fn only_embedded_files_are_served() {
+        let pages = Assets::new(&[("index.html", b"a page")]);
+        let page = pages.file("/", &headers_of(&[])).unwrap();
+        assert_eq!(page.headers()[CONTENT_TYPE], "text/html; charset=utf-8");
+        for path in ["", "/../Cargo.toml", "//etc/passwd", "/index.html/", "/nothing"] {
+            assert!(pages.file(path, &headers_of(&[])).is_none(), "{path}");
+        }
+    }
+
+    #[test]
+    fn override_folder_is_read() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join("index.html"), "a page").unwrap();
+        let page = [("index.html".to_owned(), Bytes::from_static(b"a page"))];
+        assert_eq!(read(folder.path()).unwrap(), page);
+        assert!(read(&folder.path().join("none")).is_err());
+    }
+
+    #[test]
+    fn smallest_accepted_encoding_is_served_and_cached() {
+        let pages = pages(&[("a.js", b"long"), ("a.js.br", b"b"), ("a.js.gz", b"gz")]);
+        let get = |encodings, known| {
+            let request_headers =
+                headers_of(&[(ACCEPT_ENCODING, encodings), (IF_NONE_MATCH, known)]);
+            let answer = pages.file("/a.js", &request_headers).unwrap();
+            let encoding = answer.headers().get(CONTENT_ENCODING).cloned();
+            (answer.status().as_u16(), encoding.map(|name| name.to_str().unwrap().to_owned()))
+        };
+        assert_eq!(get("gzip, deflate, br;q=1", ""), (200, Some("br".into())));
+        assert_eq!(get("gzip", ""), (200, Some("gzip".into())));
+        assert_eq!(get("identity", ""), (200, None));
+        assert_eq!(get("br", "\"a.js.br\""), (304, None));
+        assert_eq!(get("gzip", "\"a.js.br\""), (200, Some("gzip".into())));
+    }
+
+    #[test]
+    fn policy_allows_only_the_cluster() {
+        let pages = ["https://one.example".to_owned(), "http://127.0.0.1:7401".to_owned()];
+        let policy = policy(&pages);
+        let policy = policy.to_str().unwrap();
+        let connect = "connect-src 'self' https://one.example wss://one.example \
+                       http://127.0.0.1:7401 ws://127.0.0.1:7401;";
+        assert!(policy.contains(connect), "{policy}");
+        for files in ["img-src 'self' data: blob:", "media-src 'self' blob:"] {
+            let files = format!("{files} https://one.example http://127.0.0.1:7401;");
+            assert!(policy.contains(&files), "{policy}");
+        }
+        assert!(policy.starts_with("default-src 'none';") && !policy.contains("unsafe-inline"));
+    }
+
+    #[test]
+    fn policy_allows_an_ipv6_address_by_its_port() {
+        let policy = policy(&["https://[fd00::1]:8443".to_owned()]);
+        assert!(
+            policy.to_str().unwrap().contains("connect-src 'self' https://*:8443 wss://*:8443;")
+        );
+    }
+
+    #[test]
+    fn only_names_with_a_hash_are_immutable() {
+        assert!(["locale-de-088b6fff.txt", "index-LW465AFC.js"].into_iter().all(has_content_hash));
+        assert!(
+            !["worker.js", "icon-192.png", "icon-mentions.svg"].into_iter().any(has_content_hash)
+        );
+    }
+}

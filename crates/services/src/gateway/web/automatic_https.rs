@@ -1,0 +1,470 @@
+//! Keeps a certificate for browsers without the operator's help: `https` in `[web]`.
+//!
+//! Servers share one [`Credential`] over their links: the certificate for their common name with
+//! `"acme"`, or the root that signs each server's own certificate with `"private"`. Each announces
+//! its [`Status`], takes over a better credential from the others, and gets a new one only when it
+//! is its turn ([`election`]).
+
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+use chatty_core::id::Slot;
+use chatty_core::node::membership::MemberStatus;
+use chatty_core::types::roster::Stage;
+use chatty_net::Fingerprint;
+use chatty_runtime::cluster_state::ClusterWatch;
+use chatty_runtime::links::{Announced, Announcements, Topic};
+use chatty_runtime::system::files;
+use chatty_runtime::system::state_file::StateFile;
+use chatty_runtime::system::wall_clock::unix_ms;
+use serde::{Deserialize, Serialize};
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+
+use super::acme::{AcmeOrder, Challenge, ChallengeRequest, challenge_certificate};
+use super::credential::{Credential, is_due};
+use super::election::{self, Backoff, Candidate};
+use super::private_root;
+use super::renewal::RenewalAdvice;
+use super::site::{SiteWatch, origin_host};
+use super::tls::{Certificates, Scope, chain};
+use crate::config::{Acme, Config, Https};
+use crate::system::hosts::is_private;
+
+/// The file of the certificate from an ACME authority. A removed server deletes all `.key` files.
+const ACME_FILE: &str = "web-certificate.key";
+/// The same for the direct origin.
+const DIRECT_FILE: &str = "web-direct-certificate.key";
+/// The same for the previous public name.
+const PREVIOUS_FILE: &str = "web-previous-certificate.key";
+/// The file of the private root.
+const ROOT_FILE: &str = "web-root.key";
+/// How often the clock is compared with the certificate.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// After its start, a server waits this long for the others, which may have the credential.
+const STARTUP_WAIT: Duration = Duration::from_secs(30);
+
+/// What a server announces about its credential.
+#[derive(Serialize, Deserialize)]
+struct Status {
+    /// The [`Credential::subject`] that it needs.
+    subject: String,
+    is_serving: bool,
+    has_credential: bool,
+    /// Only sent while a linked server needs the same subject.
+    credential: Option<Credential>,
+    is_ordering: bool,
+    /// The challenge of its order.
+    challenge: Option<Challenge>,
+    /// The challenge that it answers.
+    answering: Option<Challenge>,
+    failures: u32,
+    /// Why its last attempt failed.
+    error: Option<String>,
+}
+
+/// The task that keeps the certificate current.
+pub(super) struct AutomaticHttps {
+    name: Slot,
+    data: PathBuf,
+    mode: Https,
+    scope: Scope,
+    renewal: RenewalAdvice,
+    /// The cluster's authority. A credential from another cluster or from before new keys is dropped.
+    authority: Fingerprint,
+    cluster: ClusterWatch,
+    site: SiteWatch,
+    announcements: Announcements,
+    certificates: Certificates,
+    /// Until when it waits for other servers that it has not heard from.
+    wait_until: Instant,
+    /// The host of this server's origin, and the subject that it needs.
+    host: String,
+    subject: String,
+    credential: Option<Credential>,
+    file: StateFile,
+    /// The credential's chain and the hosts from which the current certificate was made.
+    installed: Option<(String, Vec<String>)>,
+    /// At most one order.
+    order: JoinSet<Result<(String, String), String>>,
+    requests: (mpsc::Sender<ChallengeRequest>, mpsc::Receiver<ChallengeRequest>),
+    /// The order's challenge, and the signal that all linked servers answer it.
+    challenge: Option<(Challenge, Option<oneshot::Sender<()>>)>,
+    answering: Option<Challenge>,
+    backoff: Backoff,
+    error: Option<String>,
+}
+
+impl AutomaticHttps {
+    /// Installs the stored certificate, so that it is there for the first connection. Returns `None`
+    /// if `https` is not set.
+    pub(super) fn new(
+        config: &Config,
+        scope: Scope,
+        authority: Fingerprint,
+        cluster: ClusterWatch,
+        site: SiteWatch,
+        announcements: Announcements,
+        certificates: Certificates,
+    ) -> Option<Self> {
+        let mode = config.web.https.clone()?;
+        let (name, announcements, wait) = match (scope, &mode) {
+            (Scope::Main, Https::Private) => (ROOT_FILE, announcements, STARTUP_WAIT),
+            (Scope::Main, Https::Acme(_)) => (ACME_FILE, announcements, STARTUP_WAIT),
+            (Scope::Previous, Https::Acme(_)) => (PREVIOUS_FILE, announcements, STARTUP_WAIT),
+            (Scope::Direct | Scope::Previous, Https::Private) => return None,
+            (Scope::Direct, Https::Acme(_)) => {
+                (DIRECT_FILE, Announcements::default(), Duration::ZERO)
+            }
+        };
+        let (file, credential) = StateFile::open(&config.data, name);
+        let mut this = Self {
+            name: config.name.clone(),
+            data: config.data.clone(),
+            mode,
+            scope,
+            renewal: RenewalAdvice::default(),
+            authority,
+            cluster,
+            site,
+            announcements,
+            certificates,
+            wait_until: Instant::now() + wait,
+            host: String::new(),
+            subject: String::new(),
+            credential: credential.filter(Credential::is_intact),
+            file,
+            installed: None,
+            order: JoinSet::new(),
+            requests: mpsc::channel(1),
+            challenge: None,
+            answering: None,
+            backoff: Backoff::default(),
+            error: None,
+        };
+        this.step();
+        Some(this)
+    }
+
+    /// Runs until the server stops.
+    pub(super) async fn run(mut self) {
+        let mut peers = self.announcements.watch();
+        loop {
+            self.step();
+            if let Some(credential) = &self.credential {
+                self.file.save(credential).await;
+            }
+            tokio::select! {
+                Some((challenge, installed)) = self.requests.1.recv() => {
+                    self.challenge = Some((challenge, Some(installed)));
+                }
+                Some(done) = self.order.join_next() => {
+                    self.finish_order(done.unwrap_or_else(|panic| Err(panic.to_string())));
+                }
+                () = peers.changed() => {}
+                () = tokio::time::sleep(CHECK_INTERVAL) => {}
+            }
+        }
+    }
+
+    fn step(&mut self) {
+        self.follow_site();
+        if self.host.is_empty() {
+            return self.certificates.set_https_error(None);
+        }
+        let topic = if self.scope == Scope::Previous {
+            Topic::PreviousWebCertificate
+        } else {
+            Topic::WebCertificate
+        };
+        let linked = self.announcements.read::<Status>(topic);
+        let peers: Vec<(&Slot, &Status)> = linked
+            .iter()
+            .filter_map(|peer| Some((&peer.name, peer.document.as_ref()?)))
+            .filter(|(_, status)| status.subject == self.subject)
+            .collect();
+        for (name, status) in &peers {
+            self.adopt(name, status);
+        }
+        let has_waited = self.has_waited_for(&linked);
+        let validity = self.credential.as_ref().and_then(Credential::validity);
+        let is_advised = self.is_renewal_advised();
+        if validity.is_some_and(|validity| !is_due(validity, SystemTime::now())) && !is_advised {
+            (self.backoff, self.error) = (Backoff::default(), None);
+        } else if self.is_own_turn(&peers) && has_waited {
+            self.obtain();
+        }
+        if let Err(error) = self.install() {
+            let error = Some(format!("cannot use the web app's certificate: {error}"));
+            self.certificates.set_https_error(error);
+        } else {
+            let elsewhere = || peers.iter().find_map(|(_, status)| status.error.clone());
+            self.certificates.set_https_error(self.error.clone().or_else(elsewhere));
+        }
+        self.answer_challenge(&peers);
+        let status = Status {
+            subject: self.subject.clone(),
+            is_serving: self.is_serving(),
+            has_credential: self.credential.is_some(),
+            credential: self.credential.clone().filter(|_| !peers.is_empty()),
+            is_ordering: !self.order.is_empty(),
+            challenge: self.challenge.as_ref().map(|(challenge, _)| *challenge),
+            answering: self.answering,
+            failures: self.backoff.own_failures,
+            error: self.error.clone(),
+        };
+        self.announcements.publish(topic, &status);
+    }
+
+    fn is_renewal_advised(&mut self) -> bool {
+        let (Https::Acme(authority), Some(credential)) = (&self.mode, &self.credential) else {
+            return false;
+        };
+        let client = self.acme_order(authority);
+        self.renewal.is_due(client, &credential.chain)
+    }
+
+    fn acme_order(&self, authority: &Acme) -> AcmeOrder {
+        // The tasks run at the same time, so they don't share a file.
+        let account_file = match self.scope {
+            Scope::Main => "acme-account.key",
+            Scope::Direct => "acme-direct-account.key",
+            Scope::Previous => "acme-previous-account.key",
+        };
+        AcmeOrder {
+            authority: authority.clone(),
+            data: self.data.clone(),
+            account_file,
+            host: self.host.clone(),
+            challenges: self.requests.0.clone(),
+        }
+    }
+
+    /// Starts over if the server needs a certificate for another name.
+    fn follow_site(&mut self) {
+        let site = self.site.borrow().clone();
+        let origin = match self.scope {
+            Scope::Main => &site.origin,
+            Scope::Direct => &site.direct,
+            Scope::Previous => &site.previous,
+        };
+        self.host = bare(origin_host(origin.as_deref().unwrap_or_default()));
+        self.certificates = self.certificates.of(self.scope, &self.host);
+        let subject = match &self.mode {
+            Https::Acme(acme) => format!("{} {} {}", self.authority, self.host, acme.directory),
+            Https::Private => root_subject(self.authority),
+        };
+        if subject != self.subject {
+            // When the public name changes, its certificate moves from one task to the other.
+            let stored = [ACME_FILE, PREVIOUS_FILE]
+                .into_iter()
+                .filter_map(|file| StateFile::open(&self.data, file).1);
+            self.credential = self
+                .credential
+                .take()
+                .into_iter()
+                .chain(stored)
+                .find(|it| it.subject == subject && it.is_intact());
+            (self.order, self.challenge) = (JoinSet::new(), None);
+            (self.backoff, self.error, self.subject) = (Backoff::default(), None, subject);
+        }
+    }
+
+    /// Takes another server's credential if it is better: the newest certificate, but the oldest
+    /// root, which devices have installed, in its version with the most names.
+    fn adopt(&mut self, peer: &Slot, status: &Status) {
+        let is_root = self.mode == Https::Private;
+        let rank = |it: &Credential| {
+            let age = if is_root { u64::MAX - it.created_ms } else { it.created_ms };
+            (age, it.names.len(), it.chain.clone())
+        };
+        if let Some(theirs) = &status.credential
+            && theirs.subject == self.subject
+            && self.credential.as_ref().is_none_or(|own| rank(theirs) > rank(own))
+            && theirs.is_intact()
+        {
+            tracing::info!("received the web app's certificate from {peer}");
+            self.credential = Some(theirs.clone());
+        }
+    }
+
+    fn is_serving(&self) -> bool {
+        self.cluster.borrow().status == MemberStatus::Member(Stage::Full)
+    }
+
+    fn is_own_turn(&mut self, peers: &[(&Slot, &Status)]) -> bool {
+        let serving = peers.iter().filter(|(_, status)| status.is_serving);
+        let own = self.is_serving().then_some((&self.name, self.backoff.own_failures));
+        let candidates: Vec<Candidate> = serving
+            .map(|(name, status)| (*name, status.failures))
+            .chain(own)
+            .map(|(name, failures)| Candidate { name: name.clone(), failures })
+            .collect();
+        let may_provide = |(_, status): &(&Slot, &Status)| {
+            status.is_ordering || status.has_credential && status.credential.is_none()
+        };
+        self.backoff.allows(&candidates, Instant::now())
+            && self.order.is_empty()
+            && !peers.iter().any(may_provide)
+            && election::choose(&self.subject, &candidates) == Some(&self.name)
+    }
+
+    /// Whether the other servers have had their chance to provide the credential. A second root
+    /// would lock devices out, so a minority never creates one.
+    fn has_waited_for(&mut self, linked: &[Announced<Status>]) -> bool {
+        let cluster = self.cluster.borrow();
+        let find = |name: &Slot| linked.iter().find(|peer| peer.name == *name);
+        let has_answered = |name: &Slot| find(name).is_some_and(|peer| peer.document.is_some());
+        let is_present = |name: &Slot| *name == self.name || find(name).is_some();
+        let now = Instant::now();
+        if cluster.members.others().all(|server| has_answered(&server.name)) {
+            self.wait_until = now;
+        }
+        self.wait_until <= now
+            && (self.mode != Https::Private || cluster.members.is_quorum(is_present))
+    }
+
+    fn obtain(&mut self) {
+        match &self.mode {
+            Https::Acme(authority) => {
+                tracing::info!(
+                    "ordering a certificate for {} from {}",
+                    self.host,
+                    authority.directory
+                );
+                let order = self.acme_order(authority);
+                self.order.spawn(order.place());
+            }
+            Https::Private => {
+                match private_root::create(&self.subject, &self.host, SystemTime::now()) {
+                    Ok(root) => self.credential = Some(root),
+                    Err(error) => self.fail(format!("cannot create a root certificate: {error}")),
+                }
+            }
+        }
+    }
+
+    fn finish_order(&mut self, result: Result<(String, String), String>) {
+        self.challenge = None;
+        if let Err(error) = result.and_then(|(chain, key)| self.accept_ordered(chain, key)) {
+            self.fail(format!("cannot get a certificate for {}: {error}", self.host));
+        }
+    }
+
+    fn accept_ordered(&mut self, chain: String, key: String) -> Result<(), String> {
+        let subject = self.subject.clone();
+        let new = Credential { subject, created_ms: 0, names: Vec::new(), chain, key };
+        let validity = new.validity().filter(|_| new.is_intact());
+        let validity = validity.ok_or("the authority sent an unusable certificate")?;
+        self.credential = Some(Credential { created_ms: unix_ms(validity.not_before()), ..new });
+        // Counting this as a failure prevents a loop of orders.
+        if is_due(validity, SystemTime::now()) {
+            return Err("the new one is already due for renewal; check this machine's clock".into());
+        }
+        tracing::info!("got a certificate for {}", self.host);
+        Ok(())
+    }
+
+    fn fail(&mut self, reason: String) {
+        tracing::warn!("{reason}");
+        self.error = Some(reason);
+        self.backoff.fail(Instant::now());
+    }
+
+    /// Presents the credential to browsers, or a certificate that it signs.
+    fn install(&mut self) -> Result<(), String> {
+        let Some(credential) = &mut self.credential else { return Ok(()) };
+        let mut hosts = vec![self.host.clone()];
+        let now = SystemTime::now();
+        let is_root = self.mode == Https::Private;
+        let mut others = Vec::new();
+        if is_root {
+            // Any other name would make devices with an earlier root reject the whole certificate.
+            let site = self.site.borrow().clone();
+            let own = bare(&site.host);
+            if is_private(&own) {
+                hosts.extend(Some(own).filter(|it| *it != self.host));
+            } else if site.direct.is_some() {
+                others.push((Scope::Direct, own));
+            }
+            others.extend(
+                site.previous.as_deref().map(|it| (Scope::Previous, bare(origin_host(it)))),
+            );
+            for host in others.iter().map(|(_, host)| host).chain([&self.host]) {
+                if !private_root::covers(credential, host) {
+                    *credential = private_root::extend(credential, host)?;
+                    tracing::warn!("devices must install the root certificate again to use {host}");
+                }
+            }
+        }
+        let is_outdated = |it| is_due(it, now) || now < it.not_before();
+        let needs_reissue = is_root && self.certificates.validity().is_none_or(is_outdated);
+        let source = (
+            credential.chain.clone(),
+            hosts.iter().chain(others.iter().map(|(_, host)| host)).cloned().collect(),
+        );
+        if self.installed.as_ref() == Some(&source) && !needs_reissue {
+            return Ok(());
+        }
+        if is_root {
+            // It may have been dropped.
+            self.certificates.of(Scope::Previous, "");
+            for (scope, host) in &others {
+                let (leaf, key) = private_root::issue(credential, std::slice::from_ref(host), now)
+                    .map_err(|error| error.to_string())?;
+                self.certificates.of(*scope, host).set_for_browsers(&leaf, &key, None)?;
+            }
+            let issued = private_root::issue(credential, &hosts, now);
+            let (leaf, key) = issued.map_err(|error| error.to_string())?;
+            let root = chain(&credential.chain)?.swap_remove(0);
+            let fingerprint = private_root::fingerprint(&root);
+            tracing::info!("the web app's root certificate has the fingerprint {fingerprint}");
+            self.certificates.set_for_browsers(&leaf, &key, Some(root))?;
+        } else {
+            self.certificates.set_for_browsers(&credential.chain, &credential.key, None)?;
+        }
+        self.installed = Some(source);
+        Ok(())
+    }
+
+    /// Answers the challenge of whichever server is ordering, since the name may resolve to any.
+    fn answer_challenge(&mut self, peers: &[(&Slot, &Status)]) {
+        let own = self.challenge.as_ref().map(|(challenge, _)| *challenge);
+        let wanted = own.or_else(|| peers.iter().find_map(|(_, status)| status.challenge));
+        if wanted != self.answering {
+            let answer = wanted.map(|challenge| challenge_certificate(&self.host, challenge));
+            let answer = answer.transpose().map_err(|error| error.to_string());
+            if let Err(cause) = answer.and_then(|answer| self.certificates.set_challenge(answer)) {
+                tracing::warn!("cannot answer the ACME challenge: {cause}");
+            }
+            self.answering = wanted;
+        }
+        if let Some((_, installed)) = &mut self.challenge
+            && peers.iter().all(|(_, status)| status.answering == own)
+            && let Some(installed) = installed.take()
+        {
+            // The order may have stopped waiting.
+            let _ = installed.send(());
+        }
+    }
+}
+
+/// A host as certificates name it: an IPv6 address has no brackets.
+fn bare(host: &str) -> String {
+    host.trim_matches(['[', ']']).to_owned()
+}
+
+fn root_subject(authority: Fingerprint) -> String {
+    format!("{authority} root")
+}
+
+/// The fingerprint of the private root that a server uses, once it has one.
+pub fn root_fingerprint(config: &Config) -> Option<String> {
+    let authority = chain(&files::read(&config.authority).ok()?).ok()?;
+    let subject = root_subject(Fingerprint::of(authority.first()?));
+    let (_, root) = StateFile::open::<Credential>(&config.data, ROOT_FILE);
+    let root =
+        root.filter(|it| it.subject == subject && config.web.https == Some(Https::Private))?;
+    Some(private_root::fingerprint(chain(&root.chain).ok()?.first()?))
+}

@@ -1,0 +1,224 @@
+//! `POST /hooks/SECRET`: incoming webhooks, with the requests and responses of Slack's.
+//!
+//! The secret is the only credential, so `Host` and `Origin` don't matter. It is part of the path,
+//! which therefore never appears in a log, a redirect or a response.
+//!
+//! - `payload`: turning a request's body into a message
+
+mod payload;
+
+use std::time::Duration;
+
+use chatty_core::chat::features::room::webhooks::{
+    PATH_PREFIX, PostUrgentWebhook, PostWebhook, RetryIds,
+};
+use chatty_core::id::{AccountId, Mid};
+use chatty_core::session::{self, Item, Plain, Why};
+use chatty_core::types::secret::Secret;
+use chatty_core::types::secret_link::SECRET_BYTES_MAX;
+use chatty_runtime::gateway::local::{LocalSession, Rejection};
+use http_body_util::{BodyExt as _, LengthLimitError, Limited};
+use hyper::body::{Body as _, Bytes, Incoming};
+use hyper::header::{ALLOW, CONNECTION, RETRY_AFTER};
+use hyper::http::request::Parts;
+use hyper::{HeaderMap, Method, Request, StatusCode};
+use tokio::time::timeout;
+
+use super::assets::{HttpResponse, plain_text, response, set_header};
+use super::idempotency::IdempotencyKey;
+use super::{Caller, Exposure, WebGateway, origin};
+use payload::Message;
+
+pub(super) const PREFIX: &str = PATH_PREFIX;
+/// The largest body, in bytes.
+const BODY_BYTES_MAX: usize = 256 << 10;
+/// The time for receiving a body. The core ends an unattached session after 10 idle seconds.
+const BODY_LIMIT: Duration = Duration::from_secs(8);
+/// The time for a whole request.
+const REQUEST_LIMIT: Duration = Duration::from_secs(15);
+/// How much of a refused request's body is read, and for how long.
+const DISCARD_BYTES_MAX: usize = 16 << 20;
+const DISCARD_LIMIT: Duration = Duration::from_secs(5);
+/// The headers that stay the same when a sender retries. The first that is present counts.
+const DELIVERY_HEADERS: [&str; 6] = [
+    "idempotency-key",
+    "webhook-id",
+    "x-forgejo-delivery",
+    "x-gitea-delivery",
+    "x-gogs-delivery",
+    "x-github-delivery",
+];
+
+/// An error response.
+#[derive(Debug, PartialEq, Eq)]
+struct HookError {
+    status: StatusCode,
+    /// Slack's word for it, where Slack has one.
+    code: &'static str,
+    reason: String,
+    retry_ms: u32,
+}
+
+impl HookError {
+    fn new(status: StatusCode, code: &'static str, reason: impl Into<String>) -> Self {
+        Self { status, code, reason: reason.into(), retry_ms: 0 }
+    }
+
+    fn into_response(self) -> HttpResponse {
+        let mut response = plain_text(self.status, format!("{}: {}\n", self.code, self.reason));
+        if matches!(self.status, StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE) {
+            let seconds = self.retry_ms.div_ceil(1000).max(1);
+            response.headers_mut().insert(RETRY_AFTER, seconds.into());
+        }
+        match self.status {
+            StatusCode::METHOD_NOT_ALLOWED => set_header(&mut response, ALLOW, "POST"),
+            // A retry on the same connection would only ever reach this server.
+            StatusCode::SERVICE_UNAVAILABLE => set_header(&mut response, CONNECTION, "close"),
+            _ => {}
+        }
+        response
+    }
+}
+
+/// Most senders retry after a 5xx status and give up after a 4xx, so only the reasons that another
+/// attempt can't change get one of those.
+impl From<Rejection> for HookError {
+    fn from(Rejection { cause, reason, retry_ms }: Rejection) -> Self {
+        let (status, code) = match cause {
+            Why::Unknown | Why::BadLink => (StatusCode::NOT_FOUND, "no_service"),
+            Why::NoSuchRoom => (StatusCode::GONE, "channel_is_archived"),
+            Why::Forbidden => (StatusCode::FORBIDDEN, "action_prohibited"),
+            // An urgent message needs a recipient, and must not have too many.
+            Why::Invalid | Why::NoSuchPerson | Why::Full => {
+                (StatusCode::BAD_REQUEST, "invalid_payload")
+            }
+            Why::Busy => (StatusCode::TOO_MANY_REQUESTS, "rate_limited"),
+            _ => (StatusCode::SERVICE_UNAVAILABLE, "service_unavailable"),
+        };
+        Self { status, code, reason, retry_ms }
+    }
+}
+
+impl WebGateway {
+    /// Responds to a request for a path under [`PREFIX`].
+    pub(super) async fn respond_to_webhook(
+        &self,
+        request: Request<Incoming>,
+        caller: Caller,
+    ) -> HttpResponse {
+        let (request, mut body) = request.into_parts();
+        let posted = timeout(REQUEST_LIMIT, self.post_webhook(&request, &mut body, caller)).await;
+        let Err(error) = posted.unwrap_or_else(|_| Err(not_responding().into())) else {
+            // Senders compare the body exactly, and some versions of Grafana the type too.
+            return response(StatusCode::OK, "text/html", "ok");
+        };
+        if error.status == StatusCode::SERVICE_UNAVAILABLE {
+            // If this server takes no clients, this sends the retry to another with the same name.
+            let _ = self.ready().await;
+        }
+        // Unread data would reset the connection, and the sender would not see the reason.
+        tokio::spawn(timeout(DISCARD_LIMIT, async move {
+            let mut body = Limited::new(body, DISCARD_BYTES_MAX);
+            while let Some(Ok(_)) = body.frame().await {}
+        }));
+        error.into_response()
+    }
+
+    async fn post_webhook(
+        &self,
+        request: &Parts,
+        body: &mut Incoming,
+        caller: Caller,
+    ) -> Result<(), HookError> {
+        if caller.exposure == Exposure::Plaintext {
+            // A redirect would work, and so hide that every request exposes the secret.
+            let reason = "this URL was sent unencrypted; replace the webhook, and use https://";
+            return Err(HookError::new(StatusCode::FORBIDDEN, "https_required", reason));
+        }
+        if request.method != Method::POST {
+            let reason = r#"send a POST request with a body such as {"text":"Hello"}"#;
+            return Err(HookError::new(
+                StatusCode::METHOD_NOT_ALLOWED,
+                "method_not_allowed",
+                reason,
+            ));
+        }
+        let secret = secret_in(request.uri.path());
+        let from =
+            origin::client_address(caller.from, &request.headers, &self.0.web.trusted_proxies);
+        let mut session = LocalSession::open(&self.0.sessions, from).await?;
+        // Check the secret first, so that strangers can't make the server hold and parse bodies.
+        let check = PostWebhook::new(secret.clone(), String::new(), None);
+        session.call_feature(Mid::default(), &check).await?;
+        let Message { text, is_urgent } = payload::message(&read_body(body).await?)?;
+        let retry = retry_ids(&mut session, &request.headers).await?;
+        let post = PostWebhook::new(secret, text, retry);
+        if is_urgent {
+            session.call_feature(Mid::default(), &PostUrgentWebhook::new(post)).await?;
+        } else {
+            session.call_feature(Mid::default(), &post).await?;
+        }
+        Ok(())
+    }
+}
+
+/// The message IDs for a request that has one of the [`DELIVERY_HEADERS`].
+async fn retry_ids(
+    session: &mut LocalSession,
+    headers: &HeaderMap,
+) -> Result<Option<RetryIds>, Rejection> {
+    let mut keys = DELIVERY_HEADERS.iter().filter_map(|name| headers.get(*name));
+    let Some(key) = keys.find(|key| !key.is_empty()) else { return Ok(None) };
+    // IDs need only be unique within a webhook, so its account does not matter here.
+    let key = IdempotencyKey::new(AccountId::default(), key.as_bytes());
+    let mut items = session.call(|request| session::Request::Ping(Plain { request })).await?;
+    let Some(Item::Pong(pong)) = items.pop() else { return Err(not_responding()) };
+    Ok(Some(RetryIds::new(key.candidates(pong.clock_ms))))
+}
+
+fn not_responding() -> Rejection {
+    Rejection::unavailable("this server is not responding; try again")
+}
+
+/// The secret in a path. Apprise adds `/hooks` itself, even to a URL that already has it.
+fn secret_in(path: &str) -> Secret {
+    let path = path.strip_prefix(PREFIX).unwrap_or_default();
+    let secret = path.strip_prefix(&PREFIX[1..]).unwrap_or(path).trim_end_matches('/');
+    Secret::new(if secret.len() <= SECRET_BYTES_MAX { secret } else { "" })
+}
+
+async fn read_body(body: &mut Incoming) -> Result<Bytes, HookError> {
+    let too_large = || {
+        let reason =
+            format!("the body is larger than {BODY_BYTES_MAX} bytes; send a shorter message");
+        HookError::new(StatusCode::PAYLOAD_TOO_LARGE, "payload_too_large", reason)
+    };
+    if body.size_hint().lower() > BODY_BYTES_MAX as u64 {
+        return Err(too_large());
+    }
+    match timeout(BODY_LIMIT, Limited::new(body, BODY_BYTES_MAX).collect()).await {
+        Ok(Ok(body)) => Ok(body.to_bytes()),
+        Ok(Err(error)) if error.is::<LengthLimitError>() => Err(too_large()),
+        Ok(Err(_)) => Err(payload::invalid("the body is incomplete")),
+        Err(_) => {
+            let reason = format!("the body did not arrive within {} seconds", BODY_LIMIT.as_secs());
+            Err(HookError::new(StatusCode::REQUEST_TIMEOUT, "request_timeout", reason))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_that_cannot_post_asks_for_a_retry_on_a_new_connection() {
+        for code in [Why::NotReady, Why::ClockSkew, Why::Storage, Why::BadMid, Why::Protocol] {
+            let rejection = Rejection { cause: code, reason: String::new(), retry_ms: 0 };
+            let response = HookError::from(rejection).into_response();
+            assert_eq!(response.status(), 503, "{code:?}");
+            assert_eq!(response.headers()[RETRY_AFTER], "1");
+            assert_eq!(response.headers()[CONNECTION], "close");
+        }
+    }
+}

@@ -1,0 +1,354 @@
+//! The TCP gateway. It serves the web app, browser sessions over WebSocket, files, and native clients
+//! over TLS on networks that block UDP. It admits the same clients as the QUIC gateway, and allows
+//! unencrypted connections from this machine.
+
+mod routes;
+mod api;
+mod client_certificate;
+mod deadline;
+mod files;
+mod file_limit;
+mod hooks;
+mod idempotency;
+mod invitation;
+mod listen;
+mod monitoring;
+mod dashboard;
+mod origin;
+mod assets;
+mod dashboard_token;
+mod tcp_fallback;
+mod idle;
+mod websocket;
+mod tls;
+mod trust;
+mod upgrade;
+mod flow_control;
+mod site;
+mod sso;
+mod known_origins;
+mod automatic_https;
+mod credential;
+mod election;
+mod acme;
+mod renewal;
+mod private_root;
+mod root_page;
+
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use chatty_core::id::Slot;
+use chatty_core::io::ClientSource;
+use chatty_net::Fingerprint;
+use chatty_net::transfer::Responder;
+use chatty_runtime::cluster_state::ClusterWatch;
+use chatty_runtime::gateway::Transfers;
+use chatty_runtime::gateway::address_limit::AddressLimiter;
+use chatty_runtime::gateway::sessions::{CLOSE_LIMIT, SessionOptions, Sessions};
+use chatty_runtime::inbox::InboxSender;
+use chatty_runtime::links::Announcements;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+use socket2::SockRef;
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio::runtime::Handle;
+use tokio::sync::{Notify, Semaphore};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout_at};
+
+use crate::config::{Config, Web};
+use crate::gateway::IrcGateway;
+use crate::identity::credentials::ServerCredentials;
+use crate::monitoring::Monitor;
+use crate::sso::{SingleSignOn, probe};
+use assets::Assets;
+use automatic_https::AutomaticHttps;
+use dashboard::Dashboard;
+use dashboard_token::DashboardTokens;
+use files::RequestLimiter;
+pub(crate) use site::own_origin;
+use site::{Site, SiteUpdater, SiteWatch};
+use tls::{Scope, TlsClient};
+
+pub use assets::WebFiles;
+pub use automatic_https::root_fingerprint;
+pub(crate) use listen::bind;
+pub(super) use listen::{limit_send_buffer, tune};
+pub(crate) use monitoring::serve_monitoring;
+pub(crate) use tls::Certificates;
+pub(crate) use trust::trust_problem;
+
+/// The timeout for the TLS handshake and the request headers.
+const HELLO_LIMIT: Duration = Duration::from_secs(15);
+/// The timeout for a session's first request, which makes 10 s in total.
+const ATTACH_LIMIT: Duration = Duration::from_secs(9);
+/// The maximum number of connections that are not sessions yet, or only load the web app or files.
+const HTTP_CONNECTIONS_MAX: usize = 4096;
+/// The maximum number of those from one address. A browser opens up to six.
+const ADDRESS_CONNECTIONS_MAX: usize = 512;
+/// The first byte of a TLS connection.
+pub(super) const TLS_HANDSHAKE: u8 = 22;
+
+/// The TCP gateway. Clones share its state.
+#[derive(Clone)]
+pub(crate) struct WebGateway(Arc<Inner>);
+
+struct Inner {
+    name: Slot,
+    web: Web,
+    sessions: Sessions,
+    transfers: Transfers,
+    irc: Option<IrcGateway>,
+    inbox: InboxSender,
+    site: SiteWatch,
+    assets: Assets,
+    certificates: Certificates,
+    dashboard: Option<Dashboard>,
+    tokens: DashboardTokens,
+    sso: Arc<SingleSignOn>,
+    monitor: Monitor,
+    /// Signals the listeners to close, so that browsers try the other servers with the same name.
+    suspend: Notify,
+    http_connections: Arc<Semaphore>,
+    http_addresses: AddressLimiter,
+    file_requests: RequestLimiter,
+    /// Where sessions run, even if their connection has transferred a file before.
+    runtime: Handle,
+}
+
+/// Who is at the other end of a connection.
+#[derive(Clone, Copy, Debug)]
+struct Caller {
+    /// The remote address, which may be a proxy's.
+    from: IpAddr,
+    /// The local address of the connection.
+    local: SocketAddr,
+    exposure: Exposure,
+}
+
+/// Whether third parties can read the connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Exposure {
+    /// No: it is encrypted.
+    Encrypted,
+    /// No: it comes from this machine or from a trusted proxy.
+    Local,
+    /// Yes.
+    Plaintext,
+}
+
+/// The parts of a server that its web gateway uses.
+pub(crate) struct WebServices {
+    pub(crate) sessions: Sessions,
+    pub(crate) transfers: Transfers,
+    pub(crate) irc: Option<IrcGateway>,
+    pub(crate) inbox: InboxSender,
+    pub(crate) monitor: Monitor,
+    pub(crate) cluster: ClusterWatch,
+    pub(crate) announcements: Announcements,
+    pub(crate) files: WebFiles,
+}
+
+impl WebGateway {
+    /// Creates the gateway, and starts the tasks that keep its addresses and certificate current.
+    pub(crate) fn new(
+        config: &Config,
+        credentials: &ServerCredentials,
+        services: WebServices,
+        tasks: &mut JoinSet<()>,
+    ) -> Self {
+        let WebServices { sessions, transfers, irc, inbox, monitor, cluster, announcements, files } =
+            services;
+        let authority = CertificateDer::from_pem_slice(credentials.authority_pem.as_bytes()).ok();
+        let authority = authority.map(|authority| Fingerprint::of(&authority));
+        let dashboard =
+            authority.and_then(|authority| Dashboard::new(cluster.clone(), authority).ok());
+        let disk = credentials.identity.server;
+        let updater =
+            SiteUpdater::new(config.clone(), disk, authority, cluster.clone(), inbox.clone());
+        let site = updater.watch();
+        tasks.spawn(updater.run(announcements.clone()));
+        let certificates = Certificates::new(config.web.certificate.clone(), credentials);
+        for scope in [Scope::Main, Scope::Direct, Scope::Previous] {
+            let https = authority.and_then(|authority| {
+                let (cluster, site, certificates) =
+                    (cluster.clone(), site.clone(), certificates.clone());
+                AutomaticHttps::new(
+                    config,
+                    scope,
+                    authority,
+                    cluster,
+                    site,
+                    announcements.clone(),
+                    certificates,
+                )
+            });
+            if let Some(https) = https {
+                tasks.spawn(https.run());
+            }
+        }
+        let sites = site.clone();
+        let sso =
+            SingleSignOn::new(credentials.token_key.clone(), cluster, inbox.clone(), move || {
+                let site = sites.borrow();
+                [&site.pages[..], site.previous.as_slice()].concat()
+            });
+        tasks.spawn(probe::run(sso.clone(), monitor.is_sso_failing.clone()));
+        Self(Arc::new(Inner {
+            name: config.name.clone(),
+            web: config.web.clone(),
+            sessions,
+            transfers,
+            irc,
+            inbox,
+            site,
+            assets: Assets::new(files),
+            certificates,
+            dashboard,
+            tokens: DashboardTokens::new(credentials.live_secret),
+            sso,
+            monitor,
+            suspend: Notify::new(),
+            http_connections: Arc::new(Semaphore::new(HTTP_CONNECTIONS_MAX)),
+            http_addresses: AddressLimiter::new(ADDRESS_CONNECTIONS_MAX),
+            file_requests: RequestLimiter::new(),
+            runtime: Handle::current(),
+        }))
+    }
+
+    fn site(&self) -> Arc<Site> {
+        self.0.site.borrow().clone()
+    }
+
+    /// Returns the cluster's current URL.
+    pub(crate) fn cluster_url(&self) -> Option<String> {
+        self.site().cluster_url.clone()
+    }
+
+    pub(crate) fn single_sign_on(&self) -> &SingleSignOn {
+        &self.0.sso
+    }
+
+    /// Returns its TLS certificates.
+    pub(crate) fn certificates(&self) -> Certificates {
+        self.0.certificates.clone()
+    }
+
+    /// Starts the TCP listeners, including those for IRC, for up to this many sessions.
+    pub(crate) fn start_listening(&self, sessions: usize, tasks: &mut JoinSet<()>) {
+        if !self.0.web.listen.is_empty() || self.0.irc.is_some() {
+            // An HTTP connection has two descriptors.
+            file_limit::raise(sessions.saturating_add(2 * HTTP_CONNECTIONS_MAX));
+        }
+        if let Some(irc) = &self.0.irc {
+            irc.start_listening(&self.0.certificates, tasks);
+        }
+        let all = &self.0.web.listen;
+        for address in all {
+            tasks.spawn(listen::run(self.clone(), *address, bind(*address, all)));
+        }
+    }
+
+    /// Creates a link to `/live` that is valid for an hour. The token is in the fragment, which
+    /// browsers do not send.
+    ///
+    /// # Errors
+    /// This server does not serve the web app.
+    pub(crate) fn live_link(&self) -> Result<String, String> {
+        let page = self.site().origin.clone();
+        let page =
+            page.ok_or("this server does not serve the web app: set listen in the [web] section of server.toml")?;
+        Ok(format!("{page}/live#{}", self.0.tokens.issue(SystemTime::now())))
+    }
+
+    /// Serves a connection to its end.
+    async fn serve(self, stream: TcpStream, from: SocketAddr) {
+        let from = from.ip().to_canonical();
+        let is_proxy = self.0.web.trusted_proxies.contains(&from);
+        let Ok(visit) = self.0.http_connections.clone().try_acquire_owned() else { return };
+        let here = self.0.http_addresses.acquire(from);
+        if here.is_none() && !is_proxy {
+            return;
+        }
+        let Ok(local) = stream.local_addr() else { return };
+        let by = Instant::now() + HELLO_LIMIT;
+        let mut first = [0];
+        // Silently drop a connection that closes or sends nothing in time.
+        let Ok(Ok(1..)) = timeout_at(by, stream.peek(&mut first)).await else { return };
+        let Ok(socket) = SockRef::from(&stream).try_clone() else { return };
+        if first != [TLS_HANDSHAKE] {
+            let exposure =
+                if from.is_loopback() || is_proxy { Exposure::Local } else { Exposure::Plaintext };
+            return self.serve_http(stream, socket, Caller { from, local, exposure }, by).await;
+        }
+        match timeout_at(by, self.0.certificates.accept(stream)).await {
+            Ok(Ok(TlsClient::Browser(stream))) => {
+                let caller = Caller { from, local, exposure: Exposure::Encrypted };
+                self.serve_http(stream, socket, caller, by).await;
+            }
+            Ok(Ok(TlsClient::Native(stream))) => {
+                listen::limit_send_buffer(&socket);
+                drop((visit, here, socket));
+                self.serve_native(stream, from).await;
+            }
+            Ok(Ok(TlsClient::Transfer(stream))) => {
+                let (reader, writer) = tokio::io::split(stream);
+                self.0.transfers.spawn_tcp(Responder::new(reader, writer), from);
+            }
+            Ok(Ok(TlsClient::Validator(mut stream))) => {
+                tracing::info!(%from, "answered an ACME challenge");
+                hang_up(&mut stream).await;
+            }
+            Ok(Err(error)) => tracing::debug!(%from, "TLS handshake failed: {error}"),
+            Err(_) => tracing::debug!(%from, "TLS handshake timed out"),
+        }
+    }
+
+    async fn serve_native<S>(&self, stream: S, from: IpAddr)
+    where
+        S: AsyncRead + AsyncWrite + Unpin + Send,
+    {
+        match self.0.sessions.acquire(from) {
+            // Native clients get the same guest policy as over QUIC.
+            Ok(_permit) => {
+                let source = self.0.sessions.native_source(self.client_address(from));
+                let options = SessionOptions { source, ..self.session_options(from) };
+                tcp_fallback::serve(stream, &self.0.sessions, options).await;
+            }
+            Err(full) => tcp_fallback::refuse(stream, &full).await,
+        }
+    }
+
+    /// Returns the options for a session from this address that starts now.
+    fn session_options(&self, from: IpAddr) -> SessionOptions {
+        let source = ClientSource {
+            guests: self.0.sessions.guest_policy(|it| it.web),
+            from: self.client_address(from),
+        };
+        SessionOptions { deadline: Some(Instant::now() + ATTACH_LIMIT), source }
+    }
+
+    /// Returns the address, unless it is that of a proxy that did not identify its client.
+    fn client_address(&self, from: IpAddr) -> Option<IpAddr> {
+        (!self.0.web.trusted_proxies.contains(&from)).then_some(from)
+    }
+}
+
+/// Shuts down a connection after its last write, and waits briefly for the remote side to close.
+/// Incoming data is discarded, because unread data would cause a reset that could destroy the last
+/// write.
+pub(super) async fn hang_up<S>(stream: &mut S)
+where
+    S: AsyncRead + AsyncWrite + Unpin,
+{
+    let received = async {
+        if stream.shutdown().await.is_ok() {
+            let mut rest = [0; 1024];
+            while matches!(stream.read(&mut rest).await, Ok(1..)) {}
+        }
+    };
+    let _ = tokio::time::timeout(CLOSE_LIMIT, received).await;
+}

@@ -1,0 +1,182 @@
+//! The root certificate of `https = "private"`, and the browser certificates that it signs.
+//!
+//! People install this root on their phones, so it is not the cluster's authority and has name
+//! constraints: it is valid only for private networks and for the servers' own names.
+
+use std::time::{Duration, SystemTime};
+
+use chatty_core::types::strings::hex;
+use chatty_net::Fingerprint;
+use chatty_runtime::system::wall_clock::unix_ms;
+use rcgen::{
+    BasicConstraints, CertificateParams, CidrSubnet, DistinguishedName, DnType,
+    ExtendedKeyUsagePurpose, GeneralSubtree, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    NameConstraints, SerialNumber, date_time_ymd,
+};
+use rustls::pki_types::CertificateDer;
+
+use super::credential::Credential;
+use crate::system::hosts::{PRIVATE, is_private, is_within, network};
+
+/// The maximum number of other names in a root.
+const NAMES_MAX: usize = 256;
+/// The lifetime of a browser certificate. Apple's devices refuse long ones.
+const LIFETIME: Duration = Duration::from_hours(397 * 24);
+/// The part of it that lies in the past, because clocks drift without the internet.
+const BACKDATE: Duration = Duration::from_hours(30 * 24);
+
+/// Creates a root that covers this host.
+pub(super) fn create(subject: &str, host: &str, now: SystemTime) -> Result<Credential, String> {
+    let key = KeyPair::generate().map_err(|error| error.to_string())?;
+    let names = Some(host.to_owned()).filter(|host| !is_private(host)).into_iter().collect();
+    sign_root(subject, &key, names, unix_ms(now)).map_err(|error| error.to_string())
+}
+
+/// Returns the root with one more name. Its key and subject stay, so a device with the earlier
+/// version still trusts the hosts that it covered.
+pub(super) fn extend(root: &Credential, host: &str) -> Result<Credential, String> {
+    if root.names.len() >= NAMES_MAX {
+        return Err(format!("the root already has {NAMES_MAX} names; use a private address"));
+    }
+    let names = root.names.iter().cloned().chain([host.to_owned()]).collect();
+    let extended = KeyPair::from_pem(&root.key)
+        .and_then(|it| sign_root(&root.subject, &it, names, root.created_ms));
+    extended.map_err(|error| error.to_string())
+}
+
+/// Whether the root may certify this host.
+pub(super) fn covers(root: &Credential, host: &str) -> bool {
+    is_private(host) || root.names.iter().any(|name| is_within(host, name))
+}
+
+fn sign_root(
+    subject: &str,
+    key: &KeyPair,
+    names: Vec<String>,
+    created_ms: u64,
+) -> Result<Credential, rcgen::Error> {
+    let subtree = |text: &str| match network(text) {
+        Some(net) => {
+            GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(net.addr(), net.prefix_len()))
+        }
+        None => GeneralSubtree::DnsName(text.to_owned()),
+    };
+    let permitted = PRIVATE.into_iter().chain(names.iter().map(String::as_str));
+    let id = blake3::hash(key.public_key_raw());
+    let mut params = CertificateParams::default();
+    params.distinguished_name =
+        common_name(&format!("chatty {}", hex::encode(&id.as_bytes()[..4])));
+    // Browsers refuse two certificates with the same issuer and serial number.
+    let version = blake3::keyed_hash(id.as_bytes(), names.join(" ").as_bytes());
+    params.serial_number = Some(SerialNumber::from_slice(&version.as_bytes()[..16]));
+    params.not_before = date_time_ymd(2000, 1, 1);
+    params.not_after = date_time_ymd(9999, 12, 31);
+    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+    params.name_constraints = Some(NameConstraints {
+        permitted_subtrees: permitted.map(subtree).collect(),
+        excluded_subtrees: Vec::new(),
+    });
+    let chain = params.self_signed(key)?.pem();
+    Ok(Credential {
+        subject: subject.to_owned(),
+        created_ms,
+        names,
+        chain,
+        key: key.serialize_pem(),
+    })
+}
+
+/// Issues a browser certificate for these hosts, and returns it with its key.
+pub(super) fn issue(
+    root: &Credential,
+    hosts: &[String],
+    now: SystemTime,
+) -> Result<(String, String), rcgen::Error> {
+    let issuer = Issuer::from_ca_cert_pem(&root.chain, KeyPair::from_pem(&root.key)?)?;
+    let mut params = CertificateParams::new(hosts)?;
+    // With a space in it, no verifier checks it against the name constraints.
+    params.distinguished_name = common_name("chatty web app");
+    params.not_before = (now - BACKDATE).into();
+    params.not_after = (now - BACKDATE + LIFETIME).into();
+    params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+    params.use_authority_key_identifier_extension = true;
+    let key = KeyPair::generate()?;
+    Ok((params.signed_by(&key, &issuer)?.pem(), key.serialize_pem()))
+}
+
+fn common_name(name: &str) -> DistinguishedName {
+    let mut distinguished = DistinguishedName::new();
+    distinguished.push(DnType::CommonName, name);
+    distinguished
+}
+
+/// A certificate's SHA-256 fingerprint, as devices show it.
+pub(super) fn fingerprint(certificate: &CertificateDer<'_>) -> String {
+    let digits = Fingerprint::of(certificate).to_string().to_uppercase();
+    let pairs: Vec<_> = digits.as_bytes().chunks(2).map(String::from_utf8_lossy).collect();
+    pairs.join(":")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use rustls::RootCertStore;
+    use rustls::client::WebPkiServerVerifier;
+    use rustls::client::danger::ServerCertVerifier as _;
+    use rustls::pki_types::{ServerName, UnixTime};
+
+    use super::super::tls::chain;
+    use super::*;
+
+    /// Whether a device with the root `installed` accepts what `signer` issues for the host.
+    fn is_trusted(
+        installed: &Credential,
+        signer: &Credential,
+        host: &str,
+        now: SystemTime,
+    ) -> bool {
+        let mut roots = RootCertStore::empty();
+        roots.add(chain(&installed.chain).unwrap().remove(0)).unwrap();
+        let verifier = WebPkiServerVerifier::builder(Arc::new(roots)).build().unwrap();
+        let (leaf, _) = issue(signer, &[host.to_owned()], now).unwrap();
+        let (leaf, name) = (chain(&leaf).unwrap().remove(0), ServerName::try_from(host).unwrap());
+        let now = UnixTime::since_unix_epoch(Duration::from_millis(unix_ms(now)));
+        verifier.verify_server_cert(&leaf, &[], &name, &[], now).is_ok()
+    }
+
+    #[test]
+    fn the_root_is_valid_only_for_private_networks_and_its_own_names() {
+        let now = SystemTime::now();
+        let root = create("root", "chat.example.org", now).unwrap();
+        assert!(root.is_intact());
+        let inside = ["chat.example.org", "10.1.2.3", "192.168.1.9", "fd00::1", "ship.local"];
+        let outside = ["example.org", "mychat.example.org", "192.0.2.1", "2001:db8::1", "milan"];
+        for (hosts, expected) in [(inside, true), (outside, false)] {
+            for host in hosts {
+                let found = (covers(&root, host), is_trusted(&root, &root, host, now));
+                assert_eq!(found, (expected, expected), "{host}");
+            }
+        }
+    }
+
+    #[test]
+    fn an_extended_root_still_serves_devices_with_the_earlier_one() {
+        let now = SystemTime::now();
+        let first = create("root", "s1.example.org", now).unwrap();
+        let second = extend(&first, "192.0.2.1").unwrap();
+        assert!(is_trusted(&first, &second, "s1.example.org", now));
+        assert!(!is_trusted(&first, &second, "192.0.2.1", now));
+        assert!(is_trusted(&second, &second, "192.0.2.1", now));
+    }
+
+    #[test]
+    fn the_root_still_works_after_thirty_years() {
+        let now = SystemTime::now();
+        let root = create("root", "10.0.0.1", now).unwrap();
+        assert!(is_trusted(&root, &root, "10.0.0.1", now + Duration::from_hours(30 * 365 * 24)));
+    }
+}

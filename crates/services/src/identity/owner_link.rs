@@ -1,0 +1,118 @@
+//! The cluster's URL, and owner links, which make whoever opens them first the owner of the
+//! cluster.
+//!
+//! Anyone with the cluster's token key can create an owner link, even while no server runs. It is
+//! signed, so no server needs to know about it in advance.
+
+use std::time::SystemTime;
+
+use chatty_core::config::Members;
+use chatty_core::id::{ClusterId, Slot};
+use chatty_core::session::ServerAddr;
+use chatty_core::token::TokenKey;
+use chatty_core::types::roster::ClusterView;
+use chatty_core::types::secret::Secret;
+use chatty_core::types::secret_link::{LinkPurpose, OwnerPass, link, parts};
+use chatty_net::Fingerprint;
+use chatty_runtime::system::random::{self, NoRandomness};
+use chatty_runtime::system::wall_clock::unix_ms;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+
+use crate::config::Config;
+use crate::identity::credentials::ServerCredentials;
+
+/// Builds the cluster's URL from its servers' addresses and its authority's fingerprint.
+pub fn url(servers: &[ServerAddr], authority: Fingerprint) -> String {
+    let addresses: Vec<&str> = servers.iter().map(|server| server.addr.as_str()).collect();
+    format!("chatty://{}/#{authority}", addresses.join(","))
+}
+
+/// Builds the current URL of a cluster with a roster: its public name, then its serving members.
+/// The URL that a server gives out leads only to its own site.
+pub fn cluster_url(view: &ClusterView, me: &Slot, authority: Fingerprint) -> String {
+    let members = Members::of(me.clone(), view);
+    let mut addresses: Vec<String> = members.serving().map(|it| it.addr.clone()).collect();
+    let port = addresses.first().and_then(|address| address.rsplit_once(':'));
+    if let (Some(name), Some((_, port))) = (&view.roster.public_name, port)
+        && members.site(me).is_none()
+    {
+        let public = format!("{name}:{port}");
+        addresses.retain(|address| *address != public);
+        addresses.insert(0, public);
+    }
+    format!("chatty://{}/#{authority}", addresses.join(","))
+}
+
+/// Creates owner links for one cluster.
+#[derive(Clone, Debug)]
+pub(crate) struct OwnerLinks {
+    /// Its URL.
+    pub(crate) url: Option<String>,
+    pub(crate) cluster: ClusterId,
+    pub(crate) key: TokenKey,
+}
+
+impl OwnerLinks {
+    /// Uses the cluster that a server belongs to.
+    pub(crate) fn of(config: &Config, credentials: &ServerCredentials) -> Self {
+        let authority = CertificateDer::from_pem_slice(credentials.authority_pem.as_bytes()).ok();
+        let url = authority.map(|authority| url(&config.servers, Fingerprint::of(&authority)));
+        Self { url, cluster: credentials.identity.cluster, key: credentials.token_key.clone() }
+    }
+
+    /// Creates a link that works once, for a day.
+    ///
+    /// # Errors
+    /// See [`NoRandomness`].
+    pub(crate) fn link(&self) -> Result<Secret, NoRandomness> {
+        self.link_at(unix_ms(SystemTime::now()))
+    }
+
+    /// Creates a link dated at this cluster time, which may be ahead of a running server's wall
+    /// clock.
+    ///
+    /// # Errors
+    /// See [`NoRandomness`].
+    pub(crate) fn link_at(&self, made_ms: u64) -> Result<Secret, NoRandomness> {
+        let pass = OwnerPass { made_ms, number: random::bits64()? };
+        let url = self.url.as_deref().unwrap_or_default();
+        Ok(link(url, LinkPurpose::Own, &pass.seal(&self.key, self.cluster)))
+    }
+}
+
+/// The instructions printed with a link, for a cluster whose web app has that address.
+pub(crate) fn instructions(link: &Secret, web_address: Option<&str>) -> String {
+    let how = match web_address.and_then(|address| for_browsers(link, address)) {
+        Some(web) => format!("open it in a browser:\n  {}\nOr type", web.reveal()),
+        None => "type".to_owned(),
+    };
+    format!(
+        "Whoever opens this link first owns the cluster. Within a day, {how} `chatty own` and paste this:\n  {}\n",
+        link.reveal()
+    )
+}
+
+/// The same link at the address of a web app.
+pub(crate) fn for_browsers(for_programs: &Secret, web_address: &str) -> Option<Secret> {
+    let (_, purpose, secret) = parts(for_programs.reveal())?;
+    Some(link(web_address, purpose, &secret))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn link_names_the_cluster_and_has_a_valid_pass() {
+        let url = format!("chatty://127.0.0.1:7400/#{}", "0".repeat(64));
+        let (cluster, key) = (ClusterId::new(5), TokenKey::new([1; 32]));
+        let links = OwnerLinks { url: Some(url.clone()), cluster, key: key.clone() };
+        let (first, second) = (links.link().unwrap(), links.link().unwrap());
+        assert_ne!(first, second);
+        let (there, purpose, secret) = parts(first.reveal()).unwrap();
+        assert_eq!((there, purpose), (url.as_str(), LinkPurpose::Own));
+        let pass = OwnerPass::open(&secret, &key, cluster).unwrap();
+        assert!(pass.is_valid(unix_ms(SystemTime::now())));
+    }
+}

@@ -1,0 +1,143 @@
+//! The paths of a cluster's files.
+
+use std::path::{Path, PathBuf};
+
+use chatty_core::id::{Generation, Slot};
+
+use crate::{config, data_dir};
+
+/// A cluster's folder.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Layout {
+    dir: PathBuf,
+}
+
+impl Layout {
+    /// The layout of this folder.
+    pub fn of(dir: &Path) -> Self {
+        Self { dir: dir.to_owned() }
+    }
+
+    /// The folder itself.
+    pub fn dir(&self) -> &Path {
+        &self.dir
+    }
+
+    /// The authority's folder, which must be kept off the servers.
+    pub fn authority_dir(&self) -> PathBuf {
+        self.dir.join("authority")
+    }
+
+    /// The authority's certificate.
+    pub fn authority_cert(&self) -> PathBuf {
+        self.authority_dir().join("authority.pem")
+    }
+
+    /// The authority's key.
+    pub fn authority_key(&self) -> PathBuf {
+        self.authority_dir().join("authority.key")
+    }
+
+    /// The record of issued certificates.
+    pub fn record(&self) -> PathBuf {
+        self.authority_dir().join("cluster.toml")
+    }
+
+    /// A copy of a server's certificate, so that a backup of the authority's folder is enough to renew it.
+    pub(super) fn issued(&self, name: &Slot) -> PathBuf {
+        self.authority_dir().join(format!("server-{name}.pem"))
+    }
+
+    /// A marker that exists until the owner link has been printed.
+    pub(super) fn owner_link_pending(&self) -> PathBuf {
+        self.authority_dir().join("owner.untold")
+    }
+
+    /// The state of the cluster's adoption.
+    pub(super) fn adoption(&self) -> PathBuf {
+        self.authority_dir().join("adoption.json")
+    }
+
+    /// Whether `adopt` has begun to hand the authority to the servers.
+    #[doc(hidden)]
+    pub fn is_adopted(&self) -> bool {
+        self.adoption().exists()
+    }
+
+    /// The key of the session tokens.
+    pub fn token_key(&self) -> PathBuf {
+        self.dir.join("token.key")
+    }
+
+    /// The connection details for clients.
+    pub fn client(&self) -> PathBuf {
+        self.dir.join("client.toml")
+    }
+
+    /// Where the servers' folders are.
+    pub fn servers(&self) -> PathBuf {
+        self.dir.join("servers")
+    }
+
+    /// A server's folder.
+    pub fn server(&self, name: &Slot) -> ServerLayout {
+        ServerLayout { dir: self.servers().join(name.as_str()) }
+    }
+}
+
+/// A server's folder.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServerLayout {
+    /// The folder.
+    pub dir: PathBuf,
+}
+
+impl ServerLayout {
+    /// The configuration.
+    pub fn config(&self) -> PathBuf {
+        self.dir.join("server.toml")
+    }
+
+    /// The certificate.
+    pub fn cert(&self) -> PathBuf {
+        self.dir.join("server.pem")
+    }
+
+    /// Its key.
+    pub fn key(&self) -> PathBuf {
+        self.dir.join("server.key")
+    }
+
+    /// Where the certificate and the key of an earlier generation are kept.
+    pub(super) fn previous_pair(&self, former: Generation) -> (PathBuf, PathBuf) {
+        let file = |kind| self.dir.join(format!("server.{former}.{kind}"));
+        (file("pem"), file("key"))
+    }
+
+    /// A copy of the authority's certificate.
+    pub fn authority(&self) -> PathBuf {
+        self.dir.join("authority.pem")
+    }
+
+    /// A copy of the key of the session tokens.
+    pub fn token_key(&self) -> PathBuf {
+        self.dir.join("token.key")
+    }
+
+    /// The data.
+    pub fn data(&self) -> PathBuf {
+        self.dir.join("data")
+    }
+
+    /// The data folder that the configuration names, or else the default one.
+    #[doc(hidden)]
+    pub fn configured_data(&self) -> PathBuf {
+        config::load(&self.config()).map_or_else(|_| self.data(), |config| config.data)
+    }
+
+    /// Whether the server has run here, and was not wiped since.
+    #[doc(hidden)]
+    pub fn has_data(&self) -> bool {
+        data_dir::database(&self.configured_data()).exists()
+    }
+}

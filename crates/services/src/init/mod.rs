@@ -1,0 +1,513 @@
+//! Creates a cluster: its authority, its token key, and a self-contained folder for each server,
+//! which can be used in place or copied to another machine.
+//!
+//! ```text
+//! DIR/authority/authority.pem, authority.key, cluster.toml   keep these off the servers
+//! DIR/authority/server-s1.pem                                a copy of each server's certificate
+//! DIR/authority/adoption.json                                exists once `adopt` has begun
+//! DIR/token.key                                              the original of every server's copy
+//! DIR/servers/s1/server.toml, server.pem, server.key, authority.pem, token.key, data/
+//! DIR/client.toml                                            what a client needs to know
+//! ```
+//!
+//! A second call repairs what is missing and changes nothing else, after an interruption too.
+//! `cluster.toml` is the record of what was issued, so it is written before the certificates.
+
+mod adoption;
+mod leftovers;
+mod layout;
+mod next_steps;
+mod key_pair;
+mod plan;
+mod record;
+
+use std::io::Write;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
+use chatty_core::session::ServerAddr;
+use chatty_core::types::secret_link::main_web_address;
+use chatty_net::CredentialsError;
+use chatty_net::pki::{Authority, Fingerprint, Identity, PkiError};
+use chatty_runtime::system::files::{self, FileError, Readable};
+use chatty_runtime::system::random::{self, NoRandomness};
+
+use crate::config::{self, ConfigError};
+use crate::identity::credentials::{identity_of, parse_token_key, token_key_text};
+use crate::identity::owner_link::{self, OwnerLinks};
+use crate::system::console::print_err;
+
+#[doc(hidden)]
+pub use adoption::{Adoption, current_certificate, first_address};
+pub use layout::{Layout, ServerLayout};
+pub use next_steps::next_steps;
+#[doc(hidden)]
+pub use next_steps::quoted;
+pub use plan::ClusterSpec;
+#[doc(hidden)]
+pub use plan::{PORT, SERVERS, Setup};
+use record::{Record, SlotRecord};
+
+/// The contents of the marker that exists until the owner link has been printed.
+const PENDING_MARKER: &str = "The link for the owner of this new cluster was not printed yet. The next `chatty-server init` \
+                      or `up` prints it, and deletes this file.\n";
+
+/// Why a cluster was not made or changed.
+#[derive(Debug, thiserror::Error)]
+pub enum InitError {
+    /// The existing cluster differs from the requested one.
+    #[error("{} holds {is}, not {asked}: {what}", dir.display())]
+    Differs {
+        /// The folder.
+        dir: PathBuf,
+        /// The existing cluster.
+        is: String,
+        /// The requested cluster.
+        asked: String,
+        /// What to do.
+        what: &'static str,
+    },
+    /// The requested servers or settings are invalid.
+    #[error("{0}")]
+    InvalidRequest(String),
+    /// The folder holds a part of another cluster.
+    #[error(
+        "{} belongs to a cluster whose authority is missing: restore {} or use another folder",
+        file.display(), record.display()
+    )]
+    Foreign {
+        /// The leftover file.
+        file: PathBuf,
+        /// The missing record.
+        record: PathBuf,
+    },
+    /// There is no cluster in the folder.
+    #[error("{}: no cluster found; create one with: chatty-server init --dir DIR", dir.display())]
+    NoCluster {
+        /// The folder.
+        dir: PathBuf,
+    },
+    /// The cluster has no such server.
+    #[error("the cluster has no server {name}; it has {known}")]
+    NoServer {
+        /// The requested name.
+        name: String,
+        /// The cluster's server names.
+        known: String,
+    },
+    /// The authority's key is missing, so no certificates can be issued.
+    #[error("{}: only the original of this file can issue certificates; restore it", file.display())]
+    NoAuthority {
+        /// The missing file.
+        file: PathBuf,
+    },
+    /// A certificate is renewed for the public key in the old one, and that is not here.
+    #[error(
+        "{}: the certificate to renew is missing; copy server.pem from {name} to this path and try again",
+        file.display()
+    )]
+    NoCertificate {
+        /// Where it belongs.
+        file: PathBuf,
+        /// The server's name.
+        name: Slot,
+    },
+    /// A file cannot be read or written.
+    #[error(transparent)]
+    File(#[from] FileError),
+    /// A file of the cluster has invalid contents.
+    #[error(transparent)]
+    Content(#[from] ConfigError),
+    /// A certificate or key cannot be made or read.
+    #[error("{}: {source}", file.display())]
+    Pki {
+        /// The file.
+        file: PathBuf,
+        /// What is wrong.
+        source: PkiError,
+    },
+    /// A server's certificate cannot be read.
+    #[error("{}: {source}", file.display())]
+    Certificate {
+        /// The file.
+        file: PathBuf,
+        /// What is wrong.
+        source: CredentialsError,
+    },
+    /// The certificate is another server's.
+    #[error(
+        "{}: the certificate belongs to server {of}; run `chatty-server init --dir DIR` to issue a new one for \
+         {name}",
+        file.display()
+    )]
+    OtherServerName {
+        /// The file.
+        file: PathBuf,
+        /// The name in the certificate.
+        of: Slot,
+        /// The expected name.
+        name: Slot,
+    },
+    /// The cluster has been adopted, so its servers issue the certificates.
+    #[error("the cluster in {} has been adopted, and now manages its own servers; {advice}", dir.display())]
+    Adopted {
+        /// The folder.
+        dir: PathBuf,
+        /// What to do instead.
+        advice: String,
+    },
+    /// The system gave no random numbers.
+    #[error(transparent)]
+    Randomness(#[from] NoRandomness),
+}
+
+/// A cluster on disk.
+#[derive(Debug)]
+pub struct Cluster {
+    /// Its files.
+    pub layout: Layout,
+    /// Its servers.
+    pub servers: Vec<ServerAddr>,
+    /// Its authority's fingerprint.
+    pub authority: Fingerprint,
+    id: ClusterId,
+}
+
+impl Cluster {
+    /// Returns the URL that clients on other machines connect to.
+    pub fn url(&self) -> String {
+        owner_link::url(&self.servers, self.authority)
+    }
+
+    /// Finds a server by name.
+    ///
+    /// # Errors
+    /// [`InitError::NoServer`].
+    #[doc(hidden)]
+    pub fn server(&self, name: &str) -> Result<&ServerAddr, InitError> {
+        let found = self.servers.iter().find(|server| server.name.as_str() == name);
+        found.ok_or_else(|| {
+            let known: Vec<&str> = self.servers.iter().map(|server| server.name.as_str()).collect();
+            InitError::NoServer { name: name.to_owned(), known: known.join(", ") }
+        })
+    }
+
+    /// The same cluster with only some of its servers.
+    #[doc(hidden)]
+    pub fn with_only(&self, is_wanted: impl Fn(&ServerAddr) -> bool) -> Self {
+        let servers = self.servers.iter().filter(|server| is_wanted(server)).cloned().collect();
+        Self { layout: self.layout.clone(), servers, ..*self }
+    }
+
+    /// Changes the servers that `client.toml` lists.
+    ///
+    /// # Errors
+    /// Any I/O error.
+    #[doc(hidden)]
+    pub fn set_servers(&mut self, servers: Vec<ServerAddr>) -> Result<(), FileError> {
+        if servers != self.servers {
+            let client =
+                record::ClientFile { cluster: self.id, authority: self.authority, servers };
+            files::write(&self.layout.client(), &client.to_toml(), Readable::ByAll)?;
+            self.servers = client.servers;
+        }
+        Ok(())
+    }
+
+    /// The address that links for browsers use, according to the servers' configurations in this folder.
+    fn web_address(&self) -> Option<String> {
+        let own_address = |server: &ServerAddr| {
+            let config = crate::config::load(&self.layout.server(&server.name).config()).ok()?;
+            config.web_addresses().find(|(name, _)| *name == server.name)?.1
+        };
+        let addresses: Vec<String> = self.servers.iter().filter_map(own_address).collect();
+        main_web_address(addresses.iter().map(String::as_str)).map(str::to_owned)
+    }
+
+    /// Prints the owner link of a new cluster, once. If that is interrupted or fails, the next call
+    /// prints it. Prints nothing if the cluster's token key is missing.
+    #[doc(hidden)]
+    pub fn print_owner_link(&self, person: &mut impl Write) {
+        let pending_marker = self.layout.owner_link_pending();
+        if !pending_marker.exists() {
+            return;
+        }
+        let text = files::read(&self.layout.token_key()).unwrap_or_default();
+        let Some((_, key)) = parse_token_key(&text) else { return };
+        let links = OwnerLinks { url: Some(self.url()), cluster: self.id, key }.link();
+        let Ok(link) = links else { return };
+        if write!(person, "\n{}", owner_link::instructions(&link, self.web_address().as_deref()))
+            .is_ok()
+        {
+            // If the marker stays, the next call prints another link, which is harmless.
+            let _ = files::remove(&pending_marker);
+        }
+    }
+}
+
+/// Creates a cluster, or its missing parts.
+///
+/// # Errors
+/// See [`InitError`]. An interrupted call is finished by the next one.
+pub fn init(dir: &Path, spec: &ClusterSpec) -> Result<Cluster, InitError> {
+    if Layout::of(dir).is_adopted() {
+        let advice = "add one with `chatty-server invite` and `join`, or replace the cluster's keys \
+                      with `chatty-server recover --new-keys`";
+        return Err(InitError::Adopted { dir: dir.to_owned(), advice: advice.into() });
+    }
+    init_with(dir, spec, Setup::default())
+}
+
+/// The same as [`init`], with another [`Setup`]. An adopted cluster is only checked and opened.
+#[doc(hidden)]
+pub fn init_with(dir: &Path, spec: &ClusterSpec, setup: Setup) -> Result<Cluster, InitError> {
+    let layout = Layout::of(dir);
+    let (authority, record) = match Record::load(&layout)? {
+        Some(record) if layout.is_adopted() => {
+            let cluster = open(dir)?;
+            // A script may repeat the options that created the cluster.
+            let is_as_created = spec.check_against(dir, &record.servers()).is_ok();
+            if !is_as_created {
+                spec.check_against(dir, &cluster.servers)?;
+            }
+            let with_data = cluster.with_only(|server| layout.server(&server.name).has_data());
+            setup.check_guests(&layout, &with_data.servers)?;
+            return Ok(cluster);
+        }
+        Some(record) => {
+            spec.check_against(dir, &record.servers())?;
+            setup.check_guests(&layout, &record.servers())?;
+            (load_authority(&layout)?, record)
+        }
+        None => {
+            let servers = spec.servers()?;
+            leftovers::check(&layout)?;
+            files::create_folder(&layout.authority_dir(), Readable::ByOwner)?;
+            let authority = make_authority(&layout)?;
+            let record = Record::new(authority.cluster(), &servers)?;
+            // Write this before the record, which marks the cluster as existing.
+            files::write(&layout.owner_link_pending(), PENDING_MARKER, Readable::ByOwner)?;
+            record.save(&layout)?;
+            (authority, record)
+        }
+    };
+    if !layout.token_key().exists() {
+        let key = random::hex_key()?;
+        let text = token_key_text(record.cluster, &key);
+        files::write(&layout.token_key(), &text, Readable::ByOwner)?;
+    }
+    for slot in &record.slots {
+        make_server(&layout, &authority, &record, slot, setup)?;
+    }
+    write_client(&layout, &authority, &record)?;
+    open(dir)
+}
+
+/// Opens an existing cluster's folder, reading only what clients need.
+///
+/// # Errors
+/// See [`InitError`].
+pub fn open(dir: &Path) -> Result<Cluster, InitError> {
+    let layout = Layout::of(dir);
+    let client = record::ClientFile::load(&layout)?
+        .ok_or_else(|| InitError::NoCluster { dir: dir.to_owned() })?;
+    let record::ClientFile { cluster: id, authority, servers } = client;
+    Ok(Cluster { layout, servers, authority, id })
+}
+
+/// Gives a server a new [`ServerId`] and a certificate of the next generation. The others then
+/// permanently fence the old identity. The data folder is not touched; it must be empty before the
+/// server restarts.
+///
+/// # Errors
+/// See [`InitError`].
+pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
+    let layout = Layout::of(dir);
+    if layout.is_adopted() {
+        let advice = format!(
+            "to replace {name}, get a link with `chatty-server invite` on another server, and run \
+             `chatty-server join --replace {name}` on its machine. If all servers are lost, run \
+             `chatty-server recover --new-keys --from BACKUP`"
+        );
+        return Err(InitError::Adopted { dir: dir.to_owned(), advice });
+    }
+    let mut record = load_record(dir)?;
+    let authority = load_authority(&layout)?;
+    let at = record.position(name)?;
+    let Some(slot) = record.slots.get_mut(at) else { return Err(record.unknown(name)) };
+    slot.generation += 1;
+    slot.server = ServerId::new(random::bits128()?);
+    let slot = slot.clone();
+    // Save the record first, so that a generation is never issued twice.
+    record.save(&layout)?;
+    let identity = identity(&record, &slot);
+    key_pair::issue(&layout, &authority, &identity)?;
+    key_pair::save_copy(&layout, &identity.slot)?;
+    Ok(identity)
+}
+
+/// Renews the certificates of the named servers (all if none is named) with the same identity and
+/// key, valid for `validity` from now. This includes a previous identity whose certificate was
+/// restored. Servers that have been adopted are skipped, because their certificates don't expire.
+///
+/// # Errors
+/// See [`InitError`]. If a name is unknown, nothing is issued.
+pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Identity>, InitError> {
+    let layout = Layout::of(dir);
+    let record = load_record(dir)?;
+    let authority = load_authority(&layout)?;
+    for name in names {
+        record.position(name)?;
+    }
+    let wanted = |slot: &&SlotRecord| names.is_empty() || names.contains(&slot.name.to_string());
+    let adoption = Adoption::load(&layout)?;
+    let mut renewed = Vec::new();
+    for slot in record.slots.iter().filter(wanted) {
+        if adoption.as_ref().is_some_and(|adoption| !adoption.awaits(slot.server)) {
+            print_err(format!("{}: nothing to renew since the cluster was adopted", slot.name));
+            continue;
+        }
+        let server = layout.server(&slot.name);
+        let file = server.cert();
+        if !key_pair::restore_copy(&layout, &slot.name)? {
+            return Err(InitError::NoCertificate { file, name: slot.name.clone() });
+        }
+        let old = files::read(&file)?;
+        let (identity, _) = identity_of(&old)
+            .map_err(|source| InitError::Certificate { file: file.clone(), source })?;
+        if identity.slot != slot.name {
+            return Err(InitError::OtherServerName {
+                file,
+                of: identity.slot,
+                name: slot.name.clone(),
+            });
+        }
+        key_pair::renew(&server, &authority, &identity, &old, validity)?;
+        key_pair::save_copy(&layout, &slot.name)?;
+        renewed.push(identity);
+    }
+    Ok(renewed)
+}
+
+/// Loads the cluster whose authority is in the given folder.
+///
+/// # Errors
+/// See [`InitError`].
+pub fn cluster_id(dir: &Path) -> Result<ClusterId, InitError> {
+    Ok(load_record(dir)?.cluster)
+}
+
+fn load_record(dir: &Path) -> Result<Record, InitError> {
+    let record = Record::load(&Layout::of(dir))?;
+    record.ok_or_else(|| InitError::NoCluster { dir: dir.to_owned() })
+}
+
+fn make_authority(layout: &Layout) -> Result<Authority, InitError> {
+    if layout.authority_cert().exists() {
+        return load_authority(layout);
+    }
+    let file = layout.authority_cert();
+    let created = Authority::generate(ClusterId::new(random::uuid_v4()?));
+    let authority = created.map_err(|source| InitError::Pki { file: file.clone(), source })?;
+    files::write(&layout.authority_key(), &authority.key_pem(), Readable::ByOwner)?;
+    files::write(&file, authority.cert_pem(), Readable::ByAll)?;
+    Ok(authority)
+}
+
+/// Loads the authority of a cluster's folder.
+///
+/// # Errors
+/// Its key or certificate is missing or invalid.
+#[doc(hidden)]
+pub fn load_authority(layout: &Layout) -> Result<Authority, InitError> {
+    for file in [layout.authority_cert(), layout.authority_key()] {
+        if !file.exists() {
+            return Err(InitError::NoAuthority { file });
+        }
+    }
+    let cert = files::read(&layout.authority_cert())?;
+    let key = files::read(&layout.authority_key())?;
+    let file = layout.authority_key();
+    Authority::load(&cert, &key).map_err(|source| InitError::Pki { file, source })
+}
+
+fn make_server(
+    layout: &Layout,
+    authority: &Authority,
+    record: &Record,
+    slot: &SlotRecord,
+    setup: Setup,
+) -> Result<(), InitError> {
+    let server = layout.server(&slot.name);
+    files::create_folder(&server.dir, Readable::ByOwner)?;
+    files::create_folder(&server.data(), Readable::ByOwner)?;
+    if !server.config().exists() {
+        let listen = plan::listen(&slot.addr);
+        let text = config::template(&slot.name, listen, &record.servers());
+        files::write(&server.config(), &setup.configure(text, listen), Readable::ByAll)?;
+    }
+    if !server.authority().exists() {
+        files::write(&server.authority(), authority.cert_pem(), Readable::ByAll)?;
+    }
+    if !server.token_key().exists() {
+        let key = files::read(&layout.token_key())?;
+        files::write(&server.token_key(), &key, Readable::ByOwner)?;
+    }
+    let newest = identity(record, slot);
+    let is_new = layout.owner_link_pending().exists();
+    let is_local = slot.addr.parse().is_ok_and(|addr: SocketAddr| addr.ip().is_loopback());
+    let needs_key = is_new || (setup.starts_here && is_local);
+    let note = if !needs_key && key_pair::is_key_elsewhere(&server, &newest)? {
+        Some(key_pair::leave_key_elsewhere(layout, &slot.name)?)
+    } else {
+        let old_key = files::read(&server.key()).ok();
+        let note = key_pair::repair(layout, authority, &newest)?;
+        let is_replaced = !is_new && files::read(&server.key()).ok() != old_key;
+        note.or_else(|| is_replaced.then(|| key_pair::new_key_note(&server, &slot.name)))
+    };
+    if let Some(note) = note {
+        // Printed here because `up` also creates clusters through this function.
+        print_err(note);
+    }
+    key_pair::save_copy(layout, &slot.name)
+}
+
+fn identity(record: &Record, slot: &SlotRecord) -> Identity {
+    Identity {
+        cluster: record.cluster,
+        slot: slot.name.clone(),
+        generation: slot.generation,
+        server: slot.server,
+    }
+}
+
+fn write_client(layout: &Layout, authority: &Authority, record: &Record) -> Result<(), InitError> {
+    if layout.client().exists() {
+        return Ok(());
+    }
+    let client = record::ClientFile {
+        cluster: record.cluster,
+        authority: authority.fingerprint(),
+        servers: record.servers(),
+    };
+    Ok(files::write(&layout.client(), &client.to_toml(), Readable::ByAll)?)
+}
+
+/// The generation of a server's first certificate.
+const FIRST_GENERATION: Generation = 0;
+
+impl SlotRecord {
+    fn first(name: Slot, addr: String) -> Result<Self, NoRandomness> {
+        Ok(Self {
+            name,
+            addr,
+            generation: FIRST_GENERATION,
+            server: ServerId::new(random::bits128()?),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,259 @@
+//! Logging to standard error, as text or JSON lines, each with the server's name.
+//!
+//! A running server writes to standard error and standard output only through this module, which
+//! never blocks.
+
+mod queue;
+
+use std::backtrace::{Backtrace, BacktraceStatus};
+use std::fmt;
+use std::io::{self, IsTerminal, Write};
+use std::sync::{Mutex, OnceLock, PoisonError};
+use std::time::Duration;
+
+use chatty_core::id::Slot;
+use serde::Serialize;
+use tracing_subscriber::EnvFilter;
+use tracing_subscriber::fmt::MakeWriter;
+use tracing_subscriber::fmt::format::Writer;
+use tracing_subscriber::fmt::time::{FormatTime, SystemTime};
+
+use crate::config::{LogConfig, LogFormat};
+use crate::system::systemd;
+use queue::{Entry, Queue};
+
+/// How long an exiting process waits for its log to be written.
+const FLUSH_LIMIT: Duration = Duration::from_secs(1);
+
+/// The log of this process, once it has begun.
+static LOG: OnceLock<Log> = OnceLock::new();
+
+struct Log {
+    server: Slot,
+    format: LogFormat,
+    level: Mutex<String>,
+    set_filter: SetFilter,
+    queue: Queue,
+}
+
+type SetFilter = Box<dyn Fn(EnvFilter) -> bool + Send + Sync>;
+
+/// Starts logging. A second call in a process changes nothing.
+///
+/// # Errors
+/// The writer thread cannot be created.
+pub(crate) fn start(name: &Slot, config: &LogConfig) -> io::Result<()> {
+    let (server, format) = (name.clone(), config.format);
+    let queue = Queue::start(move |entry| write_entry(&server, format, entry))?;
+    let lines = tracing_subscriber::fmt()
+        .with_env_filter(filter(&config.level))
+        .with_target(false)
+        // Otherwise it would report write errors on standard error, and panic when that fails too.
+        .log_internal_errors(false);
+    // An error means that a logger is already installed.
+    let begun = match config.format {
+        LogFormat::Human => {
+            let lines = lines
+                .with_ansi(io::stderr().is_terminal())
+                .with_timer(NamedTimer(name.clone()))
+                .with_writer(QueueWriter { queue: queue.clone(), json_head: None })
+                .with_filter_reloading();
+            let handle = lines.reload_handle();
+            let set: SetFilter = Box::new(move |filter| handle.reload(filter).is_ok());
+            lines.try_init().map(|()| set)
+        }
+        LogFormat::Json => {
+            let lines = lines
+                .json()
+                .flatten_event(true)
+                .with_writer(QueueWriter {
+                    queue: queue.clone(),
+                    json_head: Some(format!("{{\"server\":\"{name}\",")),
+                })
+                .with_filter_reloading();
+            let handle = lines.reload_handle();
+            let set: SetFilter = Box::new(move |filter| handle.reload(filter).is_ok());
+            lines.try_init().map(|()| set)
+        }
+    };
+    let Ok(set_filter) = begun else { return Ok(()) };
+    let level = Mutex::new(config.level.clone());
+    let _ = LOG.set(Log { server: name.clone(), format, level, set_filter, queue });
+    // The default hook writes to standard error directly.
+    std::panic::set_hook(Box::new(|panic| {
+        let thread = std::thread::current();
+        let mut message = format!("thread '{}' {panic}", thread.name().unwrap_or("<unnamed>"));
+        let backtrace = Backtrace::capture();
+        if backtrace.status() == BacktraceStatus::Captured {
+            message += &format!("\n{backtrace}");
+        }
+        write_stderr(json_line("ERROR", &message).unwrap_or(message));
+    }));
+    Ok(())
+}
+
+/// Runs on the writer thread. Errors are ignored: there is nowhere to report them.
+fn write_entry(server: &Slot, format: LogFormat, entry: Entry) {
+    let _ = match entry {
+        Entry::Stderr(line) => write_line(&line),
+        Entry::Stdout(line) => io::stdout().write_all(&line),
+        Entry::Dropped(count) => {
+            let message =
+                format!("{count} log lines were dropped: the log is not read fast enough");
+            let line = match format {
+                LogFormat::Human => {
+                    timestamp().map(|now| format!("{now} {server}  WARN {message}"))
+                }
+                LogFormat::Json => line(server, "WARN", &message),
+            };
+            write_line((line.unwrap_or(message) + "\n").as_bytes())
+        }
+    };
+}
+
+fn write_line(line: &[u8]) -> io::Result<()> {
+    io::stderr().write_all(&[systemd::priority_prefix(line).as_bytes(), line].concat())
+}
+
+/// Prints a line on standard output, whatever the log level is.
+pub fn announce(message: String) {
+    let Some(log) = LOG.get() else { return };
+    let line = json_line("INFO", &message).unwrap_or(message) + "\n";
+    log.queue.push(Entry::Stdout(line.into_bytes()));
+}
+
+/// Writes a line on standard error, whatever the log level is. Once the log has started, this waits no longer than
+/// [`FLUSH_LIMIT`].
+pub(crate) fn write_stderr(line: impl fmt::Display) {
+    let Some(log) = LOG.get() else {
+        let _ = write_line(format!("{line}\n").as_bytes());
+        return;
+    };
+    log.queue.push(Entry::Stderr(format!("{line}\n").into_bytes()));
+    flush();
+}
+
+/// Waits up to [`FLUSH_LIMIT`] for queued lines to be written. Call it before the process exits.
+pub(crate) fn flush() {
+    if let Some(log) = LOG.get() {
+        log.queue.flush(FLUSH_LIMIT);
+    }
+}
+
+/// Sets the log level. Returns whether it changed.
+pub(crate) fn set_level(level: &str) -> bool {
+    let Some(log) = LOG.get() else { return false };
+    let mut held = log.level.lock().unwrap_or_else(PoisonError::into_inner);
+    if *held == level || !(log.set_filter)(filter(level)) {
+        return false;
+    }
+    level.clone_into(&mut held);
+    true
+}
+
+fn filter(level: &str) -> EnvFilter {
+    // A failed send only means that the peer is down, which is logged elsewhere.
+    EnvFilter::try_new(format!("quinn_udp=error,{}", for_all_crates(level))).unwrap_or_default()
+}
+
+/// In a log level, `chatty_server` stands for all three crates of the server.
+fn for_all_crates(level: &str) -> String {
+    let expand = |part: &str| match part.strip_prefix("chatty_server") {
+        Some(rest) => format!("{part},chatty_services{rest},chatty_runtime{rest}"),
+        None => part.to_owned(),
+    };
+    Vec::from_iter(level.split(',').map(expand)).join(",")
+}
+
+/// Formats a message that bypasses the logger as a JSON object, without a newline. Returns `None`
+/// if the log format is text.
+pub fn json_line(level: &str, message: &str) -> Option<String> {
+    let log = LOG.get().filter(|log| log.format == LogFormat::Json)?;
+    line(&log.server, level, message)
+}
+
+#[derive(Serialize)]
+struct Line<'a> {
+    server: &'a str,
+    timestamp: String,
+    level: &'a str,
+    message: &'a str,
+}
+
+fn timestamp() -> Option<String> {
+    let mut timestamp = String::new();
+    SystemTime.format_time(&mut Writer::new(&mut timestamp)).ok()?;
+    Some(timestamp)
+}
+
+fn line(server: &Slot, level: &str, message: &str) -> Option<String> {
+    let timestamp = timestamp()?;
+    serde_json::to_string(&Line { server: server.as_str(), timestamp, level, message }).ok()
+}
+
+/// Writes the time, followed by the server's name.
+struct NamedTimer(Slot);
+
+impl FormatTime for NamedTimer {
+    fn format_time(&self, to: &mut Writer<'_>) -> fmt::Result {
+        SystemTime.format_time(to)?;
+        write!(to, " {}", self.0)
+    }
+}
+
+/// Passes formatted lines to the queue.
+struct QueueWriter {
+    queue: Queue,
+    /// Replaces the opening brace of a JSON line, to put the server's name before the other fields.
+    json_head: Option<String>,
+}
+
+impl<'a> MakeWriter<'a> for QueueWriter {
+    type Writer = &'a Self;
+    fn make_writer(&'a self) -> &'a Self {
+        self
+    }
+}
+
+impl Write for &QueueWriter {
+    /// Each call receives one whole line.
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        self.queue.push(Entry::Stderr(match (&self.json_head, line.strip_prefix(b"{")) {
+            (Some(head), Some(rest)) => [head.as_bytes(), rest].concat(),
+            _ => line.to_vec(),
+        }));
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn level_of_chatty_server_applies_to_all_its_crates() {
+        let subscriber =
+            tracing_subscriber::fmt().with_env_filter(filter("warn,chatty_server::links=debug"));
+        tracing::subscriber::with_default(subscriber.finish(), || {
+            assert!(
+                tracing::enabled!(target: "chatty_runtime::links::dial", tracing::Level::DEBUG)
+            );
+            assert!(tracing::enabled!(target: "chatty_services::links", tracing::Level::DEBUG));
+            assert!(!tracing::enabled!(target: "chatty_runtime::driver", tracing::Level::INFO));
+        });
+    }
+
+    #[test]
+    fn direct_message_is_one_json_object_with_the_log_fields() {
+        let text = "it \"failed\"\nand has two lines";
+        let line = line(&Slot::new("s1").unwrap(), "ERROR", text).unwrap();
+        assert!(line.starts_with("{\"server\":\"s1\",\"timestamp\":\"2"), "{line}");
+        assert!(!line.contains('\n'), "{line}");
+        let object: serde_json::Value = serde_json::from_str(&line).unwrap();
+        assert_eq!((&object["level"], &object["message"]), (&"ERROR".into(), &text.into()));
+    }
+}

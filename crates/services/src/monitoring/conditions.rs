@@ -1,0 +1,432 @@
+//! Everything that a person must act on, and what they should do.
+//!
+//! Anyone who can reach a server can read these texts, so they contain no paths or addresses. They
+//! also avoid figures that keep changing, since every change is sent to all servers and the owner.
+
+use std::time::Duration;
+
+use chatty_core::id::Slot;
+use chatty_core::io::Standing;
+use chatty_core::node::clock::Fence;
+use chatty_core::node::files::FILES_MAX;
+use chatty_core::node::observation::Observation;
+use chatty_core::node::settings::Settings;
+use chatty_core::types::file::{PIECE_BYTES, format_size};
+use chatty_core::types::roster::Stage;
+use chatty_core::types::server::LinkState;
+use chatty_core::types::strings::calendar::{civil, utc_minute};
+use chatty_core::wire::frame::SERVER_MINOR;
+use chatty_runtime::files::reserve_for_files;
+use chatty_runtime::system::wall_clock::unix_ms;
+
+use super::code::Code;
+use super::host::Host;
+use crate::search::UNINDEXED_MAX;
+
+/// Enough for servers that start together to link and compare their clocks.
+const LINK_GRACE: Duration = Duration::from_secs(3);
+/// Enough for a server to restart.
+const RESTART_GRACE: Duration = Duration::from_secs(5);
+/// A disk that takes longer for one write is failing.
+const WRITE_LIMIT: Duration = Duration::from_secs(30);
+/// Enough for a repair, or for a change of voters to be closed or reverted.
+const RECOVERY_GRACE: Duration = Duration::from_secs(120);
+/// Enough for a linked newcomer to fetch the cluster's data, for an ACME order to be retried, and
+/// for the search index to be rebuilt.
+const TRANSFER_GRACE: Duration = Duration::from_mins(30);
+/// A disk is nearly full with less than this above its reserve, or with less than a tenth of its
+/// size if that is smaller.
+const DISK_MARGIN: u64 = 1 << 30;
+const DAY_MS: u64 = 86_400_000;
+/// A cluster certificate must be renewed this long before it expires.
+const RENEWAL_MS: u64 = 30 * DAY_MS;
+
+/// Something that is wrong now.
+#[derive(Debug)]
+pub(super) struct Condition {
+    pub(super) code: Code,
+    /// The affected server.
+    pub(super) server: Slot,
+    /// How long it may last before it is a problem.
+    pub(super) grace: Duration,
+    pub(super) summary: String,
+    pub(super) action: String,
+}
+
+/// Lists what is wrong with a server, and with its peers as far as only it can tell.
+pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
+    let mut search = Search { server, me: &server.name, found: Vec::new() };
+    search.links();
+    search.disk(host);
+    search.data();
+    search.files(host);
+    search.clock();
+    search.certificates(host);
+    search.pushes(host);
+    search.single_sign_on(host);
+    search.backups(host);
+    search.roster(host);
+    search.settings(host.settings);
+    search.versions();
+    search.search_index(host);
+    search.found
+}
+
+struct Search<'a> {
+    server: &'a Observation,
+    me: &'a Slot,
+    found: Vec<Condition>,
+}
+
+impl Search<'_> {
+    /// Adds a condition of this server without a grace period. The result can change both.
+    fn add(&mut self, code: Code, summary: String, action: impl Into<String>) -> &mut Condition {
+        let (server, action) = (self.me.clone(), action.into());
+        self.found.push_mut(Condition { code, server, grace: Duration::ZERO, summary, action })
+    }
+
+    /// How to give this server a new identity and an empty disk, as the end of a sentence.
+    fn how_to_replace(&self) -> String {
+        let me = self.me;
+        if self.server.peers.is_empty() {
+            "restore a backup onto a new one.".to_owned()
+        } else if self.server.roster.is_some() {
+            format!("run `chatty-server remove {me}`, and `chatty-server join` in an empty folder.")
+        } else {
+            format!("run `chatty-server reissue` for {me}, and start it with an empty data folder.")
+        }
+    }
+
+    /// What a command that changes the servers needs first.
+    const fn prerequisite(&self) -> &'static str {
+        if self.server.roster.is_some() { "" } else { "`chatty-server adopt` and then " }
+    }
+
+    fn links(&mut self) {
+        let (server, me, first) = (self.server, self.me, self.prerequisite());
+        if !server.has_quorum && !server.may_be_away {
+            let summary = format!(
+                "{me} can't reach a majority of the servers, so new messages are not replicated."
+            );
+            let action = format!(
+                "Start the other servers, or repair the network. If most of them are permanently gone, run \
+                 {first}`chatty-server recover`."
+            );
+            self.add(Code::NoQuorum, summary, action).grace = LINK_GRACE;
+        }
+        let members = server.peers.iter().filter(|peer| peer.stage != Stage::Joining);
+        for peer in members.filter(|peer| peer.link == LinkState::Down && peer.is_link_expected) {
+            let name = &peer.name;
+            if let Some(since_ms) = peer.away_since_ms {
+                if !server.away_limit.is_zero()
+                    && Duration::from_millis(server.time_ms.saturating_sub(since_ms))
+                        > server.away_limit
+                {
+                    let summary =
+                        format!("{me} has not reached {name} since {}.", utc_minute(since_ms));
+                    let action = "Check the link between the sites. If such an absence is normal, raise the \
+                                  setting `sites.away_hours`.";
+                    self.add(Code::SiteAway, summary, action).about(name);
+                }
+                continue;
+            }
+            let action = format!(
+                "Start {name}, or check its log and its network. If it is permanently gone, run \
+                 {first}`chatty-server remove {name}`."
+            );
+            let summary = format!("{name} is unreachable from {me}.");
+            self.add(Code::ServerUnreachable, summary, action).about(name).grace = RESTART_GRACE;
+        }
+    }
+
+    fn disk(&mut self, host: &Host) {
+        let (server, me) = (self.server, self.me);
+        let make_space = format!("Free some space on the data volume of {me}, or enlarge it.");
+        if server.is_disk_full {
+            let summary = format!("The disk of {me} is full, so it rejects messages.");
+            self.add(Code::DiskFull, summary, make_space);
+            return;
+        }
+        if let Some(disk) = host.disk {
+            let limit = disk.reserve.saturating_add(DISK_MARGIN.min(disk.size / 10));
+            if disk.free < limit {
+                let summary = format!("The disk of {me} has less than {} MiB free.", limit >> 20);
+                self.add(Code::DiskNearlyFull, summary, make_space);
+            }
+        }
+        if server.is_disk_failing || server.write_pending > WRITE_LIMIT {
+            let action = format!(
+                "Read the log of {me} and of its kernel. If the disk is broken, replace it: {}",
+                self.how_to_replace()
+            );
+            self.add(Code::DiskFailing, format!("The disk of {me} fails to write."), action);
+        }
+    }
+
+    fn files(&mut self, host: &Host) {
+        let (server, me) = (self.server, self.me);
+        let (files, limit) = (server.files, server.file_bytes_limit);
+        if let Some(disk) = host.disk.filter(|_| files.files > 0 && !server.is_disk_full) {
+            let reserve = reserve_for_files(disk.reserve);
+            if disk.free.saturating_sub(reserve) < PIECE_BYTES as u64 {
+                let summary = format!("The disk of {me} is too full to store more files.");
+                let action = format!(
+                    "Free some space on the data volume of {me}, or enlarge it. Files need more than {} MiB free.",
+                    reserve >> 20
+                );
+                self.add(Code::NoSpaceForFiles, summary, action);
+            }
+        }
+        if files.to_fetch > 0 {
+            let summary = format!("{me} lacks files that other servers have.");
+            let action = format!(
+                "If `chatty status` shows no progress, read the log of {me}. It may be out of space, or its network \
+                 may be too slow."
+            );
+            self.add(Code::FilesBehind, summary, action).grace = TRANSFER_GRACE;
+        }
+        let is_near = |used: u64, limit: u64| used > limit - limit / 10;
+        if is_near(files.files as u64, FILES_MAX as u64) {
+            let summary =
+                format!("{me} has over 90% of the {FILES_MAX} files that a cluster can hold.");
+            self.add(
+                Code::FileLimitNear,
+                summary,
+                "Delete files, or shorten the rooms' retention.",
+            );
+        } else if limit > 0 && is_near(files.bytes, limit) {
+            let limit = format_size(limit);
+            let summary =
+                format!("The files on {me} take over 90% of the cluster's limit of {limit}.");
+            let action = "Delete files, shorten the rooms' retention, or raise the setting `limits.cluster_files_size`.";
+            self.add(Code::FileLimitNear, summary, action);
+        }
+    }
+
+    fn pushes(&mut self, host: &Host) {
+        if host.are_pushes_rejected {
+            let summary =
+                format!("A push service keeps rejecting the notifications of {}.", self.me);
+            let action = "Its log has the reason. Check its clock, and set `push.contact` to a real email address.";
+            self.add(Code::PushRejected, summary, action);
+        }
+    }
+
+    fn search_index(&mut self, host: &Host) {
+        let me = self.me;
+        if host.search_index_lag.is_some_and(|lag| lag > UNINDEXED_MAX) {
+            let summary = format!("The search index of {me} is far behind, so searches are slow.");
+            let action = format!("Read the log of {me}. It may be out of space or overloaded.");
+            self.add(Code::SearchIndexBehind, summary, action).grace = TRANSFER_GRACE;
+        }
+    }
+
+    fn data(&mut self) {
+        let (server, me) = (self.server, self.me);
+        match server.disk_health {
+            Standing::Sound => {}
+            Standing::Lossy => {
+                let summary = format!(
+                    "The data of {me} was damaged and is not repaired yet, so it doesn't count toward a majority."
+                );
+                let action = "The repair needs all other servers. Start them, or remove those that are gone.";
+                self.add(Code::DiskDamaged, summary, action).grace = RECOVERY_GRACE;
+            }
+            Standing::RolledBack => {
+                let summary = format!(
+                    "The data of {me} was replaced by an older copy, so it doesn't count toward a majority."
+                );
+                let action = format!("Stop any copy of {me}. Then {}", self.how_to_replace());
+                self.add(Code::DiskRolledBack, summary, action);
+            }
+        }
+        if server.has_forks {
+            let summary = format!(
+                "{me} has seen two versions of one log: a running server was probably cloned."
+            );
+            let action =
+                "Stop the clone, and follow \"Resolve a fork\" in docs/operate/troubleshooting.md.";
+            self.add(Code::LogForked, summary, action);
+        }
+    }
+
+    fn clock(&mut self) {
+        let (server, me) = (self.server, self.me);
+        let correct = format!("Correct the clock of {me}.");
+        let wrong = match server.fence {
+            Fence::Skewed => Some((
+                "differs from the other servers' clocks, so it rejects messages",
+                format!("{correct} If it was ahead, restart the server afterwards."),
+            )),
+            Fence::Unverified => Some((
+                "is outside its certificate's validity period, so it rejects messages",
+                format!("{correct} If it is right, run `chatty-server renew`."),
+            )),
+            Fence::Open | Fence::Jumped => server.is_clock_behind.then(|| {
+                let reset =
+                    "If it is right but was ahead before, see `chatty-server reset-clock --help`.";
+                ("is behind the time that the cluster has reached", format!("{correct} {reset}"))
+            }),
+        };
+        if let Some((what, action)) = wrong {
+            let summary = format!("The clock of {me} {what}.");
+            self.add(Code::ClockWrong, summary, action).grace = LINK_GRACE;
+        } else if server.is_date_unconfirmed {
+            let (year, month, day) = civil(server.time_ms / DAY_MS);
+            let (effect, grace) = if server.is_sole_voter {
+                ("no messages expire", Duration::ZERO)
+            } else {
+                ("it rejects messages until it reaches a majority", LINK_GRACE)
+            };
+            let summary =
+                format!("The date on {me} has jumped to {year}-{month:02}-{day:02}, so {effect}.");
+            let action = format!(
+                "If the date is right, run `chatty-server confirm-date` on {me}. Otherwise correct its clock."
+            );
+            self.add(Code::DateUnconfirmed, summary, action).grace = grace;
+        }
+    }
+
+    fn certificates(&mut self, host: &Host) {
+        let (me, now_ms) = (self.me, self.server.time_ms);
+        let expiry = |ends_ms: u64| {
+            let verb = if ends_ms < now_ms { "expired" } else { "expires" };
+            format!("{verb} on {}", utc_minute(ends_ms))
+        };
+        if let Some(ends_ms) = self.server.certificate_ends_ms
+            && ends_ms.saturating_sub(now_ms) < RENEWAL_MS
+        {
+            let summary = format!("The certificate of {me} {}.", expiry(ends_ms));
+            let action = "Run `chatty-server renew` and copy the new certificate to the server. After \
+                          `chatty-server adopt`, certificates no longer expire.";
+            self.add(Code::CertificateExpiring, summary, action);
+        }
+        let web = &host.web_certificate;
+        let validity = web.validity.map(|(begins, ends)| (unix_ms(begins), unix_ms(ends)));
+        // ACME clients renew when a third of the lifetime is left.
+        if let Some((begins_ms, ends_ms)) = validity
+            && ends_ms.saturating_sub(now_ms) <= ends_ms.saturating_sub(begins_ms) / 5
+        {
+            let summary = format!("The web app's certificate on {me} {}.", expiry(ends_ms));
+            let action = "Find out why it was not renewed, in the servers' logs or in that of your ACME client. \
+                          The server loads a new certificate by itself.";
+            self.add(Code::WebCertificateExpiring, summary, action);
+        }
+        if web.has_order_failed {
+            let summary = format!("{me} fails to get a certificate for the web app.");
+            let action = "The servers' logs have the reason. Check that the public name resolves to the servers, \
+                          and that their TCP port 443 is open.";
+            // Without a certificate, nobody can open the web app.
+            let grace = if validity.is_some() { TRANSFER_GRACE } else { Duration::ZERO };
+            self.add(Code::AcmeFailing, summary, action).grace = grace;
+        }
+    }
+
+    fn single_sign_on(&mut self, host: &Host) {
+        if host.is_sso_failing {
+            let summary = format!("Single sign-on does not work on {}.", self.me);
+            let action = "Run `chatty-server sso check` there. Users who are logged in can go on, and can approve new devices.";
+            self.add(Code::SsoFailing, summary, action).grace = RECOVERY_GRACE;
+        }
+    }
+
+    fn backups(&mut self, host: &Host) {
+        if host.is_backup_overdue {
+            let action = "Its log has the reason. Check that the folder in `backup.folder` exists there, is writable and has space.";
+            self.add(
+                Code::BackupOverdue,
+                format!("The scheduled backups of {} have stopped.", self.me),
+                action,
+            );
+        }
+    }
+
+    fn roster(&mut self, host: &Host) {
+        let (server, me) = (self.server, self.me);
+        if host.has_met_second_cluster {
+            let action = format!(
+                "The log of {me} names it. Keep one cluster, export what you need from the other, and give its servers empty folders."
+            );
+            self.add(
+                Code::SecondCluster,
+                format!("A peer of {me} has the same secret, but belongs to another cluster."),
+                action,
+            );
+        }
+        if server.roster_conflict.is_some() {
+            let summary = format!(
+                "{me} has met a server whose list of members contradicts its own: the cluster has split."
+            );
+            let action = format!(
+                "The log of {me} names that server. Keep one side, stop the other side's servers and run \
+                 `chatty-server join` on them. Then restart {me}."
+            );
+            self.add(Code::RosterConflict, summary, action);
+        }
+        for peer in
+            server.peers.iter().filter(|peer| peer.stage == Stage::Joining && peer.is_link_expected)
+        {
+            let name = &peer.name;
+            let action = format!(
+                "Check the log, disk and network of {name}, and run `chatty-server join` there again. To give \
+                 up, run `chatty-server remove {name}`."
+            );
+            let grace = if peer.link == LinkState::Down { RECOVERY_GRACE } else { TRANSFER_GRACE };
+            let summary = format!("{name} has not finished joining the cluster.");
+            self.add(Code::JoinStuck, summary, action).about(name).grace = grace;
+        }
+        let is_open = server.roster.as_ref().is_some_and(|roster| roster.next_voters.is_some());
+        if is_open || server.peers.iter().any(|peer| peer.stage == Stage::Leaving) {
+            let summary = format!("A change of the cluster's servers does not finish on {me}.");
+            let action = "It needs a majority of the old and of the new servers, with free disk space. Start or \
+                          repair them, and the change continues by itself.";
+            self.add(Code::ChangeStuck, summary, action).grace = RECOVERY_GRACE;
+        }
+    }
+
+    /// Reports the settings in which this server is not with the majority of the linked ones.
+    fn settings(&mut self, own: Settings) {
+        let (me, peers) = (self.me, self.server.peers.iter().filter_map(|peer| peer.settings));
+        let retention = peers.clone().filter(|it| it.retention != own.retention).count();
+        let guests = peers
+            .clone()
+            .filter(|it| it.admits_guests.is_some() && it.admits_guests != own.admits_guests)
+            .count();
+        let half = peers.count() / 2;
+        let what = match (retention > half, guests > half) {
+            (false, false) => return,
+            (true, false) => "`[retention]`",
+            (false, true) => "`guests`",
+            (true, true) => "`[retention]` and `guests`",
+        };
+        let summary = format!("{me} differs from other servers in {what}.");
+        let action = "Set it once for all servers with `chatty-server config set`.";
+        self.add(Code::SettingsDiffer, summary, action);
+    }
+
+    fn versions(&mut self) {
+        let (server, me) = (self.server, self.me);
+        let older = server.peers.iter().filter(|peer| {
+            peer.is_link_expected
+                && peer.stage != Stage::Joining
+                && peer.minor.is_some_and(|it| it < SERVER_MINOR)
+        });
+        for name in server.is_outdated.then_some(me).into_iter().chain(older.map(|peer| &peer.name))
+        {
+            let summary =
+                format!("{name} runs an older version of chatty-server than other servers.");
+            let action = format!("Upgrade chatty-server on {name}, and restart it.");
+            self.add(Code::UpgradeNeeded, summary, action).about(name);
+        }
+    }
+}
+
+impl Condition {
+    fn about(&mut self, server: &Slot) -> &mut Self {
+        self.server = server.clone();
+        self
+    }
+}
+
+#[cfg(test)]
+mod tests;

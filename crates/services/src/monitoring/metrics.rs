@@ -1,0 +1,198 @@
+//! The Prometheus metrics. Their labels hold only server names and fixed words.
+
+use std::fmt;
+use std::sync::atomic::AtomicU64;
+
+use chatty_core::node::observation::Observation;
+use chatty_core::replica::Replica;
+use chatty_core::time::Now;
+use chatty_core::types::problem::Problem;
+use chatty_core::types::server::{LinkState, ServerState};
+use chatty_runtime::measurements::Measurements;
+use chatty_runtime::system::wall_clock::unix_ms;
+use prometheus_client::encoding::prometheus_text;
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
+use prometheus_client::registry::Registry;
+
+use super::code::Code;
+use super::host::Host;
+
+const STATES: [(&str, ServerState); 5] = [
+    ("ready", ServerState::Ready),
+    ("catching_up", ServerState::CatchingUp),
+    ("clock_off", ServerState::Fenced),
+    ("read_only", ServerState::ReadOnly),
+    ("stopping", ServerState::Stopping),
+];
+
+/// What a scrape reads from the replica.
+pub(super) struct Scrape {
+    server: Observation,
+    is_healthy: bool,
+    sessions: usize,
+    messages: u64,
+}
+
+impl Scrape {
+    pub(super) fn of(replica: &mut Replica, now: Now) -> Self {
+        Self {
+            server: replica.observe(now),
+            is_healthy: replica.problems().is_empty(),
+            sessions: replica.attached_clients(),
+            messages: replica.stored_messages(),
+        }
+    }
+}
+
+/// Encodes all metrics. `problems` are those that this server found.
+pub(super) fn encode(
+    scrape: &Scrape,
+    host: &Host,
+    problems: &[Problem],
+    measured: &Measurements,
+) -> Result<String, fmt::Error> {
+    let label = ("server".into(), scrape.server.name.to_string().into());
+    let mut metrics = Metrics(Registry::with_prefix_and_labels("chatty", [label].into_iter()));
+    metrics.health(scrape, problems);
+    metrics.cluster(&scrape.server);
+    metrics.traffic(scrape, measured);
+    metrics.files(&scrape.server);
+    metrics.resources(&scrape.server, host);
+    let mut text = String::new();
+    prometheus_text::encode(&mut text, &metrics.0)?;
+    Ok(text)
+}
+
+/// The registry for one scrape, so that series end with what they describe.
+struct Metrics(Registry);
+
+impl Metrics {
+    fn gauge(&mut self, name: &str, help: &str, value: u64) {
+        self.0.register(name, help, ConstGauge::new(value));
+    }
+
+    /// Adds a gauge with one series for each value of a label.
+    fn gauges<'a>(
+        &mut self,
+        name: &str,
+        help: &str,
+        label: &'static str,
+        series: impl IntoIterator<Item = (&'a str, f64)>,
+    ) {
+        let family = Family::<[(&'static str, String); 1], Gauge<f64, AtomicU64>>::default();
+        for (text, value) in series {
+            family.get_or_create(&[(label, text.to_owned())]).set(value);
+        }
+        self.0.register(name, help, family);
+    }
+
+    fn health(&mut self, scrape: &Scrape, problems: &[Problem]) {
+        let server = &scrape.server;
+        self.gauges("build_info", "Always 1", "version", [(env!("CARGO_PKG_VERSION"), 1.0)]);
+        self.gauge("uptime_seconds", "Time since the server started", server.uptime.as_secs());
+        let states = STATES.map(|(name, state)| (name, f64::from(state == server.state)));
+        self.gauges("state", "1 for the server's current state", "state", states);
+        let help = "Whether neither this server nor a linked one reports a problem";
+        self.gauge("healthy", help, scrape.is_healthy.into());
+        let count = |code: &str| problems.iter().filter(|it| it.code == code).count() as f64;
+        let counts = Code::ALL.iter().map(|code| (code.as_str(), count(code.as_str())));
+        self.gauges("problems", "Problems that this server has found", "code", counts);
+    }
+
+    fn cluster(&mut self, server: &Observation) {
+        self.gauge("quorum", "Whether the server is linked to a quorum", server.has_quorum.into());
+        self.gauge("servers", "Members of the cluster", server.peers.len() as u64 + 1);
+        self.gauge("voters", "Members that count toward a quorum", server.voters as u64);
+        let roster = server.roster.as_deref();
+        let number = roster.map_or(0, |roster| roster.id.number);
+        self.gauge("roster_number", "The roster's number, or 0 with a fixed list", number);
+        let era = roster.map_or(0, |roster| roster.id.era.counter);
+        self.gauge("roster_era", "How often the cluster has been recovered", era.into());
+        let is_changing = roster.is_some_and(|roster| roster.next_voters.is_some());
+        self.gauge("roster_changing", "Whether the voters are being changed", is_changing.into());
+
+        let peers = || {
+            server
+                .peers
+                .iter()
+                .filter(|it| it.is_link_expected)
+                .map(|peer| (peer.name.as_str(), peer))
+        };
+        let links = peers().map(|(name, peer)| (name, f64::from(peer.link == LinkState::Up)));
+        self.gauges("link_up", "Whether the peer is linked and responds", "peer", links);
+        let measured = peers().filter(|(_, peer)| !peer.round_trip.is_zero());
+        let times = measured.map(|(name, peer)| (name, peer.round_trip.as_secs_f64()));
+        self.gauges("link_round_trip_seconds", "Smoothed round-trip time", "peer", times);
+        let backlog = peers().map(|(name, peer)| (name, peer.to_send as f64));
+        self.gauges(
+            "link_to_send_events",
+            "Events that the peer is not known to have",
+            "peer",
+            backlog,
+        );
+        let backlog = peers().map(|(name, peer)| (name, peer.to_receive as f64));
+        self.gauges(
+            "link_to_receive_events",
+            "Events of the peer that this disk lacks",
+            "peer",
+            backlog,
+        );
+        let [sent, received] = [(); 2].map(|()| Family::<[(&str, String); 1], Counter>::default());
+        for (name, peer) in peers() {
+            let label = [("peer", name.to_owned())];
+            sent.get_or_create(&label).inc_by(peer.traffic.sent_bytes);
+            received.get_or_create(&label).inc_by(peer.traffic.received_bytes);
+        }
+        self.0.register("link_sent_bytes", "IP packets to the peer, without files", sent);
+        self.0.register("link_received_bytes", "IP packets from the peer, without files", received);
+        let offset = ConstGauge::new(server.clock_offset_ms as f64 / 1000.0);
+        self.0.register("clock_offset_seconds", "What the server adds to its host's clock", offset);
+    }
+
+    fn traffic(&mut self, scrape: &Scrape, measured: &Measurements) {
+        let Measurements { accepted, written, disk_write, replication, pushes, irc_connections } =
+            measured.clone();
+        self.gauge("sessions", "Connected clients", scrape.sessions as u64);
+        self.0.register("irc_connections", "Open IRC connections", irc_connections);
+        self.gauge("stored_messages", "Messages on this server's disk", scrape.messages);
+        self.0.register("messages_accepted", "Messages that clients sent here", accepted);
+        self.0.register("messages_written", "Messages from any server written here", written);
+        self.gauge("lag_events", "Events that peers hold and this disk lacks", scrape.server.lag);
+        let help = "Events of this server that are not on a quorum's disks";
+        self.gauge("unreplicated_events", help, scrape.server.unreplicated);
+        let help = "Time until a write of this server is on a quorum's disks";
+        self.0.register("replication_seconds", help, replication);
+        self.0.register("disk_write_seconds", "Time to write and fsync a batch", disk_write);
+        self.0.register("pushes", "Attempts to send a push notification", pushes);
+    }
+
+    fn files(&mut self, server: &Observation) {
+        let files = server.files;
+        self.gauge("files", "Attachments of the messages on this disk", files.files as u64);
+        self.gauge("files_bytes", "Size of those attachments", files.bytes);
+        self.gauge("files_limit_bytes", "Limit for that size", server.file_bytes_limit);
+        let help = "Attachments that peers hold and this disk lacks";
+        self.gauge("files_to_fetch", help, files.to_fetch as u64);
+        let help = "Attachments that neither this server nor a linked one holds whole";
+        self.gauge("files_incomplete", help, files.incomplete as u64);
+    }
+
+    fn resources(&mut self, server: &Observation, host: &Host) {
+        if let Some(disk) = host.disk {
+            self.gauge("disk_free_bytes", "Free space on the data volume", disk.free);
+            self.gauge("disk_size_bytes", "Size of the data volume", disk.size);
+            let help = "Free space below which messages are rejected";
+            self.gauge("disk_reserve_bytes", help, disk.reserve);
+        }
+        if let Some(lag) = host.search_index_lag {
+            self.gauge("search_index_lag_events", "Events that the search index lacks", lag);
+        }
+        let web_ms = host.web_certificate.validity.map(|(_, ends)| unix_ms(ends));
+        let ends = [("cluster", server.certificate_ends_ms), ("web", web_ms)].into_iter();
+        let ends = ends.filter_map(|(name, ms)| Some((name, (ms? / 1000) as f64)));
+        let help = "When a certificate expires, in Unix time";
+        self.gauges("certificate_expiry_timestamp_seconds", help, "certificate", ends);
+    }
+}

@@ -1,0 +1,40 @@
+//! `chatty-server confirm-date`: the operator vouches for a date that has jumped far ahead.
+
+use std::time::Duration;
+
+use chatty_core::node::DateConfirmation;
+use chatty_core::types::strings::calendar::utc_minute;
+use chatty_runtime::inbox::InboxSender;
+
+/// How long the confirmation may take to reach the disk.
+const SAVE_LIMIT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+const STOPPING: &str = "the server is stopping";
+
+/// Confirms the date, waits until that is on disk, and describes the outcome.
+pub(super) async fn confirm_date(inbox: &InboxSender) -> Result<String, String> {
+    let outcome = inbox.request(|replica, now| replica.confirm_date(now)).await;
+    let date_ms = match outcome.ok_or(STOPPING)? {
+        DateConfirmation::Confirmed(date_ms) => date_ms,
+        DateConfirmation::NotNeeded => return Ok("the date needs no confirmation".into()),
+        DateConfirmation::ClockBehind => {
+            let reason = "the server uses a later date than this machine's clock shows. Correct the clock; if it is \
+                       right and was ahead before, see `chatty-server reset-clock --help`";
+            return Err(reason.into());
+        }
+        DateConfirmation::Outvoted => {
+            return Err("most servers have another time: correct this machine's clock".into());
+        }
+    };
+    let date = utc_minute(date_ms);
+    tracing::info!("the operator confirmed the date {date}");
+    let saved = async {
+        while inbox.request(|replica, _| replica.saved_date_ms()).await.ok_or(STOPPING)? < date_ms {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Ok(format!("confirmed the date {date}"))
+    };
+    let unsaved =
+        "the date is confirmed, but the disk has not stored that yet; see the server's log";
+    tokio::time::timeout(SAVE_LIMIT, saved).await.map_err(|_| unsaved)?
+}

@@ -1,0 +1,225 @@
+//! The operator's commands that concern the cluster's servers.
+
+use std::time::Duration;
+
+use chatty_core::config::Members;
+use chatty_core::id::Slot;
+use chatty_core::node::membership::{MemberStatus, Progress, RosterChange};
+use chatty_core::replica::Replica;
+use chatty_core::session::ServerState;
+use chatty_core::types::audit::AuditAction;
+use chatty_core::types::roster::{ClusterView, JoinTicket, Member, Stage};
+use chatty_core::types::secret::Secret;
+use chatty_core::types::site::MAIN_SITE;
+use chatty_runtime::system::random;
+use tokio::io::AsyncWrite;
+
+use super::OperatorContext;
+use crate::control::{Reply, RosterCommand};
+use crate::enrolment::changes::{STOPPING, apply, await_link, follow, stored_roster};
+use crate::enrolment::join_link::{JoinLink, VALID_MS};
+use crate::identity::authority;
+
+/// How long a changed address has to bring up its link before the command reports that it has not.
+const LINK_WAIT: Duration = Duration::from_secs(3);
+
+/// Executes a command, and returns its final reply.
+pub(super) async fn execute(
+    command: RosterCommand,
+    context: &OperatorContext,
+    caller: &mut (impl AsyncWrite + Unpin),
+) -> Result<String, String> {
+    let inbox = &context.inbox;
+    let stored = stored_roster(inbox).await?;
+    let view = &stored.view;
+    match command {
+        RosterCommand::Invite { places } => {
+            let config = context.reloader.config();
+            let authority = authority::load(&config).map_err(|error| error.to_string())?;
+            let authority = authority.ok_or("the authority's key is missing")?.fingerprint();
+            let now_ms =
+                inbox.request(|replica, now| replica.time_ms(now)).await.ok_or(STOPPING)?;
+            let id = random::bits64().map_err(|error| error.to_string())?;
+            let (epoch, expires_ms) = (view.roster.link_epoch, now_ms.saturating_add(VALID_MS));
+            let ticket =
+                Secret::of(&JoinTicket { id, epoch, expires_ms, places }.seal(&stored.key));
+            // This server is running, so it comes first.
+            let mut servers = view.servers();
+            let members = Members::of(config.name.clone(), view);
+            servers.retain(|it| members.relies_on(&it.name));
+            servers.sort_by_key(|server| server.name != config.name);
+            let addresses = servers.into_iter().map(|server| server.addr).collect();
+            context.audit(AuditAction::JoinLinkCreated, "").await;
+            tracing::info!("created a join link");
+            Ok(JoinLink { addresses, authority, ticket }.reveal())
+        }
+        RosterCommand::RevokeLinks => {
+            apply(inbox, RosterChange::RevokeLinks(view.roster.link_epoch), caller).await?;
+            Ok("All join links are revoked.".into())
+        }
+        RosterCommand::Remove { name } => remove(name, view, context, caller).await,
+        RosterCommand::Recover { lost } => recover(lost, view, context, caller).await,
+        RosterCommand::SetAddress { name, address } => {
+            let disk = member(view, &name)?.disk;
+            apply(inbox, RosterChange::SetAddress(disk, address.clone()), caller).await?;
+            let note = match await_link(inbox, disk, true, LINK_WAIT).await {
+                true => "",
+                false => " It does not answer there yet; this server keeps trying.",
+            };
+            Ok(format!("{name} is now at {address}.{note}"))
+        }
+        RosterCommand::SetSite { name, site } => {
+            let site_name = site.as_ref().map_or(MAIN_SITE, |it| it.name.as_str()).to_owned();
+            apply(inbox, RosterChange::SetSite(member(view, &name)?.disk, site), caller).await?;
+            Ok(format!(
+                "{name} is now at the site {site_name}. {}",
+                summary(&stored_roster(inbox).await?.view)
+            ))
+        }
+        RosterCommand::AwaitReady => {
+            follow(inbox, caller, |replica, _| readiness(replica)).await?;
+            let view = &stored_roster(inbox).await?.view;
+            warn_of_unlinked_voters(view, context, caller).await?;
+            Ok(summary(view))
+        }
+    }
+}
+
+/// Names the voters at other sites that this voter has no link to.
+async fn warn_of_unlinked_voters(
+    view: &ClusterView,
+    context: &OperatorContext,
+    caller: &mut (impl AsyncWrite + Unpin),
+) -> Result<(), String> {
+    let members = Members::of(context.reloader.config().name.clone(), view);
+    let me = &members.me;
+    for Member { name, disk, .. } in &view.roster.members {
+        if members.counts(me)
+            && members.counts(name)
+            && members.is_remote(name)
+            && !await_link(&context.inbox, *disk, true, LINK_WAIT * 4).await
+        {
+            let warning = format!(
+                "warning: {me} and {name} both vote, but can't link. Open the UDP port of one, or take \
+                 its vote with `chatty-server set-site`."
+            );
+            Reply::Progress(warning).send(caller).await.map_err(|error| error.to_string())?;
+        }
+    }
+    Ok(())
+}
+
+fn member<'a>(view: &'a ClusterView, name: &Slot) -> Result<&'a Member, String> {
+    view.roster.named(name).ok_or_else(|| format!("there is no server {name}. {}", summary(view)))
+}
+
+async fn remove(
+    name: Slot,
+    view: &ClusterView,
+    context: &OperatorContext,
+    caller: &mut (impl AsyncWrite + Unpin),
+) -> Result<String, String> {
+    let (inbox, wanted) = (&context.inbox, name.clone());
+    let is_known =
+        inbox.request(move |it, _| it.broadcast().holders().any(|old| old.slot == wanted));
+    if is_known.await == Some(true) && view.roster.named(&name).is_none() {
+        return Ok(format!("{name} has already been removed. {}", summary(view)));
+    }
+    let leaver = member(view, &name)?;
+    let has_web_app = !context.reloader.config().web.listen.is_empty();
+    for warning in warnings(view, leaver, has_web_app) {
+        let warning = Reply::Progress(format!("warning: {warning}"));
+        warning.send(caller).await.map_err(|error| error.to_string())?;
+    }
+    apply(inbox, RosterChange::Remove(leaver.disk), caller).await?;
+    Ok(format!("{name} has been removed. {}", summary(&stored_roster(inbox).await?.view)))
+}
+
+async fn recover(
+    mut lost: Vec<Slot>,
+    view: &ClusterView,
+    context: &OperatorContext,
+    caller: &mut (impl AsyncWrite + Unpin),
+) -> Result<String, String> {
+    let inbox = &context.inbox;
+    let known =
+        inbox.request(|it, _| it.broadcast().holders().map(|old| old.slot.clone()).collect());
+    let known: Vec<Slot> = known.await.ok_or(STOPPING)?;
+    let (counter, named) = (view.roster.id.era.counter, lost.len());
+    lost.retain(|name| view.roster.named(name).is_some() || !known.contains(name));
+    // If all of them are gone already, this repeats a recovery, which may not have finished.
+    let era = if named > 0 && lost.is_empty() { counter.saturating_sub(1) } else { counter };
+    let disks = lost.iter().map(|name| member(view, name).map(|it| it.disk));
+    apply(inbox, RosterChange::Recover { era, lost: disks.collect::<Result<_, _>>()? }, caller)
+        .await?;
+    Ok(format!(
+        "Recovered. {}\nIf a lost server returns, it stops by itself; `chatty-server join` adds it \
+         again with its messages.",
+        summary(&stored_roster(inbox).await?.view)
+    ))
+}
+
+/// What stops working with a server's address, unless the cluster has a public name.
+fn warnings(view: &ClusterView, leaver: &Member, has_web_app: bool) -> Vec<String> {
+    let members = &view.roster.members;
+    if view.roster.public_name.is_some() || leaver.stage == Stage::Joining || members.len() == 1 {
+        return Vec::new();
+    }
+    let (name, address) = (&leaver.name, view.address(leaver));
+    // Members are in the order in which they joined, and later ones have higher generations.
+    let is_last_founder = members.first() == Some(leaver)
+        && members.iter().skip(1).all(|member| member.generation > 0);
+    let url = format!(
+        "{address} may be the last address in older cluster URLs. Scripts and older clients need \
+         the new one from `chatty-server url` when they next start."
+    );
+    let origin = format!(
+        "browsers keep accounts by address, so guests who open the web app at {name} lose theirs \
+         unless they have set a password."
+    );
+    [is_last_founder.then_some(url), has_web_app.then_some(origin)].into_iter().flatten().collect()
+}
+
+/// Whether this server has become a full member and accepts clients.
+fn readiness(replica: &Replica) -> Progress {
+    let broadcast = replica.broadcast();
+    let (lag, has_links) = (broadcast.lag_with_imports(), broadcast.links_announced() > 0);
+    let is_changing =
+        replica.membership().saved().is_some_and(|it| it.view.roster.next_voters.is_some());
+    let files = replica.membership().marked_files();
+    match (replica.membership().status(), replica.state()) {
+        (MemberStatus::Member(Stage::Joining), _) if !has_links => {
+            Progress::Working("connecting to the other servers".into())
+        }
+        (MemberStatus::Member(Stage::Joining), _) if files.count() > 0 => {
+            Progress::Working(match lag {
+                0 => files.to_string(),
+                _ => format!("{files}; {lag} events left"),
+            })
+        }
+        (MemberStatus::Member(_), ServerState::CatchingUp) => Progress::Working(match lag {
+            0 => "waiting for the other servers".into(),
+            _ => format!("copying data: {lag} events left"),
+        }),
+        (MemberStatus::Member(Stage::Full), _) if is_changing => {
+            Progress::Working("finishing the change of voters".into())
+        }
+        (MemberStatus::Member(Stage::Full), _) => Progress::Done,
+        _ => Progress::Refused("this server is being removed from the cluster".into()),
+    }
+}
+
+/// Names the servers, and says how many may fail.
+pub(super) fn summary(view: &ClusterView) -> String {
+    let name = |it: &Member| {
+        view.site_name(it.disk)
+            .map_or_else(|| it.name.to_string(), |site| format!("{} ({site})", it.name))
+    };
+    let names = Vec::from_iter(view.roster.members.iter().map(name));
+    let tolerance = match view.roster.voters.len().saturating_sub(1) / 2 {
+        0 => "It takes three to survive the loss of one.".to_owned(),
+        spare => format!("It survives the loss of {spare}."),
+    };
+    let servers = if names.len() == 1 { "server" } else { "servers" };
+    format!("The cluster has {} {servers}: {}. {tolerance}", names.len(), names.join(", "))
+}

@@ -1,0 +1,207 @@
+//! Single sign-on with OpenID Connect. See `docs/operate/single-sign-on.md`.
+//!
+//! This module talks to the provider, and turns a login there into a proof. The core exchanges proofs for accounts and
+//! tokens. The HTTP routes are in `gateway::web`.
+
+mod admission;
+mod claims;
+mod error;
+mod http;
+mod pending_login;
+pub(crate) mod probe;
+mod provider;
+mod settings;
+mod throttle;
+
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant, SystemTime};
+
+use chatty_core::node::setting_table::{SSO_CLIENT_SECRET, SSO_ISSUER, SSO_NAME, SettingValues};
+use chatty_core::token::TokenKey;
+use chatty_core::types::secret::Secret;
+use chatty_runtime::cluster_state::ClusterWatch;
+use chatty_runtime::inbox::InboxSender;
+use openidconnect::RedirectUrl;
+use serde::Serialize;
+use tokio::sync::{Notify, watch};
+
+pub(crate) use error::{ErrorKind, SsoError};
+use pending_login::PendingLogin;
+use probe::Probe;
+use provider::Provider;
+use settings::SsoSettings;
+use throttle::Throttle;
+
+/// Where the provider sends browsers back to.
+pub(crate) const CALLBACK_PATH: &str = "/sso/callback";
+/// How long a browser waits for a probe before it gets the previous result.
+const PROBE_WAIT: Duration = Duration::from_secs(2);
+
+/// One server's side of single sign-on. It needs [`probe::run`].
+pub(crate) struct SingleSignOn {
+    key: TokenKey,
+    cluster: ClusterWatch,
+    inbox: InboxSender,
+    /// Lists the origins at which users open the web app.
+    origins: Box<dyn Fn() -> Vec<String> + Send + Sync>,
+    last_probe: watch::Sender<Option<Probe>>,
+    /// Asks for a probe.
+    demand: Notify,
+    throttle: Mutex<Throttle>,
+}
+
+/// What the login screen needs to know.
+#[derive(Serialize)]
+pub(crate) struct ProviderInfo {
+    name: Option<String>,
+    reachable: bool,
+}
+
+/// Where the browser goes, and what it has to keep until it is back.
+#[derive(Serialize)]
+pub(crate) struct StartedLogin {
+    url: String,
+    login: Secret,
+}
+
+/// A user who is authenticated and admitted.
+#[derive(Serialize)]
+pub(crate) struct FinishedLogin {
+    proof: Secret,
+    name: String,
+}
+
+fn redirect_to(origin: &str) -> Result<RedirectUrl, SsoError> {
+    RedirectUrl::new(format!("{origin}{CALLBACK_PATH}"))
+        .map_err(|_| ErrorKind::ForeignAddress.error("the return address is not a URL"))
+}
+
+impl SingleSignOn {
+    pub(crate) fn new(
+        key: TokenKey,
+        cluster: ClusterWatch,
+        inbox: InboxSender,
+        origins: impl Fn() -> Vec<String> + Send + Sync + 'static,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            key,
+            cluster,
+            inbox,
+            origins: Box::new(origins),
+            last_probe: watch::Sender::new(None),
+            demand: Notify::new(),
+            throttle: Mutex::default(),
+        })
+    }
+
+    /// The stored cluster settings.
+    pub(crate) fn values(&self) -> SettingValues {
+        self.cluster.borrow().settings.clone()
+    }
+
+    /// The addresses to register at the provider.
+    pub(crate) fn redirects(&self) -> Vec<RedirectUrl> {
+        (self.origins)().iter().filter_map(|origin| redirect_to(origin).ok()).collect()
+    }
+
+    /// A client secret as it is stored.
+    pub(crate) fn encrypt_secret(&self, secret: &Secret) -> String {
+        SSO_CLIENT_SECRET.encrypt(&self.key, secret)
+    }
+
+    /// Tries settings against the provider, and describes them.
+    pub(crate) async fn check(&self, values: &SettingValues) -> Result<String, SsoError> {
+        let provider = Provider::discover(Arc::new(SsoSettings::read(values, &self.key)?)).await?;
+        provider.check_client(self.redirects()).await?;
+        let SsoSettings { issuer, admission, .. } = &*provider.settings;
+        Ok(format!(
+            "{issuer} responds, has signing keys, and does not reject the client.\n\
+             Scopes: openid {}\nAdmitted: {}\nAdministrators' group: {}",
+            provider.scopes().join(" "),
+            admission.describe(),
+            admission.admin_group.as_deref().unwrap_or("none"),
+        ))
+    }
+
+    async fn recent_probe(&self) -> Option<Probe> {
+        let (mut probes, values) = (self.last_probe.subscribe(), self.values());
+        let is_fresh = probes.borrow().as_ref().is_some_and(|it| it.is_fresh(&values));
+        if !is_fresh {
+            self.demand.notify_waiters();
+            _ = tokio::time::timeout(PROBE_WAIT, probes.changed()).await;
+        }
+        // Earlier settings may admit other people.
+        self.last_probe.borrow().clone().filter(|it| it.values == values)
+    }
+
+    async fn provider(&self) -> Result<Arc<Provider>, SsoError> {
+        let probe = self.recent_probe().await;
+        probe
+            .ok_or_else(|| ErrorKind::Unavailable.error("the provider has not responded yet"))?
+            .provider
+    }
+
+    pub(crate) async fn info(&self) -> ProviderInfo {
+        let values = self.values();
+        let name = values.get(SSO_ISSUER).map(|_| values.get_or_default(SSO_NAME).to_owned());
+        let reachable =
+            name.is_some() && self.recent_probe().await.is_some_and(|it| it.is_reachable());
+        ProviderInfo { name, reachable }
+    }
+
+    /// Begins a login that returns to one of the cluster's origins.
+    pub(crate) async fn start(
+        &self,
+        origin: &str,
+        is_silent: bool,
+    ) -> Result<StartedLogin, SsoError> {
+        let provider = self.provider().await?;
+        let login = PendingLogin::new(&provider.settings.issuer, redirect_to(origin)?);
+        Ok(StartedLogin {
+            url: provider.login_url(&login, is_silent),
+            login: login.seal(&self.key),
+        })
+    }
+
+    /// Finishes a login that any server began. `response` is the query of the provider's redirect.
+    pub(crate) async fn finish(
+        &self,
+        login: &Secret,
+        response: &str,
+        from: IpAddr,
+    ) -> Result<FinishedLogin, SsoError> {
+        let provider = self.provider().await?;
+        let SsoSettings { issuer, admission, .. } = &*provider.settings;
+        let login = PendingLogin::open(login, &self.key, issuer, SystemTime::now())?;
+        let code = login.code_in(response)?;
+        if !self.throttle().try_attempt(from, Instant::now()) {
+            return Err(ErrorKind::Busy.error("too many logins have failed; try again in a minute"));
+        }
+        let claims = provider.authenticate(&login, code).await;
+        let claims =
+            claims.inspect_err(|error| tracing::info!(%from, "single sign-on failed: {error}"))?;
+        self.throttle().refund(from);
+
+        let mut identity = claims.identity(issuer);
+        if let Err(error) = admission.check(&claims) {
+            tracing::info!(user = ?identity.user_name, "single sign-on refused: {error}");
+            if error.kind == ErrorKind::NotAdmitted {
+                self.inbox.submit(move |replica, now| replica.provider_denied(now, &identity));
+            }
+            return Err(error);
+        }
+        identity.is_admin = admission.is_admin(&claims);
+        let name =
+            if identity.full_name.is_empty() { &identity.user_name } else { &identity.full_name }
+                .clone();
+        let proof =
+            self.inbox.request(move |replica, now| replica.provider_proof(now, &identity)).await;
+        let proof = proof.ok_or_else(|| ErrorKind::Unavailable.error("the server is stopping"))?;
+        Ok(FinishedLogin { proof, name })
+    }
+
+    fn throttle(&self) -> MutexGuard<'_, Throttle> {
+        self.throttle.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

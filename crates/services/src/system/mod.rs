@@ -1,0 +1,6 @@
+//! Access to the console, to systemd and to other hosts.
+
+pub mod console;
+pub mod hosts;
+pub mod http_client;
+pub mod systemd;
