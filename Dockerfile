@@ -3,7 +3,9 @@
 FROM docker.io/library/rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN cargo build --release --locked && scripts/lib/image-root target/release /image
+# `release` builds sooner, but is too slow for real use.
+ARG PROFILE=dist
+RUN cargo build --profile "$PROFILE" --locked && scripts/lib/image-root "target/$PROFILE" /image
 
 FROM scratch
 COPY --from=build /image/system/ /

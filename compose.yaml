@@ -19,7 +19,7 @@ x-environment: &environment
 services:
   s1:
     <<: *server
-    build: .
+    build: { context: ., args: { PROFILE: release } }
     environment:
       <<: *environment
       CHATTY_ADDRESS: s1

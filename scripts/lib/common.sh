@@ -123,6 +123,26 @@ are_programs_new() {
       "$root/web/built" -newer "$stamp" -print -quit) ]]
 }
 
+# Runs a Cargo command on the whole workspace in the `release` profile. These commands share one build, because they
+# all select the same features. `ts` is the only one that the tests would add.
+workspace_cargo() { # [nextest] COMMAND [ARGUMENT…]
+  local words=1
+  [[ $1 != nextest ]] || words=2
+  (cd "$root" && RUSTC_WORKSPACE_WRAPPER=$root/scripts/lib/rustc \
+    cargo "${@:1:words}" --release --locked --workspace --features chatty-view/ts "${@:words+1}")
+}
+
+# Builds targets in the chosen profile. Only `release` adds the features that the tests need.
+build_targets() { # PACKAGES ARGUMENT…
+  if [[ $profile == release ]]; then
+    workspace_cargo build "${@:2}"
+  else
+    local packages
+    read -ra packages <<<"$1"
+    (cd "$root" && cargo build --profile "$profile" --locked "${packages[@]/#/--package=}" "${@:2}")
+  fi
+}
+
 # Builds both programs if they are missing or outdated, and exports CHATTY_BUILT for child scripts and tests. Prints
 # only to standard error, and only when it builds.
 build_programs() {
@@ -134,7 +154,7 @@ build_programs() {
   mkdir -p "$programs"
   # Take the timestamp before building, so that files edited during the build count as newer.
   touch "$stamp.$$"
-  if ! (cd "$root" && cargo build --profile "$profile" --locked) 1>&2; then
+  if ! build_targets 'chatty-server chatty-client' --bin chatty-server --bin chatty 1>&2; then
     rm -f "$stamp.$$"
     die "the build failed: the lines above say why"
   fi
@@ -145,7 +165,6 @@ build_programs() {
 run_beside_chatty() { # PROGRAM [ARGUMENT…]
   build_programs
   need_rust
-  (cd "$root" && cargo build --quiet --profile "$profile" --locked -p chatty-tools --bin "$1") 1>&2 ||
-    die "the build failed: the lines above say why"
+  build_targets chatty-tools --quiet --bin "$1" 1>&2 || die "the build failed: the lines above say why"
   exec "$programs/$1" "${@:2}"
 }

@@ -37,14 +37,11 @@ impl Machines {
         let folder = std::env::temp_dir().join(format!("chatty-machines-{}", std::process::id()));
         fs::create_dir_all(folder.join("home/target")).expect("a folder");
         fs::create_dir_all(folder.join("stubs")).expect("a folder");
-        symlink(programs(), folder.join("home/target/release")).expect("a new folder");
+        for profile in ["release", "dist"] {
+            symlink(programs(), folder.join("home/target").join(profile)).expect("a new folder");
+        }
         // The documented build step is skipped because the binaries already exist.
-        let lib =
-            fs::read_to_string(repository().join("scripts/lib/common.sh")).expect("it is there");
-        let build = lib.lines().find_map(|line| line.split_once("&& cargo build "));
-        let arguments = build.and_then(|(_, rest)| rest.split(')').next()).expect("it builds");
-        let arguments = arguments.replace("--profile \"$profile\"", "--release");
-        let cargo = format!("#!/usr/bin/env bash\n[[ $* == 'build {arguments}' ]]\n");
+        let cargo = "#!/usr/bin/env bash\n[[ $* == 'build --profile dist --locked' ]]\n";
         let stub = folder.join("stubs/cargo");
         fs::write(&stub, cargo).expect("a new file");
         Self { folder, script: String::new(), count, debian: PathBuf::new() }

@@ -3,7 +3,7 @@
 //!
 //! A tick takes pending inputs, up to 64 KiB or 5 ms, passes them to the replica, flushes it, and
 //! executes each output. At low load a tick starts with the first input; at high load inputs are
-//! batched for a few milliseconds (see [`pacing`]). Results come back through the inbox.
+//! batched for a few milliseconds (see `pacing`). Results come back through the inbox.
 
 mod fanout_batch;
 mod disk;

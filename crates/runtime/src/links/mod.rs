@@ -10,7 +10,7 @@
 //! A new connection from the linked run replaces the link immediately, since the dialler either has
 //! no link (it noticed the loss first) or has a new certificate. So does a newer identity with the
 //! same name; an older one is refused before it changes anything. Another run with the same server
-//! ID waits until the old run is known to be dead ([`duplicate_run`]).
+//! ID waits until the old run is known to be dead (`duplicate_run`).
 
 pub mod absences;
 mod announcements;

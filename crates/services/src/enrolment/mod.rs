@@ -36,7 +36,7 @@ pub enum Request {
     Relay { server: Slot, query: relay::Query },
     /// Dial the member that this [`JoinRequest::proof`] belongs to, to see if it can be reached.
     DialBack { proof: Secret },
-    /// Prove the secret of `serve`, and say whether this server is a member. See [`discovery`].
+    /// Prove the secret of `serve`, and say whether this server is a member. See `discovery`.
     Discover(discovery::Proved<discovery::Caller>),
     /// Describe this server. The final reply is an [`adoption::Inspection`] in JSON.
     Inspect,

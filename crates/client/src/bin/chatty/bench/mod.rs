@@ -211,6 +211,13 @@ pub async fn run(
     server: Option<&str>,
 ) -> Result<(), Trouble> {
     plan.check()?;
+    // Of the profiles in `Cargo.toml`, only `dist` builds this package without them.
+    if cfg!(debug_assertions) {
+        printer::print_error(
+            "this build is not fully optimised; to measure chatty, build the client and the servers \
+             with `--profile dist`",
+        );
+    }
     let addrs: Vec<String> = cluster.servers.iter().map(|s| s.addr.clone()).collect();
     let addrs = if addrs.is_empty() { cluster.seeds.clone() } else { addrs };
     transport::raise_file_limit(plan.clients.max(plan.logins.unwrap_or(0)), plan.through)?;
