@@ -5,6 +5,7 @@
 
 mod duplicate;
 mod irc;
+mod keys;
 mod reader;
 mod log_level;
 mod lookalikes;
@@ -74,53 +75,6 @@ const WATCHDOG: Duration = Duration::from_secs(30);
 
 /// The minimum size of the client, peer and disk queues in KiB: a few of the longest messages.
 const QUEUE_KIB_MIN: u64 = 64;
-
-/// The top-level keys and sections.
-const KEYS: [&str; 18] = [
-    "name",
-    "listen",
-    "data",
-    "certificate",
-    "key",
-    "authority",
-    "token_key",
-    "feeds",
-    "guests",
-    "web",
-    "irc",
-    "limits",
-    "retention",
-    "search",
-    "push",
-    "log",
-    "monitoring",
-    "servers",
-];
-const LIMITS: [&str; 23] = [
-    "sessions",
-    "address_sessions",
-    "attach_lag",
-    "session_rate",
-    "room_rate",
-    "guest_rate",
-    "guest_burst",
-    "accounts",
-    "password_length",
-    "rooms",
-    "rooms_founded",
-    "conversations",
-    "conversations_each",
-    "list_rate",
-    "file_size",
-    "account_files_size",
-    "cluster_files_size",
-    "session_queue_kib",
-    "live_queue_kib",
-    "unsaved_kib",
-    "disk_reserve_mib",
-    "watchdog_seconds",
-    "settled_seconds",
-];
 
 /// A server's configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -315,7 +269,7 @@ fn parse_with(
     text: &str,
     roster: impl FnOnce(&Path) -> Result<Option<Vec<ServerAddr>>, FileError>,
 ) -> Result<Config, ConfigError> {
-    let mut top = Section::parse_file(Source { file, text }, &KEYS)?;
+    let mut top = Section::parse_file(Source { file, text }, keys::TOP)?;
     let (name, at) = top.text("name", "s1")?;
     let name =
         Slot::new(name).map_err(|_| at.error("use 1 to 32 of a-z, 0-9 and '-', as in \"s1\""))?;
@@ -357,7 +311,7 @@ fn parse_with(
     let web = web::web(&mut top, listen, &listed)?;
     let irc = irc::irc(&mut top, &name, &web)?;
 
-    let mut given = top.section("limits", &LIMITS)?;
+    let mut given = top.section("limits", keys::LIMITS)?;
     let defaults = Limits::default();
     let limits = Limits {
         sessions: given.number("sessions", 1, defaults.sessions)?,
@@ -397,8 +351,7 @@ fn parse_with(
     let watchdog = seconds(&mut given, "watchdog_seconds", 1, WATCHDOG)?;
     let settled = seconds(&mut given, "settled_seconds", 0, Timing::default().settled)?;
 
-    let mut given =
-        top.section("retention", &["days", "messages", "check_seconds", "purge_seconds"])?;
+    let mut given = top.section("retention", keys::RETENTION)?;
     let retention = Retention {
         age_ms: given.number("days", 0, 0_u64)?.saturating_mul(86_400_000),
         messages: given.number("messages", 0, 0_u64)?,
@@ -468,7 +421,7 @@ fn feeds(top: &mut Section<'_>) -> Result<Feeds, ConfigError> {
 }
 
 fn log(top: &mut Section<'_>) -> Result<LogConfig, ConfigError> {
-    let mut given = top.section("log", &["level", "format"])?;
+    let mut given = top.section("log", keys::LOG)?;
     let level = match given.optional_text("level", "info")? {
         None => "info".to_owned(),
         Some((text, at)) => log_level::filter(&text).map_err(|what| at.error(what))?,
@@ -515,7 +468,7 @@ fn servers_of(
     me: &Slot,
 ) -> Result<(Vec<ServerAddr>, Vec<ListedServer>), ConfigError> {
     let example = "servers = [{ name = \"s1\", addr = \"10.0.0.1:7400\" }]";
-    let sections = top.sections("servers", &["name", "addr", "page"], example)?;
+    let sections = top.sections("servers", keys::SERVERS, example)?;
     let (mut raw, mut positions, mut listed) = (Vec::new(), Vec::new(), Vec::new());
     for mut section in sections {
         let (name, _) = section.text("name", "s1")?;

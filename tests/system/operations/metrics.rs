@@ -64,7 +64,7 @@ fn metrics_are_valid_count_messages_and_cover_the_rules_and_the_dashboard() {
     let input = File::open(&file).expect("it was written");
     succeeds(Command::new("promtool").args(["check", "metrics"]).stdin(input));
     let served = metric_names(&metrics);
-    for name in ["alerts.yml", "grafana-dashboard.json", "../monitoring.md"] {
+    for name in ["alerts.yml", "grafana-dashboard.json", "../../reference/monitoring.md"] {
         let text = fs::read_to_string(shipped(name)).expect("it is shipped");
         let named = metric_names(&text);
         assert!(named.len() > 3, "{name}");

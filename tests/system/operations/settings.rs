@@ -1,11 +1,7 @@
 //! Cluster settings, from the command line and in the web app.
 
-use std::fs;
-
-use chatty_core::config::Limits;
-use chatty_core::node::setting_table::{ALL, Setting, SettingValues};
 use chatty_tests::{
-    Browser, IrcClient, LONG, TestCluster, eventually, http_get, random_file, repository, system,
+    Browser, IrcClient, LONG, TestCluster, eventually, http_get, random_file, system,
 };
 
 /// Runs `chatty-server config` on a server.
@@ -119,47 +115,4 @@ fn owner_changes_settings_in_the_web_app() {
     page.click("Erase older messages");
     page.wait_for_selector("text=Saved.");
     assert_eq!(config(&cluster, "s1", "get retention.messages").unwrap(), "1");
-}
-
-#[test]
-fn reference_lists_every_setting_and_every_key_of_the_file() {
-    let page = fs::read_to_string(repository().join("docs/reference/configuration.md")).unwrap();
-    let defaults = SettingValues::of(&Limits::default(), <_>::default());
-    let table = String::from_iter(ALL.iter().map(|it| {
-        let who = match it.label {
-            Some(_) if Setting::is_owner_only(it.key) => "Owner",
-            Some(_) => "Administrator",
-            None => "Operator",
-        };
-        format!(
-            "| `{}` | {} | {who} | {} |\n",
-            it.key,
-            defaults.get(*it).unwrap_or("None"),
-            it.description
-        )
-    }));
-    assert!(page.contains(&table), "docs/reference/configuration.md needs this table:\n{table}");
-
-    // The error for an unknown key lists the known ones.
-    let cluster = TestCluster::down(1);
-    cluster.init();
-    let file = cluster.server("s1").config();
-    let text = fs::read_to_string(&file).unwrap() + "[irc]\n[search]\n";
-    let keys_in = |changed: String| {
-        fs::write(&file, changed).unwrap();
-        let error = cluster.run_server_command_on("s1", "check", &[]).unwrap_err();
-        let (_, keys) = error.split_once("] has ").or(error.split_once("keys are ")).unwrap();
-        Vec::from_iter(keys.lines().next().unwrap().split(", ").map(str::to_owned))
-    };
-    for key in keys_in(format!("unknown = 1\n{text}")) {
-        let heading =
-            text.lines().find(|line| line.starts_with('[') && line.trim_matches(['[', ']']) == key);
-        let paths = heading.map_or(vec![key.clone()], |it| {
-            keys_in(text.replace(&format!("\n{it}\n"), &format!("\n{it}\nunknown = 1\n")))
-                .iter()
-                .map(|it| format!("{key}.{it}"))
-                .collect()
-        });
-        paths.iter().for_each(|path| assert!(page.contains(&format!("`{path}`")), "{path}"));
-    }
 }

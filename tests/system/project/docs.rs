@@ -97,37 +97,6 @@ fn guarantees_cite_existing_short_tests() {
     }
 }
 
-#[test]
-fn protocol_tables_list_every_kind() {
-    use chatty_core::event::Body;
-    use chatty_core::session::{Item, Request};
-    use chatty_core::wire::Wire;
-    use chatty_core::wire::frame::Frame;
-
-    let doc = read("docs/reference/protocol.md");
-    let rows = |title: &str| -> Vec<(u16, String)> {
-        let section = doc.split("\n## ").find(|part| part.starts_with(title));
-        let section =
-            section.unwrap_or_else(|| panic!("docs/reference/protocol.md has no {title:?}"));
-        section
-            .lines()
-            .filter_map(|line| {
-                let mut cells = line.split('|').map(str::trim).skip(1);
-                let number = cells.next()?.parse().ok()?;
-                Some((number, cells.next()?.trim_matches('`').to_string()))
-            })
-            .collect()
-    };
-    let kinds = |kinds: &[(u8, &str)]| -> Vec<(u16, String)> {
-        kinds.iter().map(|(number, name)| (u16::from(*number), name.to_string())).collect()
-    };
-    assert_eq!(rows("Frames between servers"), kinds(Frame::KINDS));
-    assert_eq!(rows("Requests of a client"), kinds(Request::KINDS));
-    assert_eq!(rows("Items to a client"), kinds(Item::KINDS));
-    let events: Vec<_> = Body::KINDS.iter().map(|(n, name)| (*n, name.to_string())).collect();
-    assert_eq!(rows("Events"), events);
-}
-
 /// Client authors start from these bytes. With an older minor version, their client would receive
 /// less information.
 #[test]

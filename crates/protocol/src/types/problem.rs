@@ -1,4 +1,4 @@
-//! Problems that a person must act on. `docs/operate/monitoring.md` lists them.
+//! Problems that a person must act on. `docs/reference/monitoring.md` lists them.
 
 use serde::{Deserialize, Serialize};
 

@@ -81,15 +81,22 @@ impl Payload for Raw {
     }
 }
 
-/// Declares an enum of newtype variants with their kind numbers, and its [`Wire`].
+/// Declares an enum of newtype variants with their kind numbers, and its [`Wire`]. The variants'
+/// doc comments are the rows in `docs/reference/protocol.md`, so their links are relative to that page.
 macro_rules! wire {
     ($(#[$doc:meta])* pub enum $name:ident {
-        $($(#[$vdoc:meta])* $number:literal => $variant:ident($payload:ty),)*
+        $($(#[doc = $vdoc:literal])+ $number:literal => $variant:ident($payload:ty),)*
     }) => {
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq, Hash)]
         pub enum $name {
-            $($(#[$vdoc])* $variant($payload),)*
+            $($(#[doc = $vdoc])+ $variant($payload),)*
+        }
+
+        #[cfg(test)]
+        impl $name {
+            /// The doc comments, in the order of `KINDS`.
+            pub(crate) const DOCS: &[&[&str]] = &[$(&[$($vdoc),+],)*];
         }
 
         impl $crate::wire::Wire for $name {

@@ -56,66 +56,79 @@ pub const EVENTS_BYTES_MAX: usize = 16 * 1024;
 wire! {
     /// A frame between servers.
     pub enum Frame {
-        /// Identifies the sender. Sent once, as the first frame on the control stream.
+        /// Identifies the sender. Sent once, as the first frame. Servers with different fixed lists refuse to link.
         0 => Hello(Hello),
-        /// A liveness check, sent every 500 ms.
+        /// A heartbeat, sent every 500 ms, less often on a slow link, and every 25 s between sites.
         1 => Ping(Ping),
-        /// The response to a ping.
+        /// The response to `Ping`, with the sender's time.
         2 => Pong(Ping),
-        /// A hash of everything that the sender holds, including contents. The receiver responds
-        /// with [`Frame::Vector`] if its own differs.
+        /// A hash of everything on the sender's disk. If the receiver's hash differs, it replies with `Vector`.
         3 => Digest(Digest),
-        /// Everything that the sender holds on disk, by log.
+        /// How much of each log is on the sender's disk.
         4 => Vector(Haves),
-        /// What the sender holds on disk of the logs that changed.
+        /// What is new on the sender's disk.
         5 => Have(Haves),
-        /// Requests events.
+        /// Requests events, or asks the receiver to start pushing a log.
         6 => Want(Want),
-        /// Asks the receiver to stop pushing these logs (one direction only).
+        /// Asks the receiver to stop pushing these logs. The other direction is not affected.
         7 => Prune(Logs),
-        /// The sender dropped its queue for the receiver, which should pull and ask for pushes
-        /// again once it has nearly caught up.
+        /// The sender dropped its queue because the receiver was too slow. The receiver must request what it
+        /// missed. It asks for pushes again once it has nearly caught up.
         8 => Lagging(Lagging),
         /// The sender is about to stop.
         9 => Leaving(Leaving),
-        /// New events, pushed.
+        /// New events.
+        /// - Stream: 2
         10 => Events(Events),
         /// Requested events.
+        /// - Stream: 4
         11 => Range(Range),
-        /// The users attached to the sender.
+        /// The users connected to the sender.
+        /// - Stream: 3
         12 => Presence(PresenceUpdate),
-        /// The receiver's disk holds less than it announced: it was rolled back or is a copy.
+        /// The receiver's disk has less than it acknowledged earlier. It was rolled back, or is a copy.
         13 => RolledBack(RolledBack),
-        /// The receiver's run is duplicated: the sender holds different events under this log's
-        /// ids.
+        /// The receiver's log has forked: the sender has different events with the same sequence numbers.
         14 => Forked(Logs),
-        /// How many clients are attached to the sender, and whether it accepts more.
+        /// The sender's client count, and whether it accepts more clients.
         15 => Load(Load),
-        /// Ephemeral events of users, which are never stored.
+        /// Ephemeral state that is not in any log: read positions, typing, away status, profiles,
+        /// [cursors, read times and signals](#messages-in-gateway-sessions),
+        /// [visitors and barriers](../internals/decisions/0028-visitors.md),
+        /// [pushes that were sent](../internals/decisions/0026-push.md),
+        /// [devices that await approval](../internals/decisions/0031-logins.md), keyed hashes of recent logins and
+        /// client addresses, and the sender's TCP addresses and [problems](monitoring.md#problems).
+        /// - Stream: 3
         16 => Words(EphemeralBatch),
-        /// Asks to be notified once the receiver has this event.
+        /// This event claims a name. Asks the receiver to confirm once it has received the event.
         17 => Settle(Settle),
-        /// Confirms the event and reports the length of the sender's own log.
+        /// The response to `Settle`, with the length of the sender's own log at that point.
         18 => Settled(Settled),
-        /// Replaces `Pong` while either side's cluster time differs from its wall clock.
+        /// A `Pong` with both the wall clock and the agreed
+        /// [cluster time](../internals/decisions/0021-cluster-time.md). Replaces `Pong` while either server's time
+        /// differs from its wall clock. Since minor version 4.
         19 => TimePong(TimePong),
-        /// The roster on the sender's disk. It precedes everything that the sender acknowledges
-        /// after storing it.
+        /// The signed [roster](../internals/membership.md) on the sender's disk, and whether that disk is healthy.
+        /// `Hello` carries it too. It precedes everything that the sender acknowledges after storing it.
         20 => Roster(SignedRoster),
-        /// The sender's mark for a change of the roster.
+        /// The `Vector` before this frame is the sender's mark for a change of the roster.
         21 => Mark(Mark),
-        /// A step in the vote on the next roster.
+        /// A Paxos request or response about the next roster.
         22 => Vote(VoteMessage),
-        /// Which files the sender holds.
+        /// Changes to the files that the sender holds whole, is receiving or is fetching. A new link gets the list
+        /// of all whole files, 1,024 at a time, and asks for each further frame.
         23 => Files(FileClaims),
-/// Whether this link carries the events and files between the sender's site and the receiver's.
-24 => Carrier(bool),
-/// Replaces `Pong` while the sender corrects its clock, or the clocks differ.
-25 => OffsetPong(OffsetPong),
-/// A summary of the sender's whole files, before it lists them.
-26 => FileRanges(Vec<FileRange>),
-/// The ranges in that summary that need no listing.
-27 => KnownFileRanges(Vec<FileRange>),
+        /// Whether this link carries the events [between two sites](../internals/broadcast.md#between-sites). Since
+        /// minor version 5.
+        24 => Carrier(bool),
+        /// A `TimePong` with the sender's correction of its clock. Replaces `Pong` while the sender corrects its
+        /// clock, or the clocks differ. Since minor version 5.
+        25 => OffsetPong(OffsetPong),
+        /// Hashes of ranges of the sender's file list, for another site. Sent before the list itself. Since minor
+        /// version 5.
+        26 => FileRanges(Vec<FileRange>),
+        /// The ranges that need no listing. Since minor version 5.
+        27 => KnownFileRanges(Vec<FileRange>),
     }
 }
 

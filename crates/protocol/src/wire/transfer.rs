@@ -12,14 +12,18 @@ use crate::wire::wire;
 wire! {
     /// A frame from the requester.
     pub enum TransferRequest {
-        /// The first frame, with a ticket. Answered by a status.
+        /// The first frame, with a ticket.
+        /// - Response: `Status`
         0 => Open(String),
-        /// Stores a part. Only a refusal is answered.
+        /// Stores a part. Only the message's author can, and the hashes must come first.
+        /// - Response: None
         1 => Put(PartData),
-        /// Requests a part. The server waits briefly for one that it expects soon.
+        /// Requests a part. The server waits briefly for one that it is still fetching.
+        /// - Response: `Data`
         2 => Get(Part),
-        /// Answered by a status. If the server has every part, it first waits briefly for the file
-        /// to be replicated.
+        /// If the server has every part, it waits up to 2 s for the file to be replicated. Without a majority, or
+        /// at a site without a vote, the refusal `Unavailable` follows a status of `stored`.
+        /// - Response: `Status`
         3 => Poll(()),
     }
 }
@@ -27,11 +31,11 @@ wire! {
 wire! {
     /// A frame from the server.
     pub enum TransferResponse {
-        /// What the server has.
+        /// The parts that this server lacks, and the file's state.
         0 => Status(TransferStatus),
         /// A requested part.
         1 => Data(PartData),
-        /// The transfer cannot continue on this stream.
+        /// The transfer cannot continue. This can answer any request, and ends the stream.
         2 => Refused(TransferRefusal),
     }
 }

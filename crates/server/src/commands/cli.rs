@@ -640,3 +640,18 @@ fn purge(server: &AnyServer) -> CommandResult {
     // The purge continues if progress cannot be printed; the exit code reports the outcome.
     Ok(print_out(control::purge(&config, |line| drop(print_out(line)))?)?)
 }
+
+#[cfg(test)]
+mod tests {
+    use chatty_reference::{assert_current, command_line};
+    use clap::CommandFactory as _;
+
+    #[test]
+    fn reference_lists_every_command() {
+        let mut program = super::Cli::command();
+        program.build();
+        let about = program.get_long_about().unwrap();
+        let commands = command_line::commands(program.get_subcommands());
+        assert_current("server-commands.md", "commands", format!("{about}\n\n{commands}"));
+    }
+}

@@ -4,11 +4,10 @@ use std::net::SocketAddr;
 
 use chatty_core::id::Slot;
 
-use super::ConfigError;
 use super::reader::Section;
 use super::web::{self, GuestPolicy, Web};
+use super::{ConfigError, keys};
 
-const KEYS: [&str; 4] = ["listen", "guests", "server_name", "network"];
 /// The longest server or network name. RFC 2812 sets this limit for the former.
 const NAME_BYTES_MAX: usize = 63;
 
@@ -31,10 +30,10 @@ pub(super) fn irc(
     name: &Slot,
     web: &Web,
 ) -> Result<Option<Irc>, ConfigError> {
-    let mut given = top.section("irc", &KEYS)?;
+    let mut given = top.section("irc", keys::IRC)?;
     let Some(addresses) = given.texts("listen", "\"[::]:6697\"")? else {
         let reason = "it has no effect without listen; add a line such as listen = [\"[::]:6697\"]";
-        return KEYS
+        return keys::IRC
             .iter()
             .find_map(|key| given.take(key))
             .map_or(Ok(None), |(at, _)| Err(at.error(reason)));

@@ -4,8 +4,8 @@ use std::net::{IpAddr, SocketAddr};
 
 use ipnet::IpNet;
 
-use super::ConfigError;
 use super::reader::Section;
+use super::{ConfigError, keys};
 
 /// Loopback and the private ranges, including the one that VPNs such as Tailscale use.
 const PRIVATE: [&str; 7] = [
@@ -36,7 +36,7 @@ impl Monitoring {
 
 /// Reads the section.
 pub(super) fn monitoring(top: &mut Section<'_>) -> Result<Monitoring, ConfigError> {
-    let mut given = top.section("monitoring", &["listen", "allow"])?;
+    let mut given = top.section("monitoring", keys::MONITORING)?;
     let listen = given.optional_text("listen", "127.0.0.1:9740")?.map(|(text, at)| {
         let address = text.parse::<SocketAddr>().ok().filter(|address| address.port() != 0);
         address.ok_or_else(|| {

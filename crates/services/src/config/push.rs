@@ -3,8 +3,8 @@
 use chatty_core::types::push::Authority;
 use chatty_core::types::setting_kind::contact_url;
 
-use super::ConfigError;
 use super::reader::Section;
+use super::{ConfigError, keys};
 
 /// The settings for push notifications.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub struct Push {
 
 /// Reads the section.
 pub(super) fn push(top: &mut Section<'_>) -> Result<Push, ConfigError> {
-    let mut given = top.section("push", &["enabled", "contact", "extra_hosts", "include_text"])?;
+    let mut given = top.section("push", keys::PUSH)?;
     let contact = given.optional_text("contact", "admin@example.org")?.map(|(text, at)| {
         contact_url(&text).ok_or_else(|| {
             at.error(format!(

@@ -1,11 +1,11 @@
 //! The `[search]` section. `init` does not write it, because released servers reject unknown keys.
 
-use super::ConfigError;
 use super::reader::Section;
+use super::{ConfigError, keys};
 
 /// Reads whether the server keeps a search index.
 pub(super) fn has_index(top: &mut Section<'_>) -> Result<bool, ConfigError> {
-    top.section("search", &["index"])?.boolean("index", true)
+    top.section("search", keys::SEARCH)?.boolean("index", true)
 }
 
 #[cfg(test)]

@@ -8,21 +8,8 @@ use chatty_core::id::Slot;
 pub use chatty_core::io::GuestPolicy;
 
 use super::reader::{KeyLocation, Section};
-use super::{Config, ConfigError, Proxies};
+use super::{Config, ConfigError, Proxies, keys};
 
-/// The keys of the section.
-const KEYS: [&str; 10] = [
-    "listen",
-    "address",
-    "https",
-    "acme_directory",
-    "acme_authority",
-    "acme_email",
-    "certificate",
-    "key",
-    "trusted_proxies",
-    "guests",
-];
 /// The default ACME directory.
 const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
 
@@ -123,7 +110,7 @@ pub(super) fn web(
     udp: SocketAddr,
     listed: &[ListedServer],
 ) -> Result<Web, ConfigError> {
-    let mut given = top.section("web", &KEYS)?;
+    let mut given = top.section("web", keys::WEB)?;
     let example = "\"0.0.0.0:443\"";
     let listen = match given.texts("listen", example)? {
         None if udp.ip().is_loopback() => vec![udp],

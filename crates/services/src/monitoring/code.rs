@@ -1,15 +1,19 @@
 //! The kinds of problem. Scripts and alert rules rely on their codes.
+//!
+//! The doc comments are the rows in `docs/reference/monitoring.md`, so their links are relative to that page.
 
 macro_rules! codes {
-    ($($name:ident = $text:literal,)+) => {
+    ($($(#[doc = $doc:literal])+ $name:ident = $text:literal,)+) => {
         /// A kind of problem. The most urgent come first.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub(super) enum Code {
-            $($name,)+
+            $($(#[doc = $doc])+ $name,)+
         }
 
         impl Code {
             pub(super) const ALL: &[Self] = &[$(Self::$name,)+];
+            #[cfg(test)]
+            const DOCS: &[&[&str]] = &[$(&[$($doc),+],)+];
 
             pub(super) const fn as_str(self) -> &'static str {
                 match self {
@@ -21,44 +25,117 @@ macro_rules! codes {
 }
 
 codes! {
+    /// The server can't reach a majority, so its new messages aren't replicated. It also logs a warning.
+    /// - Reported after: 3 s
+    /// - What to do: Start the other servers. If most are permanently gone, run `chatty-server recover`.
     NoQuorum = "no_quorum",
+    /// The cluster has split, for example because `recover` was run on two sides of a partition.
+    /// - What to do: Keep one side and join the other side's servers to it. Then restart the server that reports
+    ///   this.
     RosterConflict = "roster_conflict",
+    /// A [peer](../operate/containers.md) with the same secret belongs to another cluster.
+    /// - What to do: Keep one, export what you need from the other, and give its servers empty folders.
     SecondCluster = "second_cluster",
+    /// A running server was cloned.
+    /// - What to do: [Resolve the fork](../operate/troubleshooting.md#resolve-a-fork).
     LogForked = "log_forked",
+    /// Less than `disk_reserve_mib` is free, so the server rejects messages.
+    /// - What to do: Free some space.
     DiskFull = "disk_full",
+    /// A write has failed, or has taken over 30 s.
+    /// - What to do: Read the logs, and replace the disk if it is broken.
     DiskFailing = "disk_failing",
+    /// The data was replaced by an older copy.
+    /// - What to do: Stop any copy of the server, then replace the server.
     DiskRolledBack = "disk_rolled_back",
+    /// The automatic repair of damaged data hasn't finished.
+    /// - Reported after: 2 min
+    /// - What to do: Start all other servers, or remove those that are gone.
     DiskDamaged = "disk_damaged",
+    /// The clock differs from the others, is behind the cluster time, or is outside the certificate's dates.
+    /// - Reported after: 3 s
+    /// - What to do: Correct the clock.
     ClockWrong = "clock_wrong",
+    /// The date has jumped ahead by more than 30 days, and no majority confirms it.
+    /// - Reported after: 3 s; at once with one server
+    /// - What to do: Correct the clock, or run `chatty-server confirm-date`.
     DateUnconfirmed = "date_unconfirmed",
+    /// Another server has no link to this one.
+    /// - Reported after: 5 s
+    /// - What to do: Start it, or run `chatty-server remove NAME`.
     ServerUnreachable = "server_unreachable",
+    /// A [site](../operate/sites.md) has not been linked for longer than `sites.away_hours`.
+    /// - What to do: Check the link, or raise the setting.
     SiteAway = "site_away",
+    /// Less than 1 GiB, or a tenth of a smaller volume, is left above `disk_reserve_mib`.
+    /// - What to do: Free some space.
     DiskNearlyFull = "disk_nearly_full",
+    /// Less than twice `disk_reserve_mib` is free, so the server stores no more
+    /// [files](../operate/manual.md#attachments). Chat goes on. Only reported if the cluster has files.
+    /// - What to do: Free some space.
     NoSpaceForFiles = "no_space_for_files",
+    /// The server lacks files that other servers have.
+    /// - Reported after: 30 min
+    /// - What to do: Watch `chatty status`. If the number doesn't fall, read the server's log, and check its disk
+    ///   and network.
     FilesBehind = "files_behind",
+    /// Files take over 90% of `cluster_files_size`, or there are over 225,000 of the 250,000 possible.
+    /// - What to do: Delete files, shorten retention, or raise `cluster_files_size`.
     FileLimitNear = "file_limit_near",
+    /// The server's certificate expires within 30 days, or has expired. This only happens with an offline
+    /// authority.
+    /// - What to do: Run `chatty-server renew`.
     CertificateExpiring = "certificate_expiring",
+    /// The web app's certificate has a fifth of its lifetime left, or has expired.
+    /// - What to do: Find out why it wasn't renewed.
     WebCertificateExpiring = "web_certificate_expiring",
+    /// Ordering a certificate for the web app fails.
+    /// - Reported after: 30 min; at once without a certificate
+    /// - What to do: Check the DNS name and TCP port 443. The log has the reason.
     AcmeFailing = "acme_failing",
+    /// A push service has rejected five notifications in a row.
+    /// - What to do: Read the log, check the clock, and set `push.contact`.
     PushRejected = "push_rejected",
+    /// The [single sign-on](../operate/single-sign-on.md) provider is down or rejects the settings.
+    /// - Reported after: 2 min
+    /// - What to do: Run `chatty-server sso check` on that server.
     SsoFailing = "sso_failing",
+    /// A [scheduled backup](../operate/manual.md#scheduled-backups) has failed, or takes longer than its interval.
+    /// - What to do: Read the log, and check the folder.
     BackupOverdue = "backup_overdue",
+    /// A new server hasn't finished joining.
+    /// - Reported after: 30 min; 2 min if it is unreachable
+    /// - What to do: Run `chatty-server join` on it again, or remove it.
     JoinStuck = "join_stuck",
+    /// A change of the servers doesn't finish.
+    /// - Reported after: 2 min
+    /// - What to do: Start a majority of the old and of the new servers.
     ChangeStuck = "change_stuck",
+    /// The server's `[retention]` or top-level `guests` differs from that of the others.
+    /// - What to do: [Set it for the cluster](configuration.md#cluster-settings).
     SettingsDiffer = "settings_differ",
+    /// The server runs an older version than others.
+    /// - What to do: Upgrade it.
     UpgradeNeeded = "upgrade_needed",
+    /// The [search index](../operate/manual.md#the-search-index) is over 16,384 events behind, so searches are
+    /// slow.
+    /// - Reported after: 30 min
+    /// - What to do: Read the log. The disk may be full, or the server overloaded.
     SearchIndexBehind = "search_index_behind",
 }
 
 #[cfg(test)]
 mod tests {
+    use chatty_reference::{Table, assert_current};
+
     use super::*;
 
     #[test]
-    fn every_code_is_documented() {
-        let manual = include_str!("../../../../docs/operate/monitoring.md");
-        for code in Code::ALL.iter().map(|code| code.as_str()) {
-            assert!(manual.contains(&format!("\n| `{code}` |")), "{code}");
+    fn reference_lists_every_problem() {
+        let mut table = Table::new(&["Code", "Meaning", "Reported after", "What to do"]);
+        for (code, doc) in Code::ALL.iter().zip(Code::DOCS) {
+            table.documented_row(&[&format!("`{}`", code.as_str())], doc);
         }
+        assert_current("monitoring.md", "problems", table);
     }
 }

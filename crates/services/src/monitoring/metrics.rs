@@ -1,4 +1,6 @@
 //! The Prometheus metrics. Their labels hold only server names and fixed words.
+//!
+//! Their help texts are the rows in `docs/reference/monitoring.md`.
 
 use std::fmt;
 use std::sync::atomic::AtomicU64;
@@ -93,7 +95,8 @@ impl Metrics {
         self.gauges("build_info", "Always 1", "version", [(env!("CARGO_PKG_VERSION"), 1.0)]);
         self.gauge("uptime_seconds", "Time since the server started", server.uptime.as_secs());
         let states = STATES.map(|(name, state)| (name, f64::from(state == server.state)));
-        self.gauges("state", "1 for the server's current state", "state", states);
+        let help = format!("1 for the current state: {}", STATES.map(|(name, _)| name).join(", "));
+        self.gauges("state", &help, "state", states);
         let help = "Whether neither this server nor a linked one reports a problem";
         self.gauge("healthy", help, scrape.is_healthy.into());
         let count = |code: &str| problems.iter().filter(|it| it.code == code).count() as f64;
@@ -155,27 +158,31 @@ impl Metrics {
         let Measurements { accepted, written, disk_write, replication, pushes, irc_connections } =
             measured.clone();
         self.gauge("sessions", "Connected clients", scrape.sessions as u64);
-        self.0.register("irc_connections", "Open IRC connections", irc_connections);
+        let help = "Open IRC connections, including those that have not registered";
+        self.0.register("irc_connections", help, irc_connections);
         self.gauge("stored_messages", "Messages on this server's disk", scrape.messages);
         self.0.register("messages_accepted", "Messages that clients sent here", accepted);
         self.0.register("messages_written", "Messages from any server written here", written);
-        self.gauge("lag_events", "Events that peers hold and this disk lacks", scrape.server.lag);
+        let help = "Events that peers hold and this disk lacks, except imported ones";
+        self.gauge("lag_events", help, scrape.server.lag);
         let help = "Events of this server that are not on a quorum's disks";
         self.gauge("unreplicated_events", help, scrape.server.unreplicated);
         let help = "Time until a write of this server is on a quorum's disks";
         self.0.register("replication_seconds", help, replication);
         self.0.register("disk_write_seconds", "Time to write and fsync a batch", disk_write);
-        self.0.register("pushes", "Attempts to send a push notification", pushes);
+        let help = "Attempts to send a push notification: accepted, failed, or gone if the subscription has ended";
+        self.0.register("pushes", help, pushes);
     }
 
     fn files(&mut self, server: &Observation) {
         let files = server.files;
-        self.gauge("files", "Attachments of the messages on this disk", files.files as u64);
-        self.gauge("files_bytes", "Size of those attachments", files.bytes);
-        self.gauge("files_limit_bytes", "Limit for that size", server.file_bytes_limit);
+        let help = "Attachments of the messages on this disk, including unfinished ones";
+        self.gauge("files", help, files.files as u64);
+        self.gauge("files_bytes", "Size of all attachments", files.bytes);
+        self.gauge("files_limit_bytes", "The setting cluster_files_size", server.file_bytes_limit);
         let help = "Attachments that peers hold and this disk lacks";
         self.gauge("files_to_fetch", help, files.to_fetch as u64);
-        let help = "Attachments that neither this server nor a linked one holds whole";
+        let help = "Attachments that neither this server nor a linked one holds whole, such as unfinished uploads";
         self.gauge("files_incomplete", help, files.incomplete as u64);
     }
 
@@ -187,12 +194,55 @@ impl Metrics {
             self.gauge("disk_reserve_bytes", help, disk.reserve);
         }
         if let Some(lag) = host.search_index_lag {
-            self.gauge("search_index_lag_events", "Events that the search index lacks", lag);
+            let help = "Events that the search index lacks. Up to a few thousand are normal, and are still \
+                        searched. Absent if the index is off";
+            self.gauge("search_index_lag_events", help, lag);
         }
         let web_ms = host.web_certificate.validity.map(|(_, ends)| unix_ms(ends));
         let ends = [("cluster", server.certificate_ends_ms), ("web", web_ms)].into_iter();
         let ends = ends.filter_map(|(name, ms)| Some((name, (ms? / 1000) as f64)));
-        let help = "When a certificate expires, in Unix time";
+        let help =
+            "When the cluster or web certificate expires, in Unix time. The year 9999 means never";
         self.gauges("certificate_expiry_timestamp_seconds", help, "certificate", ends);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use chatty_core::kit;
+    use chatty_core::store::LoadedState;
+    use chatty_reference::{Table, assert_current};
+
+    use super::*;
+    use crate::monitoring::host::DiskSpace;
+
+    /// A scrape in which every optional metric has a series.
+    fn full_scrape() -> String {
+        let mut server = kit::Server::new(kit::config(1, 2), &LoadedState::default(), 1);
+        let mut scrape = Scrape::of(&mut server.replica, server.now);
+        scrape.server.peers[0].round_trip = Duration::from_millis(1);
+        scrape.server.certificate_ends_ms = Some(0);
+        let disk = Some(DiskSpace { free: 0, size: 0, reserve: 0 });
+        let host = Host { disk, search_index_lag: Some(0), ..Host::default() };
+        let measured = Measurements::default();
+        measured.pushes.get_or_create(&[("result", "accepted")]).inc();
+        encode(&scrape, &host, &[], &measured).unwrap()
+    }
+
+    #[test]
+    fn reference_lists_every_metric() {
+        let mut table = Table::new(&["Metric", "Type", "Labels", "Meaning"]);
+        for metric in full_scrape().split("# HELP ").skip(1) {
+            let lines = Vec::from_iter(metric.lines());
+            let (name, help) = lines[0].split_once(' ').unwrap();
+            let kind = lines[1].rsplit(' ').next().unwrap();
+            let labels = lines[2].split(['{', ',']).filter_map(|label| label.split_once('='));
+            let own = labels.filter(|(label, _)| *label != "server");
+            let own = Vec::from_iter(own.map(|(label, _)| format!("`{label}`")));
+            table.row(&[&format!("`{name}`"), kind, &own.join(", "), help]);
+        }
+        assert_current("monitoring.md", "metrics", table);
     }
 }

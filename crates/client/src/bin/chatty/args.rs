@@ -20,22 +20,23 @@ use crate::{Trouble, output::printer};
 #[derive(Debug, Parser)]
 #[command(name = "chatty", version, max_term_width = 100, help_template = help::template())]
 pub struct Args {
-    /// The cluster's chatty:// URL, or the directory with its `client.toml` [default: .chatty, then the cluster
-    /// created by `chatty-server up`, then the last one you joined by link or `login`].
+    /// The cluster's chatty:// URL in quotes, its `client.toml`, or the directory with that file [default: .chatty,
+    /// then the cluster created by `chatty-server up`, then the last one you joined by link or `login`].
     #[arg(long, global = true, value_name = "DIR|URL", env = "CHATTY_CLUSTER")]
     cluster: Option<String>,
 
-    /// The server to connect to first. `history`, `search`, `activity`, `rooms`, `who`, `pins` and `people` query only this
-    /// server; `status` and `verify` query all.
+    /// The server to connect to first. `history`, `search`, `activity`, `rooms`, `who`, `pins`, `people` and `audit`
+    /// query only this server; `status` and `verify` query all. With a cluster URL, give host:port.
     #[arg(long, global = true, value_name = "NAME|ADDR")]
     pub server: Option<String>,
 
     /// Your nickname. Selects that account on this computer, or creates one [default: $CHATTY_NICK, then your
-    /// login name].
+    /// login name, then a guest].
     #[arg(long, global = true)]
     pub nick: Option<String>,
 
-    /// Your account file [default: one per cluster and nickname, in your state directory].
+    /// Your account file. With it, --nick renames that account [default: one per cluster and nickname, in your state
+    /// directory].
     #[arg(long, global = true, value_name = "FILE")]
     pub identity: Option<PathBuf>,
 
@@ -106,6 +107,8 @@ pub enum Command {
         room: String,
     },
     /// Change your nickname.
+    ///
+    /// This fails if the name is taken.
     Nick {
         /// The new name.
         #[arg(value_name = "NEW")]
@@ -120,12 +123,15 @@ pub enum Command {
         from: PasswordFrom,
     },
     /// Log in to your account on this computer.
+    ///
+    /// This works at any server, even while others are down. At a terminal, it asks for your second factor, or sets
+    /// one up if the owner requires it.
     Login(crate::commands::login::Arguments),
     /// Log in a new device of yours with the code that it shows.
     Approve {
         /// The code. Never approve one that someone sent you.
         code: String,
-        /// Don't ask for confirmation.
+        /// Don't ask for confirmation. Required without a terminal.
         #[arg(long, short)]
         yes: bool,
     },
@@ -137,17 +143,21 @@ pub enum Command {
     /// Create a password for IRC or an older client.
     ///
     /// It works without a second factor or single sign-on, until you revoke it or this device, or change your password
-    /// or second factor. `chatty devices` lists it.
+    /// or second factor. `chatty devices` lists it. It is printed only once.
     AppPassword {
         /// What the password is for, such as "irssi".
         name: String,
     },
     /// Change your password and log out your other devices.
+    ///
+    /// Sessions on this device continue.
     Password {
         #[command(flatten)]
         from: PasswordFrom,
     },
     /// List the devices you are logged in on, or log one out.
+    ///
+    /// Computers with the same hostname get a tag to tell them apart.
     Devices {
         /// Log out the device with this ID.
         #[arg(long = "revoke", alias = "take-back", value_name = "ID", value_parser = device)]
@@ -199,6 +209,8 @@ pub enum Command {
     /// The messages are in export.jsonl, one JSON object per line. `chatty-server import chatty` reads the folder.
     Export(crate::commands::export::Arguments),
     /// Find messages in your rooms and direct conversations, newest first.
+    ///
+    /// It searches everything that you can read.
     Search(crate::commands::search::Options),
     /// List your mentions and the threads that you follow, newest first.
     ///
@@ -221,6 +233,8 @@ pub enum Command {
         until_idle: Option<Duration>,
     },
     /// Show recent messages of a room or a direct conversation.
+    ///
+    /// The oldest comes first.
     #[command(mut_arg("author", |author| author.requires("thread")))]
     History {
         /// The room's name, or @NICK for your direct messages with that user.
@@ -229,7 +243,7 @@ pub enum Command {
         /// How many messages to show.
         #[arg(long, value_name = "X", default_value_t = 50)]
         last: u64,
-        /// Show only the thread that this message starts or belongs to.
+        /// Show only the thread that this message starts or belongs to: its first message and its last replies.
         #[arg(long, value_name = "MID", value_parser = mid)]
         thread: Option<Mid>,
         #[command(flatten)]
@@ -245,7 +259,7 @@ pub enum Command {
     },
     /// Remove a user from a room.
     ///
-    /// For moderators. The user can rejoin a public room; use `ban` to prevent that.
+    /// For moderators. The user can rejoin a public room; use `ban` to prevent that. The founder can't be removed.
     Kick {
         /// The room's name.
         #[arg(value_parser = room_name)]
@@ -271,6 +285,8 @@ pub enum Command {
         text: Option<String>,
     },
     /// Pin a message, so that everyone who joins the room sees it.
+    ///
+    /// A room can have 25 pins. A pin disappears when its message expires.
     Pin {
         /// The room's name.
         #[arg(value_parser = room_name)]
@@ -299,7 +315,8 @@ pub enum Command {
     /// Set how long a room's messages are kept.
     ///
     /// For moderators. Expired messages are hidden at once, and erased from running servers' files within a day.
-    /// Earlier backups still contain them.
+    /// Earlier backups still contain them. Age counts from when a message was sent. A room can retain up to ten
+    /// minutes more, so that no message with an idempotency key expires early.
     #[command(name = "retention", alias = "keep")]
     Keep {
         /// The room's name.
@@ -345,7 +362,7 @@ pub enum Command {
     Invitations(crate::commands::invitations::Options),
     /// Show the chat's name, or set it as the owner or an administrator.
     ChatName {
-        /// The new name, which the web app and invitations show. An empty one removes it.
+        /// The new name, of up to 64 characters, which the web app and invitations show. An empty one removes it.
         name: Option<String>,
     },
     /// Accept an invitation, or set a new password with a reset link.
@@ -362,26 +379,32 @@ pub enum Command {
     /// Create a password reset link for a user.
     ///
     /// The link works once, for a day, and replaces any earlier one. Using it logs out all the user's devices, and tells
-    /// them who made it.
+    /// them who made it. Owner only.
     ResetPassword(crate::commands::password_reset::Arguments),
     /// Disconnect a user's account from single sign-on.
     ///
-    /// They then need a link from `chatty reset-password` to log in.
+    /// They then need a link from `chatty reset-password` to log in. Owner only.
     Unlink {
         /// The user's nickname.
         #[arg(value_name = "NICK")]
         user: String,
     },
     /// List all accounts.
+    ///
+    /// For the owner and administrators.
     People {
         /// List all rooms instead, with their numbers of members and moderators.
         #[arg(long)]
         rooms: bool,
     },
     /// List imported users, or hand one's rooms and messages to an account.
+    ///
+    /// Owner only.
     #[command(subcommand)]
     Identity(crate::commands::identities::IdentityCommand),
     /// Suspend a user from the cluster. Their messages remain.
+    ///
+    /// For the owner and administrators. It applies on all servers.
     Suspend {
         /// The user's nickname.
         #[arg(value_name = "NICK")]
@@ -396,12 +419,16 @@ pub enum Command {
         end: bool,
     },
     /// Free an absent guest's name, so that others can take it.
+    ///
+    /// Owner only.
     Free {
         /// The guest's name.
         #[arg(value_name = "NICK")]
         whom: String,
     },
     /// Appoint a moderator for a room without one, or assign a cluster role.
+    ///
+    /// Owner only. The room must have no founder or moderator left, and the user must be a member of it.
     Appoint {
         /// The room's name; with --as, the nickname of the user who gets the role.
         #[arg(value_name = "ROOM|NICK", value_parser = room_name)]
@@ -414,9 +441,13 @@ pub enum Command {
         office: Option<Office>,
     },
     /// Add, remove or list administrators.
+    ///
+    /// Only the owner can add and remove them.
     #[command(subcommand)]
     Admin(crate::commands::administrators::AdminCommand),
     /// Show the audit log, newest first.
+    ///
+    /// For the owner and administrators.
     Audit(crate::commands::audit::Arguments),
     /// Show the status of every server. Fails if none responds.
     Status {
@@ -452,10 +483,12 @@ pub struct ExtrasArgs {
     pub reply_to: Option<Mid>,
     #[command(flatten)]
     pub author: AuthorArg,
-    /// Show the reply only in its thread, and not in the room.
+    /// Show the reply only in its thread, and not in the room. `history`, `tail`, IRC and older clients still list
+    /// it.
     #[arg(long, requires = "reply_to")]
     pub thread_only: bool,
-    /// Keep notifying the users that you mention with @, or the recipient of a direct message, until they acknowledge it.
+    /// Keep notifying the users that you mention with @, or the recipient of a direct message, until they
+    /// acknowledge it. They can do so with `chatty react ROOM MID ✅`.
     #[arg(long)]
     pub urgent: bool,
 }

@@ -17,15 +17,17 @@ pub const MENTIONS_MAX: usize = 16;
 pub const ACCESS_MAX: usize = 16;
 
 macro_rules! bodies {
-    ($($(#[$doc:meta])* $number:literal $name:ident { $($(#[$fdoc:meta])* $field:ident: $type:ty),* $(,)? })*) => {
+    ($($(#[doc = $doc:literal])+ $number:literal $name:ident {
+        $($(#[$fdoc:meta])* $field:ident: $type:ty),* $(,)?
+    })*) => {
         /// The decoded body of an event.
         #[derive(Clone, Debug, PartialEq, Eq, Hash)]
         pub enum Body {
-            $($(#[$doc])* $name($name),)*
+            $($(#[doc = $doc])+ $name($name),)*
         }
 
         $(
-            $(#[$doc])*
+            $(#[doc = $doc])+
             #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
             pub struct $name {
                 $($(#[$fdoc])* pub $field: $type,)*
@@ -46,6 +48,10 @@ macro_rules! bodies {
         impl Body {
             /// Every kind number this version knows, with its name.
             pub const KINDS: &[(u16, &str)] = &[$(($number, stringify!($name)),)*];
+
+            /// The doc comments, in the order of `KINDS`, for `docs/reference/protocol.md`.
+            #[cfg(test)]
+            pub(crate) const DOCS: &[&[&str]] = &[$(&[$($doc),+],)*];
 
             /// The number written in [`Event::kind`](super::Event::kind).
             pub const fn kind(&self) -> u16 {
@@ -71,8 +77,8 @@ macro_rules! bodies {
 }
 
 bodies! {
-    /// The first event of every log, which identifies its server. It is written together with the
-    /// run's first other event.
+    /// The first event of a server's log. Identifies the server, its disk and its previous run. It is written
+    /// together with the run's first other event.
     1 Boot {
         /// The disk.
         server: ServerId,
@@ -85,14 +91,14 @@ bodies! {
         /// Where it listens.
         addr: String,
     }
-    /// A message to a room.
+    /// A message in a room.
     2 Msg {
         /// The sender's name at the time.
         nick: String,
         /// The text: 1 to [`TEXT_BYTES_MAX`] bytes.
         text: String,
     }
-    /// A direct message to one user.
+    /// A direct message.
     3 Direct {
         /// The sender's name at the time.
         nick: String,
@@ -103,17 +109,17 @@ bodies! {
         /// The text.
         text: String,
     }
-    /// The actor joined the room.
+    /// A user joined the room.
     4 Join {
         /// The actor's name.
         nick: String,
     }
-    /// The actor left the room.
+    /// A user left the room. A reason may follow the fields.
     5 Leave {
         /// The actor's name.
         nick: String,
     }
-    /// The actor kicked a user from the room.
+    /// A user was removed from the room. For a ban, the byte 1 follows the fields.
     6 Kick {
         /// The actor's name.
         nick: String,
@@ -124,7 +130,7 @@ bodies! {
         /// The reason, which may be empty.
         reason: String,
     }
-    /// The actor granted or removed the moderator role.
+    /// A user became a moderator, or stopped being one.
     7 Role {
         /// The actor's name.
         nick: String,
@@ -135,41 +141,39 @@ bodies! {
         /// The new role.
         role: Rank,
     }
-    /// The room's topic.
+    /// The topic changed.
     8 Topic {
         /// The actor's name.
         nick: String,
         /// The topic; may be empty.
         text: String,
     }
-    /// Creates the room. The actor of the event with the smallest key is its founder.
+    /// The room was created. If there are several of these, the earliest determines the founder.
     9 RoomCreate {
         /// The name as its creator wrote it.
         name: String,
     }
-    /// The actor changed their name.
+    /// A user requested a name.
     10 Nick {
         /// The requested name.
         nick: String,
         /// The name shown before; empty for a new account.
         before: String,
     }
-    /// The actor's read marker in a conversation. Under
-    /// [`RoomId::unattended`](crate::types::id::RoomId::unattended), it records what was delivered
-    /// to unattended clients.
+    /// A user has read direct messages up to this point. Delivery to a program is recorded under a separate ID,
+    /// `RoomId::unattended`. Until the cluster's first `Change`, this also records read positions in rooms.
     11 Mark {
         /// What was read.
         seen: Vector,
     }
-    /// Sets the room's retention policy.
+    /// The room's retention limit changed.
     12 Keep {
         /// The actor's name.
         nick: String,
         /// The policy.
         keep: Retention,
     }
-    /// Advances the room's retention cutoff: messages with ids up to this time have expired.
-    /// Written by a server, not by a user.
+    /// The room's messages up to this time have expired. Written by a server, not by a user.
     13 Floor {
         /// The cutoff in Unix milliseconds.
         ms: u64,

@@ -21,51 +21,65 @@ wire! {
     /// (`chat/sessions/rooms/legacy_ids.rs`) and applications receive them unchanged. Everything newer is
     /// an [`Item::Fact`].
     pub enum Item {
-        /// The answer to the attach.
+        /// The session has started. Contains the account, name, token, all servers and the user's rooms. `closed`
+        /// lists rooms that the user is no longer in. `stale` lists what the client has seen elsewhere and this
+        /// server lacks.
         1 => Welcome(Welcome),
-        /// A request was rejected, or the session made an error.
+        /// The request was rejected and changed nothing. Contains a code, a reason and a retry time. Request ID 0
+        /// means that the session is ending. `Fact` 11 may come just before it, with the request ID and a more
+        /// specific [error code](errors.md). Before both, `Fact` 77 may give the
+        /// [code of the reason](#codes-of-texts).
         2 => Refused(Refused),
-        /// A request succeeded.
+        /// The request succeeded.
         3 => Done(Plain),
-        /// A message is on the disk (or on enough disks).
+        /// The message is replicated. If that takes over 2 s, or the client only asked for *stored*, `level` says
+        /// that it is only stored.
         4 => Sent(Sent),
-        /// Messages acknowledged as stored are now on a majority of disks.
+        /// Messages that were only stored are now replicated.
         5 => Replicated(Replicated),
-        /// A room is open.
+        /// The room is open. Contains its latest messages.
         6 => RoomOpened(RoomOpened),
-        /// A room was closed from outside this session.
+        /// The user was removed from a room, or left it in another session. `Fact` 27 comes just before it if the
+        /// user is banned or needs an invitation to rejoin. From minor version 4, that fact also comes before a
+        /// `Welcome`, for each such room that it lists as closed.
         7 => RoomClosed(RoomClosed),
-        /// A timeline entry of a room, or a direct message.
+        /// Something happened in a room, or a direct message arrived.
         8 => Event(Shown),
-        /// A page of the timeline.
+        /// A page of history, oldest first. `complete` means that it has everything that any server has, except for
+        /// the last second or two.
         9 => Page(Page),
-        /// The list of rooms.
+        /// A list of rooms. If `more` is set, another item continues the list. The same applies to `Participants`
+        /// and `Status`.
         10 => Rooms(RoomList),
-        /// A room's members.
+        /// The users in a room.
         11 => Participants(Participants),
-        /// The account's new name.
+        /// The user's name, and the requested name if that was taken. Also sent without a request when the name
+        /// changes.
         12 => Named(Named),
-        /// The topic.
+        /// A room's topic.
         13 => TopicIs(TopicIs),
-        /// What the server sees of the cluster.
+        /// The server's state, links and disk contents. Direct messages and rooms that aren't visible to everyone
+        /// are combined into one entry. Before `Attach`, `Fact` 38 comes first and counts the server's files, if
+        /// there are any.
         14 => Status(Status),
-        /// A newer token; it covers everything sent before it.
+        /// A newer token, at most once per second. It covers everything sent before it.
         15 => Token(TokenBytes),
-        /// Entries of this room were dropped because the client is slow. It should refetch the
-        /// room.
+        /// This room's messages from `since` onwards were skipped, because the client was too slow or was away too
+        /// long. The client should fetch the room again.
         16 => Gap(Gap),
-        /// The client should attach to another server, preferably one of these, because this one is
-        /// stopping or more heavily loaded.
+        /// Reconnect to one of the listed servers. This one is stopping, or has more clients than they do.
         17 => Leaving(Moving),
-        /// The answer to a ping.
+        /// The response to `Ping`, with the server's time.
         18 => Pong(Pong),
-        /// The progress or result of a verification.
+        /// The progress or result of a disk check.
         19 => Verified(Verified),
-        /// A known message moved earlier in the timeline, because a server that was unreachable had
-        /// accepted it first. Clients that have it do not deliver it again.
+        /// A message that the client may have seen has moved to an earlier position, because a disconnected server
+        /// had accepted it first. A client that has it does not deliver it again.
         20 => Moved(Moved),
-        /// A feature update or a detailed rejection reason: everything added after the first
-        /// release.
+        /// A numbered update that the client requested with a `Feature`, such as its conversations and unread
+        /// counts, a room's members, or its settings. The servers' TCP addresses follow `Welcome` without a
+        /// request. `Feature` 44 may be sent before `Attach`, and is answered by `Fact` 29 with the cluster's
+        /// [problems](monitoring.md#problems).
         21 => Fact(Fact),
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Programs of the first release drop the connection on an unknown [`Code`], so that list never
 //! grows. This one does: an unknown number decodes as [`Why::Other`]. Each reason maps to the
-//! closest code, which is what those programs receive. `docs/integrate/scripts.md` has the list.
+//! closest code, which is what those programs receive. `docs/reference/errors.md` has the list.
 
 use serde::{Deserialize, Serialize};
 
@@ -119,7 +119,7 @@ impl Why {
         Self::from(Code::from(self)) != self
     }
 
-    /// The table of `docs/integrate/scripts.md`.
+    /// The table of `docs/reference/errors.md`.
     pub fn table() -> String {
         let row = |reason: &Self| {
             let (keyword, code) = (reason.word(), Code::from(*reason));

@@ -57,44 +57,79 @@ wire! {
     /// Only messages and requests about the session or the server have types here, since they
     /// belong to no feature. All newer feature requests are a [`Request::Feature`].
     pub enum Request {
-        /// The first frame of a connection.
+        /// Start a session, with the client's identity and cursor.
+        /// - Response: `Welcome`
         1 => Attach(Attach),
-        /// Opens a room.
+        /// Join a room, creating it if necessary, or watch it for this session only.
+        /// - Response: `RoomOpened`
+        /// - Cost: 10, or 5 to watch. A new room adds 20.
         2 => Open(Raw),
-        /// Leaves a room, or closes it in this session only.
+        /// Leave a room, or close it for this session only.
+        /// - Response: `Done`
+        /// - Cost: 5
         3 => Close(Raw),
-        /// Sends a message.
+        /// Send a message to a room or a user.
+        /// - Response: `Sent`
+        /// - Cost: 1. A new room or conversation adds 20.
         4 => Send(Send),
-        /// Changes the user's name.
+        /// Change the user's name.
+        /// - Response: `Named`
+        /// - Cost: 20
         5 => Nick(Raw),
-        /// Gets or sets a room's topic.
+        /// Read or set the topic.
+        /// - Response: `TopicIs`
+        /// - Cost: 1, or 20 to set
         6 => Topic(Raw),
-        /// Kicks a user from a room.
+        /// Remove a user from a room. Moderators only.
+        /// - Response: `Done`
+        /// - Cost: 20
         7 => Kick(Raw),
-        /// Grants or removes the moderator role.
+        /// Add or remove a moderator. Moderators only.
+        /// - Response: `Done`
+        /// - Cost: 20
         8 => Role(Raw),
-        /// Reads a page of history.
+        /// Fetch a page of a room or a direct conversation.
+        /// - Response: `Page`
+        /// - Cost: 10
         9 => History(Raw),
-        /// Lists the rooms.
+        /// List the rooms.
+        /// - Response: `Rooms`
+        /// - Cost: 20
         10 => Rooms(Raw),
-        /// Lists a room's members.
+        /// List the users in a room, or look up `@nick`.
+        /// - Response: `Participants`
+        /// - Cost: 10
         11 => Who(Raw),
-        /// Returns the server's view of the cluster.
+        /// Get the server's view of the cluster. Works without `Attach`.
+        /// - Response: `Status`
+        /// - Cost: 20
         12 => Status(Plain),
-        /// A liveness check, answered by a pong in program order.
+        /// Check that the server is alive. It is answered in order with the other requests.
+        /// - Response: `Pong`
+        /// - Cost: 1
         13 => Ping(Plain),
-        /// Marks entries as shown.
+        /// Mark messages as shown. Direct messages are no longer pending, and rooms are read up to that point.
+        /// - Response: `Done`
+        /// - Cost: 5
         14 => Mark(Raw),
-        /// Ends the session immediately, without the grace period of a lost connection.
+        /// End the session and close the connection. There is no grace period, as there is after a lost connection.
+        /// - Response: A final `Token`
         15 => Detach(Plain),
-        /// Verifies everything on the server's disk.
+        /// Read and check the server's whole disk. Works without `Attach`.
+        /// - Response: `Verified`
+        /// - Cost: 100
         16 => Verify(Plain),
-        /// Sets a room's retention policy.
+        /// Set a room's retention limit. Moderators only.
+        /// - Response: `Done`
+        /// - Cost: 20
         17 => Keep(Raw),
-        /// Marks the session as unattended, so that direct messages delivered to it stay unread.
-        /// Sent before the attach and not answered.
+        /// Declare that no person is reading this session. Only valid before `Attach`. Direct messages that are
+        /// delivered to it stay unread.
+        /// - Response: None
         18 => Unattended(Plain),
-        /// A feature request, by number: everything added after the first release.
+        /// Any request added after the first release, identified by its number.
+        /// - Response: `Done`, `Page`, `Rooms` or `RoomOpened`, plus a `Fact` for any data that it requests
+        /// - Cost: 1 to 80. A group costs 40, plus 20 per member.
         19 => Feature(Asked),
     }
 }

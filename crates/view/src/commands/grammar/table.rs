@@ -41,284 +41,165 @@ pub(crate) const OWNER: &str = "Owner";
 /// The heading of commands that exist for users of other chat programs.
 pub(crate) const ALSO: &str = "Also";
 
-/// All commands, in help order. Anything else is unknown.
-pub const COMMANDS: &[Command] = &[
+/// A row's doc comment gives its details in `docs/reference/commands.md`, so links are relative to that page.
+macro_rules! commands {
+    ($($(#[doc = $doc:literal])* row $cells:tt,)+) => {
+        /// All commands, in help order. Anything else is unknown.
+        pub const COMMANDS: &[Command] = &[$(row $cells),+];
+        #[cfg(test)]
+        const DOCS: &[&[&str]] = &[$(&[$($doc),*]),+];
+    };
+}
+
+commands! {
+    /// A notice is a message from a program. `chatty send` accepts both too.
     row("Talk", "/me TEXT, /notice TEXT", "send an action or a notice", "/me waves", &[]),
-    row(
-        "Talk",
-        "/msg NICK [TEXT]",
-        "send a direct message",
-        "/msg bob tea at five?",
-        &[("m", "msg"), ("dm", "msg"), ("q", "msg"), ("query", "msg")],
-    ),
+    /// The conversation continues even if the user changes their name.
+    row("Talk", "/msg NICK [TEXT]", "send a direct message", "/msg bob tea at five?",
+        &[("m", "msg"), ("dm", "msg"), ("q", "msg"), ("query", "msg")]),
+    /// A group is a private room with these people.
     row("Talk", "/group NICK NICK…", "start a private group", "/group bob cid", &[]),
     row("Talk", "//text", "send text starting with a slash", "//join is a command", &[]),
-    row(
-        "Rooms",
-        "/join ROOM [KEY]",
-        "join or create a room",
-        "/join tea",
-        &[("j", "join"), ("open", "join")],
-    ),
-    row(
-        "Rooms",
-        "/leave [ROOM]",
-        "leave a room",
-        "/leave tea",
-        &[("part", "leave"), ("close", "leave"), ("wc", "leave")],
-    ),
-    row(
-        "Rooms",
-        "/rooms, /new ROOM",
-        "list rooms, or create one",
-        "/new tea",
-        &[("list", "rooms")],
-    ),
-    row(
-        "Rooms",
-        "/who [ROOM], /whois NICK",
-        "list members; look up a user",
-        "/whois bob",
-        &[("names", "who"), ("n", "who"), ("wi", "whois")],
-    ),
-    row(
-        "Rooms",
-        "/topic [TEXT], /pins",
-        "show or set the topic; list pins",
-        "/topic tea at five",
-        &[("t", "topic")],
-    ),
+    /// Also switches to it.
+    row("Rooms", "/join ROOM [KEY]", "join or create a room", "/join tea", &[("j", "join"), ("open", "join")]),
+    /// Applies to all your devices. A direct conversation is hidden until the other person writes again.
+    row("Rooms", "/leave [ROOM]", "leave a room", "/leave tea",
+        &[("part", "leave"), ("close", "leave"), ("wc", "leave")]),
+    /// The new room is public.
+    row("Rooms", "/rooms, /new ROOM", "list rooms, or create one", "/new tea", &[("list", "rooms")]),
+    /// `/whois` shows where a user is and, except in plain mode, their profile.
+    row("Rooms", "/who [ROOM], /whois NICK", "list members; look up a user", "/whois bob",
+        &[("names", "who"), ("n", "who"), ("wi", "whois")]),
+    row("Rooms", "/topic [TEXT], /pins", "show or set the topic; list pins", "/topic tea at five", &[("t", "topic")]),
+    /// Without a text, puts that message into the message box.
     row(MESSAGES, "/edit [TEXT]", "edit your last message", "/edit tea at six", &[]),
-    row(
-        MESSAGES,
-        "/delete-message [TEXT]",
-        "delete the last message with TEXT",
-        "/delete-message at five",
-        &[],
-    ),
+    /// Without a text, deletes your last message. With one, moderators can delete anyone's.
+    row(MESSAGES, "/delete-message [TEXT]", "delete the last message with TEXT", "/delete-message at five", &[]),
+    /// That is the last message from someone else, or from that user.
     row(MESSAGES, "/reply [@NICK] TEXT", "reply to the last message", "/reply @bob yes", &[]),
-    row(
-        MESSAGES,
-        "/react EMOJI [TEXT], /unreact EMOJI",
-        "react to the last one with TEXT",
-        "/react :tada: at five",
-        &[],
-    ),
+    /// Without a text, reacts to the last message. `/unreact EMOJI [TEXT]` removes your reaction, and a moderator's
+    /// `/unreact all EMOJI [TEXT]` removes everyone's. Type `:` and a name such as `:tada` to complete an emoji.
+    row(MESSAGES, "/react EMOJI [TEXT], /unreact EMOJI", "react to the last one with TEXT", "/react :tada: at five",
+        &[]),
+    /// Opens the thread of the last message that contains the text. Without a text, opens the latest thread, or
+    /// closes the open one. While a thread is open, the other commands choose among its messages.
     row(MESSAGES, "/thread [TEXT]", "open or close a thread", "/thread at five", &[]),
+    /// That is the last message, or the last one that contains the text.
     row(MESSAGES, "/permalink [TEXT]", "show the link to a message", "/permalink at five", &[]),
-    row(
-        MESSAGES,
-        "/search WORDS [in:ROOM] [from:NICK]",
-        "search messages",
+    /// Searches all messages that you can read. Without words, loads more results.
+    row(MESSAGES, "/search WORDS [in:ROOM] [from:NICK]", "search messages",
         "/search \"at five\" in:tea after:2025-01-31 before:2025-03-01",
-        &[("find", "search"), ("grep", "search"), ("lastlog", "search")],
-    ),
+        &[("find", "search"), ("grep", "search"), ("lastlog", "search")]),
+    /// Opens a link to a message, or search result or Activity item N, at its place in the history. Without either,
+    /// returns to the newest messages.
     row(MESSAGES, "/goto [LINK|N]", "open a link, hit N, or the newest", "/goto 2", &[]),
-    row(
-        MESSAGES,
-        "/upload [--original] PATH [TEXT]",
-        "send a photo or a file",
-        "/upload ~/deck.jpg at dawn",
-        &[("attach", "upload")],
-    ),
-    row(
-        MESSAGES,
-        "/save [PATH], /cancel",
-        "save a file; cancel a transfer",
-        "/save ~/Pictures",
-        &[("download", "save")],
-    ),
-    row(
-        MESSAGES,
-        "/notify [all|mentions] [ROOM]",
-        "choose what notifies you",
-        "/notify all tea",
-        &[],
-    ),
-    row(
-        MESSAGES,
-        "/activity [FILTER], /saved",
-        "list mentions, threads or saved",
-        "/activity unread",
-        &[],
-    ),
+    /// [Sends the file](../use/user-guide.md#files-in-the-terminal) with the text as its caption. `--original`
+    /// keeps a photo's location. In the web app, `/upload` opens the file picker.
+    row(MESSAGES, "/upload [--original] PATH [TEXT]", "send a photo or a file", "/upload ~/deck.jpg at dawn",
+        &[("attach", "upload")]),
+    /// In the terminal and in plain mode, `/save` saves the selected file, or else the latest, in the current
+    /// folder or at that path. It never overwrites a file. `/cancel` cancels your last upload and deletes its
+    /// message. In the terminal and in plain mode, it also cancels `/save`.
+    row(MESSAGES, "/save [PATH], /cancel", "save a file; cancel a transfer", "/save ~/Pictures",
+        &[("download", "save")]),
+    /// All messages in the room, or only mentions and highlight words. This also unmutes the room. Without a
+    /// choice, shows the current one.
+    row(MESSAGES, "/notify [all|mentions] [ROOM]", "choose what notifies you", "/notify all tea", &[]),
+    /// Lists your mentions and the threads that you follow. The filter is `unread`, `mentions` or `threads`.
+    /// `/goto N` opens item N. `/activity more` loads older items, `close` closes the list, `read` marks all items
+    /// as read, and `dismiss N` marks item N as read.
+    row(MESSAGES, "/activity [FILTER], /saved", "list mentions, threads or saved", "/activity unread", &[]),
+    /// That is the last message, or the last one that contains the text. Repeat it to remove the message from your
+    /// saved ones.
     row(MESSAGES, "/later [TEXT]", "save a message for later", "/later at five", &[]),
-    row(
-        MESSAGES,
-        "/markread [all], /markunread [TEXT]",
-        "mark as read, or as unread",
-        "/markread all",
-        &[],
-    ),
-    row(
-        MESSAGES,
-        "/follow, /unfollow, /broadcast",
-        "in a thread: follow; send to room",
-        "/follow",
-        &[],
-    ),
-    row(
-        MESSAGES,
-        "/urgent TEXT, /ack [TEXT]",
-        "send as urgent; acknowledge",
-        "/urgent @bob the pump has stopped",
-        &[],
-    ),
+    /// `/markread` covers the conversation with its mentions and threads, or with `all` every conversation.
+    /// `/markunread` starts at the last message by someone else, or the last one that contains the text.
+    row(MESSAGES, "/markread [all], /markunread [TEXT]", "mark as read, or as unread", "/markread all", &[]),
+    /// `/broadcast` also sends your next reply in the open thread to the conversation. Repeat it to cancel.
+    row(MESSAGES, "/follow, /unfollow, /broadcast", "in a thread: follow; send to room", "/follow", &[]),
+    /// An urgent message keeps notifying the people whom it mentions with `@`, or the other person in a direct
+    /// conversation, until they acknowledge it. `/ack` acknowledges the last one that waits for you, or the last
+    /// one that contains the text.
+    row(MESSAGES, "/urgent TEXT, /ack [TEXT]", "send as urgent; acknowledge", "/urgent @bob the pump has stopped", &[]),
+    /// Turns do not disturb on for a time such as `30m`, `2h` or `7d`, or until you turn it off. Without an
+    /// argument, toggles it.
     row(MESSAGES, "/dnd [2h|on|off]", "pause your notifications", "/dnd 2h", &[]),
-    row(
-        MESSAGES,
-        "/quiet-hours [22:00-7:00|off]",
-        "pause them every day",
-        "/quiet-hours 22:00-7:00",
-        &[],
-    ),
-    row(
-        MESSAGES,
-        "/alerts [name|urgent on|off]",
-        "show or change what notifies you",
-        "/alerts name off",
-        &[],
-    ),
+    /// Notifications are paused at these times, in this device's time zone.
+    row(MESSAGES, "/quiet-hours [22:00-7:00|off]", "pause them every day", "/quiet-hours 22:00-7:00", &[]),
+    /// With `name off`, only `@name` mentions you. With `urgent off`, urgent messages obey muting, do not disturb
+    /// and quiet hours.
+    row(MESSAGES, "/alerts [name|urgent on|off]", "show or change what notifies you", "/alerts name off", &[]),
+    /// A room can have 25 pins.
     row(OPS, "/pin [TEXT], /unpin [TEXT]", "pin the last message with TEXT", "/pin at five", &[]),
-    row(
-        OPS,
-        "/kick NICK [REASON]",
-        "remove a user from the room",
-        "/kick bob no shouting",
-        &[("remove", "kick"), ("k", "kick")],
-    ),
-    row(
-        OPS,
-        "/ban NICK [2h] [REASON], /unban NICK",
-        "ban a user from the room",
-        "/ban bob 2h spam",
-        &[("kickban", "ban"), ("kb", "ban")],
-    ),
+    /// If the room is public, they can rejoin.
+    row(OPS, "/kick NICK [REASON]", "remove a user from the room", "/kick bob no shouting",
+        &[("remove", "kick"), ("k", "kick")]),
+    /// The ban is permanent unless you give a time.
+    row(OPS, "/ban NICK [2h] [REASON], /unban NICK", "ban a user from the room", "/ban bob 2h spam",
+        &[("kickban", "ban"), ("kb", "ban")]),
     row(OPS, "/quiet NICK, /unquiet NICK", "make a user read-only", "/quiet bob", &[]),
+    /// In a public room, any member can [add people](permissions.md#adding-people).
     row(OPS, "/invite NICK [ROOM]", "add a user to the room", "/invite bob", &[("add", "invite")]),
-    row(
-        OPS,
-        "/room [SETTING], /close-room",
-        "public, private, key KEY, limit N…",
-        "/room private",
-        &[("mode", "room")],
-    ),
+    /// `/room` alone shows all settings. `private`, `public`, `listed` and `hidden` change the room's
+    /// [visibility](permissions.md#public-and-private-rooms). `key KEY`, `limit N`, `topic-lock`, `voice NICK`,
+    /// `ban-mask MASK`, `except-mask MASK` and `invite-mask MASK` set a
+    /// [restriction](permissions.md#keys-limits-and-masks), and `no` before one removes it.
+    /// `mentions [all|moderators]` shows or sets who can use `@channel` and `@here`. `archive`
+    /// [archives](permissions.md#archived-rooms) the room, and `unarchive` undoes that.
+    row(OPS, "/room [SETTING], /close-room", "public, private, key KEY, limit N…", "/room private",
+        &[("mode", "room")]),
     row(OPS, "/op NICK, /deop NICK", "add or remove a moderator", "/op bob", &[]),
-    row(
-        OPS,
-        "/transfer NICK",
-        "transfer the room to a member",
-        "/transfer bob",
-        &[("handover", "transfer")],
-    ),
+    /// They become the founder, and you remain a moderator. Founder only.
+    row(OPS, "/transfer NICK", "transfer the room to a member", "/transfer bob", &[("handover", "transfer")]),
     row(OPS, "/rename NAME", "rename the room", "/rename tea", &[]),
+    /// Permanently deletes the room and its messages.
     row(OPS, "/delete ROOM", "delete a room you founded", "/delete tea", &[]),
     row("You", "/nick NAME", "change your name", "/nick ann", &[]),
-    row(
-        "You",
-        "/register NAME PASS, /login NAME PASS",
-        "register your account, or log in",
-        "/register ann correct horse",
-        &[("signup", "register"), ("signin", "login")],
-    ),
-    row(
-        "You",
-        "/password, /devices, /logout DEVICE",
-        "change password; manage devices",
-        "/logout old laptop",
-        &[("passwd", "password"), ("pass", "password")],
-    ),
-    row(
-        "You",
-        "/away [REASON], /back",
-        "set or clear your away status",
-        "/away lunch",
-        &[("afk", "away"), ("active", "back")],
-    ),
+    /// Registering sets a password. Passwords are shown as dots.
+    row("You", "/register NAME PASS, /login NAME PASS", "register your account, or log in",
+        "/register ann correct horse", &[("signup", "register"), ("signin", "login")]),
+    row("You", "/password, /devices, /logout DEVICE", "change password; manage devices", "/logout old laptop",
+        &[("passwd", "password"), ("pass", "password")]),
+    row("You", "/away [REASON], /back", "set or clear your away status", "/away lunch",
+        &[("afk", "away"), ("active", "back")]),
+    /// Mentions of your name still notify you.
     row("You", "/mute [ROOM], /unmute [ROOM]", "mute a room's notifications", "/mute tea", &[]),
-    row(
-        "You",
-        "/ignore [NICK], /unignore NICK",
-        "block a user's messages",
-        "/ignore bob",
-        &[("block", "ignore"), ("unblock", "unignore")],
-    ),
-    row(
-        "You",
-        "/highlight [WORD], /unhighlight WORD",
-        "get notified about a word",
-        "/highlight soup",
-        &[("hilight", "highlight"), ("unhilight", "unhighlight"), ("dehilight", "unhighlight")],
-    ),
+    /// You don't see a blocked user's messages, and they can't add you to groups. Without a name, lists blocked
+    /// users.
+    row("You", "/ignore [NICK], /unignore NICK", "block a user's messages", "/ignore bob",
+        &[("block", "ignore"), ("unblock", "unignore")]),
+    /// Without a word, lists your words.
+    row("You", "/highlight [WORD], /unhighlight WORD", "get notified about a word", "/highlight soup",
+        &[("hilight", "highlight"), ("unhilight", "unhighlight"), ("dehilight", "unhighlight")]),
+    /// It leads to the current room or, with `cluster`, to the chat. It admits one person by default.
     row(OWNER, "/link [cluster] [PEOPLE]", "create an invitation link", "/link 4", &[]),
-    row(
-        OWNER,
-        "/invitations [revoke ID|LINK|all]",
-        "list invitations, or revoke them",
-        "/invitations revoke all",
-        &[],
-    ),
+    row(OWNER, "/invitations [revoke ID|LINK|all]", "list invitations, or revoke them", "/invitations revoke all", &[]),
     row(OWNER, "/chatname [NAME]", "show or set the chat's name", "/chatname The Ship", &[]),
+    /// Shows which new device has this code. `/approve yes` then logs it in to your account.
     row(OWNER, "/approve CODE", "log in a new device of yours", "/approve 7G2K-9XQ4-M3TD", &[]),
+    /// After `/login`, give a code from your authenticator app, or a recovery code.
     row(OWNER, "/verify CODE", "finish a login with a code", "/verify 123456", &[]),
+    /// Confirm a personal invitation with `/accept yes`.
     row(OWNER, "/accept LINK", "accept an invitation link", "/accept https://…/#join/…", &[]),
-    row(
-        OWNER,
-        "/own LINK",
-        "claim ownership of the cluster",
-        "/own https://…/#own/…",
-        &[("claim", "own")],
-    ),
+    row(OWNER, "/own LINK", "claim ownership of the cluster", "/own https://…/#own/…", &[("claim", "own")]),
     row(OWNER, "/people [rooms]", "list all users, or all rooms", "/people rooms", &[]),
-    row(
-        OWNER,
-        "/suspend NICK [WHY], /unsuspend NICK",
-        "suspend or restore an account",
-        "/suspend bob spam",
-        &[],
-    ),
+    row(OWNER, "/suspend NICK [WHY], /unsuspend NICK", "suspend or restore an account", "/suspend bob spam", &[]),
+    /// See [Passwords](../use/passwords.md).
     row(OWNER, "/reset-password NICK", "create a password reset link", "/reset-password bob", &[]),
     row(OWNER, "/appoint NICK [ROOM]", "give an unmoderated room an op", "/appoint bob tea", &[]),
-    row(
-        OWNER,
-        "/appoint NICK as inviter",
-        "set role: inviter, owner, member",
-        "/appoint bob as inviter",
-        &[],
-    ),
-    row(
-        OWNER,
-        "/delete-account [NICK] [--messages]",
-        "delete your or a user's account",
-        "/delete-account --messages",
-        &[],
-    ),
+    row(OWNER, "/appoint NICK as inviter", "set role: inviter, owner, member", "/appoint bob as inviter", &[]),
+    /// Only the owner can delete someone else's. `--messages` also deletes its messages and reactions.
+    row(OWNER, "/delete-account [NICK] [--messages]", "delete your or a user's account", "/delete-account --messages",
+        &[]),
     row(OWNER, "/free NICK", "release a lost guest's name", "/free bob", &[("release", "free")]),
-    row(
-        ALSO,
-        "/win N",
-        "go to conversation N, like Alt-N",
-        "/win 2",
-        &[("window", "win"), ("buffer", "win")],
-    ),
+    row(ALSO, "/win N", "go to conversation N, like Alt-N", "/win 2", &[("window", "win"), ("buffer", "win")]),
     row(ALSO, "/clear", "clear the screen, keep history", "/clear", &[("c", "clear")]),
     row(ALSO, "/say TEXT", "send TEXT exactly as typed", "/say #tea", &[]),
     row(ALSO, "/shrug [TEXT]", r"append ¯\_(ツ)_/¯ to a message", "/shrug who knows", &[]),
-    row(
-        "More",
-        "/status, /quit",
-        "show server status; exit chatty",
-        "/quit",
-        &[("exit", "quit"), ("bye", "quit")],
-    ),
-    row(
-        "More",
-        "/help [COMMAND]",
-        "list commands, or explain one",
-        "/help join",
-        &[("h", "help"), ("?", "help")],
-    ),
-];
+    row("More", "/status, /quit", "show server status; exit chatty", "/quit", &[("exit", "quit"), ("bye", "quit")]),
+    /// F1 also shows help. `/help keys` lists the keys.
+    row("More", "/help [COMMAND]", "list commands, or explain one", "/help join", &[("h", "help"), ("?", "help")]),
+}
 
 /// Commands of other programs that do not exist here, and what to use instead.
 const UNSUPPORTED_HINTS: &[(&[&str], Hint)] = &[
@@ -428,5 +309,39 @@ pub(super) fn truncated(typed: &str) -> String {
     match typed.char_indices().nth(ECHO_CHARS_MAX) {
         Some((end, _)) => format!("{}…", &typed[..end]),
         None => typed.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_reference::{Table, assert_current};
+
+    use super::*;
+
+    #[test]
+    fn reference_lists_every_slash_command() {
+        let section_of = |row: &Command| match row.group {
+            MESSAGES | OPS | OWNER | ALSO => row.group,
+            _ => "General",
+        };
+        for section in ["General", MESSAGES, OPS, OWNER, ALSO] {
+            let mut table = Table::new(&["Command", "Summary", "Aliases", "Details"]);
+            for (row, doc) in
+                COMMANDS.iter().zip(DOCS).filter(|(row, _)| section_of(row) == section)
+            {
+                let usage = format!("`{}`", row.usage.replace(", ", "`, `"));
+                let aliases = row.also.iter().map(|(alias, command)| {
+                    let is_ambiguous = row.usage.contains(", ");
+                    if is_ambiguous {
+                        format!("`/{alias}` for `/{command}`")
+                    } else {
+                        format!("`/{alias}`")
+                    }
+                });
+                let summary = row.what.replace('\\', "\\\\");
+                table.documented_row(&[&usage, &summary, &Vec::from_iter(aliases).join(", ")], doc);
+            }
+            assert_current("commands.md", &format!("slash commands: {section}"), table);
+        }
     }
 }

@@ -93,6 +93,7 @@ pub fn template() -> String {
 
 #[cfg(test)]
 mod tests {
+    use chatty_reference::{assert_current, command_line};
     use clap::CommandFactory as _;
 
     use super::*;
@@ -107,6 +108,17 @@ mod tests {
         visible.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(grouped, visible);
+    }
+
+    #[test]
+    fn reference_lists_every_command() {
+        let mut program = Args::command();
+        program.build();
+        for (heading, names) in GROUPS {
+            let commands = names.iter().map(|name| program.find_subcommand(name).unwrap());
+            assert_current("commands.md", heading, command_line::commands(commands));
+        }
+        assert_current("commands.md", "options", command_line::options(&program));
     }
 
     #[test]

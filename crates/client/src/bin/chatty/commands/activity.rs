@@ -21,13 +21,14 @@ pub struct Options {
     /// List the messages that you saved for later instead.
     #[arg(long, conflicts_with_all = ["unread", "mark_read"])]
     saved: bool,
-    /// How many items to list.
+    /// How many items to list, up to 100,000.
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=LIMIT_MAX))]
     limit: u32,
-    /// Continue an earlier list: list only items before this `key`.
+    /// Continue an earlier list: list only items before this `key`. If there may be more, this option is printed on
+    /// standard error.
     #[arg(long, value_name = "KEY", value_parser = key)]
     before: Option<Key>,
-    /// Mark the listed items as read, on all your devices.
+    /// Mark the listed items as read, on all your devices. Anything that wasn't printed stays unread.
     #[arg(long)]
     mark_read: bool,
 }

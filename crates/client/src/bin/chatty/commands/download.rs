@@ -24,7 +24,7 @@ pub struct Arguments {
     #[command(flatten)]
     message: MessageArgs,
     /// The file or folder to save it in, or `-` for standard output [default: its own name in the current folder,
-    /// with a number if that is taken].
+    /// with a number if that is taken, as in "deck (2).jpg"].
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Replace an existing file.

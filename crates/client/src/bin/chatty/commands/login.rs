@@ -25,7 +25,8 @@ pub struct Arguments {
     pub name: Option<String>,
     #[command(flatten)]
     pub credentials: CredentialsFrom,
-    /// Show a code to approve on a device where you are logged in. Needs no password, and works with single sign-on.
+    /// Show a code to approve on a device where you are logged in. Needs no password, and works with single
+    /// sign-on. Waits up to ten minutes, and stores the account under NAME, or else under --nick.
     #[arg(long, conflicts_with_all = ["code", "password_file"])]
     approve: bool,
 }

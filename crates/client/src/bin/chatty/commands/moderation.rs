@@ -40,6 +40,8 @@ pub enum ModerationCommand {
     #[command(name = "add", alias = "let-in")]
     LetIn(InRoom),
     /// Make another member the room's founder. You remain a moderator.
+    ///
+    /// Founder only.
     #[command(name = "transfer", alias = "hand-over")]
     HandOver(InRoom),
     /// Create a private room with the given users.

@@ -20,7 +20,7 @@ pub struct Options {
     /// Search only this room, or with @NICK your direct messages with that user.
     #[arg(long, value_name = "ROOM|@NICK", value_parser = room_name)]
     room: Option<String>,
-    /// Find only this user's messages.
+    /// Find only this user's messages, including those of their imported identities.
     #[arg(long, value_name = "NICK")]
     from: Option<String>,
     /// The first day, such as 2026-11-23, or a time, such as 2026-11-23T14:30. Both are local unless they have an
@@ -30,10 +30,11 @@ pub struct Options {
     /// The last day, which is included, or a time, which is not.
     #[arg(long, value_name = "DATE", value_parser = |text: &str| period(text, local_zone()))]
     until: Option<Period>,
-    /// How many messages to show.
+    /// How many messages to show, up to 100,000.
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=LIMIT_MAX))]
     limit: u32,
-    /// Continue an earlier search: find only messages before this `key`.
+    /// Continue an earlier search: find only messages before this `key`. If there may be more, this option is
+    /// printed on standard error.
     #[arg(long, value_name = "KEY", value_parser = key)]
     before: Option<Key>,
 }

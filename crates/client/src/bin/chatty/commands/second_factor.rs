@@ -22,11 +22,12 @@ const CODE_BYTES_MAX: u64 = 256;
 
 #[derive(Debug, clap::Subcommand)]
 pub enum SecondFactorCommand {
-    /// Show whether you have a second factor. This is the default.
+    /// Show whether you have a second factor, and how many recovery codes are left. This is the default.
     Status,
-    /// Set up an authenticator app and get recovery codes, replacing any earlier ones.
+    /// Set up an authenticator app and get ten recovery codes, replacing any earlier ones.
     ///
-    /// This logs out your other devices. It prints a key, and then reads the app's first code from standard input.
+    /// This logs out your other devices. It prints a key with a QR code, and then reads the app's first code from
+    /// standard input.
     Enable(CredentialsFrom),
     /// Remove your second factor, and log out your other devices.
     Disable(CredentialsFrom),

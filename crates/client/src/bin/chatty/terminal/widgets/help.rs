@@ -183,8 +183,17 @@ pub fn draw(canvas: &mut Canvas<'_>, area: Rect, help: &Help) {
 
 #[cfg(test)]
 mod tests {
+    use chatty_reference::{Table, assert_current};
+
     use super::*;
     use crate::terminal::wrap::row_width;
+
+    #[test]
+    fn reference_lists_every_key() {
+        let mut table = Table::new(&["Key", "Action"]);
+        Help::keys().entries.iter().for_each(|key| table.row(&[&key.typed, key.does]));
+        assert_current("commands.md", "keys", table);
+    }
 
     /// The first word of each entry.
     fn words(help: Option<Help>) -> Vec<String> {
