@@ -24,7 +24,7 @@ http.jsonl. Add it to `Release` in tests/src/released.rs.
 scenario_format_N to this script and a variant to `ReleaseFixture` in tests/src/released.rs.
 
 --release also updates tests/released/obeys.txt: the newest released server version, and its features.
-Run this on the architecture that the tests run on. It needs curl, jq and xz, takes a few minutes, and
+Run this on the architecture that the tests run on. It needs curl, jq, oathtool and xz, takes a few minutes, and
 uses the ports 7900 to 7902.
 TEXT
 }
@@ -140,6 +140,16 @@ type_lines() { # TEXT-TO-WAIT-FOR LINE-TO-TYPE …
   wait "${pids[0]}"
   unset 'pids[0]'
   exec {input}>&-
+}
+add_second_factor() { # NICK
+  local key
+  printf 'correct horse\n' >"$work/password"
+  : >"$work/factor"
+  # shellcheck disable=SC2094  # the code is made from the key that the command prints first
+  {
+    until key=$(jq -r .key "$work/factor") && [[ -n $key ]]; do sleep 0.05; done
+    oathtool --totp --base32 "$key"
+  } | as "$1" second-factor enable --password-file "$work/password" >"$work/factor"
 }
 # Stops the servers. One is killed, so that its data is only in its journal.
 stop_all() {
@@ -348,16 +358,50 @@ scenario_format_4() {
   stop_all
 }
 
-# What format 5 added: cluster settings, and backups with the configuration.
+# What format 5 added: cluster settings, backups with the configuration, administrators, the audit log, profiles,
+# Activity, archived rooms, second factors and app passwords.
 scenario_format_5() {
-  as ann send lobby 'Members only from now on.' >/dev/null
+  at=(--server s1) # one server sees every command, so it is never behind
+  {
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob carl; do
+      on desk "$nick" register <<<'correct horse'
+      as "$nick" join lobby
+    done
+    add_second_factor carl
+    as bob app-password irssi <<<'correct horse'
+    as ann admin add bob
+    as bob profile --name 'Bob Okafor' --title Bosun --time-zone Europe/London --status 'on watch'
+
+    root=$(mid_of ann lobby 'tea at five?')
+    as bob send lobby 'count me in' --reply-to "$root" --thread-only
+    urgent=$(as bob send lobby '@ann @carl the pump has stopped' --urgent | jq -r .mid)
+    as carl react lobby "$urgent" ✅
+    as carl activity --mark-read
+    as bob send lobby '@channel all hands'
+    as ann join attic
+    as ann send attic 'mind the step'
+    type_lines lobby '#attic' step '/later step' later. '/invite carl' carl '/room archive' archived /quit
+    as ann send lobby 'Members only from now on.'
+  } >/dev/null
   wait_converged
+  server config set audit.days 0 --dir cluster # or the recorded entries would expire
   server config set guests no --dir cluster
   server config set limits.rooms 1 --dir cluster
   wait_converged
-  server backup --config cluster/servers/s1/server.toml --out backup
+  back_up
   {
     query ann history lobby
+    query ann history attic
+    query ann who attic
+    query ann profile bob
+    query ann admin list
+    query bob audit --category roles | jq -c 'del(.output[].text)' # the wording may change
+    query ann activity --saved
+    query carl activity
+    query carl second-factor
+    query bob devices
+    refused 'archived' carl send attic hello
     refused 'guests are not allowed' eve rooms
     refused 'limit' ann join tea
   } >"$work/queries.jsonl"
@@ -385,6 +429,9 @@ scenario_roster() {
     as ann delete-message lobby "$(mid_of bob lobby 'tea is dull')"
     file=$(printf 'two pots\n' | as ann upload lobby - 'the order' --name order.txt | jq -r .mid)
     as bob dm ann 'between us'
+    as bob profile --name 'Bob Okafor' --title Bosun
+    as ann join attic
+    mention=$(mid_of bob attic '@ann mind the step')
   } >/dev/null
   wait_converged
   back_up
@@ -427,6 +474,7 @@ http_requests() {
     http GET "$messages$path"
   done
   http GET "$messages/$file/file" '' 'Range: bytes=4-7'
+  for path in users 'users?q=oka' users/bob activity 'activity?filter=threads'; do http GET "$api/$path"; done
   http GET "$api/events?duration=0" '' "Last-Event-ID: $event_id"
 
   varying=reason
@@ -435,11 +483,18 @@ http_requests() {
   http GET "$api/rooms/nowhere/messages"
   http GET "$messages?limit=many"
   http GET "$messages/$root/file"
+  http GET "$api/users/bob/photo"
+  http PUT "$api/me/photo" 'not an image' 'Content-Type: image/png'
   http DELETE "$api/openapi.json"
   http POST "$messages" hello 'Content-Type: text/plain'
   http PATCH "$messages/$reply" '{"text":"not mine"}'
 
   varying='reason mid key time edited level replicas'
+  http PATCH "$api/me/profile" '{"name":"Ann Lee","status":{"emoji":"📟","text":"On call"}}'
+  http DELETE "$api/me/photo"
+  http PUT "$api/rooms/attic/messages/$mention/read"
+  http PUT "$api/activity/read"
+  http GET "$api/activity?filter=unread"
   http PUT "$api/rooms/tips/membership"
   http DELETE "$api/rooms/tips/membership"
   for _ in 1 2; do http POST "$messages" "{\"text\":\"once\",\"reply_to\":\"$root\"}" 'Idempotency-Key: one'; done
@@ -450,8 +505,11 @@ http_requests() {
   http DELETE "$messages/$reply/reactions/%F0%9F%8D%B5"
   http DELETE "$messages/$file"
   http POST "$api/rooms/lobby/files?name=menu.txt&caption=menu" scones 'Content-Type: text/plain'
+  http POST "$messages" "{\"text\":\"in the thread\",\"reply_to\":\"$root\",\"thread_only\":true}"
+  http POST "$messages" '{"text":"@bob the pump","urgent":true}'
   http POST "$webhook" '{"text":"boiling"}'
   http GET "$messages"
+  http GET "$messages?skip_thread_only=true"
 }
 
 # ── recording ────────────────────────────────────────────────────────────────────────────────────
@@ -509,8 +567,10 @@ if [[ $1 == --format ]]; then
 fi
 
 release=$2
-core_source() { git -C "$tests" show "$release:crates/core/src/$1"; }
-version=$(core_source wire/frame.rs | sed -n 's/^pub const SERVER_MINOR: u16 = \(.*\);$/\1/p')
+# Prints what matches in the release's crates, in whichever file it is. Fails if nothing does.
+declared() { git -C "$tests" grep -hoE "$1" "$release" -- ':/crates/*.rs'; }
+version=$(declared '^pub const SERVER_MINOR: u16 = [0-9]+' | sed 's/.* //')
+features=$(declared '^    [A-Z_]+ = [0-9]+ since [0-9]+' | sed 's/^ *//')
 
 record data "$recordings/$release"
 for ((format = 1; format <= version; format++)); do
@@ -524,8 +584,5 @@ stop_all
 pack "$work/programs" | xz --x86 --lzma2=preset=9e,nice=273 >"$recordings/$release/programs.tar.xz"
 
 if ((version >= $(sed -n 's/^SERVER_MINOR = //p' "$recordings/obeys.txt"))); then
-  {
-    echo "SERVER_MINOR = $version"
-    core_source chat/register_kinds.rs | sed -n 's/^    \([A-Z_]* = [0-9]* since [0-9]*\).*,$/\1/p'
-  } >"$recordings/obeys.txt"
+  printf 'SERVER_MINOR = %s\n%s\n' "$version" "$features" >"$recordings/obeys.txt"
 fi

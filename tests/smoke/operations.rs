@@ -56,7 +56,7 @@ fn slack_history_moves_in_and_on_to_another_cluster() {
 
 #[test]
 fn data_of_the_last_release_opens() {
-    let sample = ReleaseFixture::ThirdReleaseRoster;
+    let sample = ReleaseFixture::FourthReleaseRoster;
     let cluster = TestCluster::from_fixture(sample);
     cluster.start_all();
     cluster.assert_recorded_queries(sample, "s1");

@@ -16,6 +16,28 @@ use crate::wait::{LONG, eventually};
 /// `scripts/check` sets this where Chromium cannot be installed.
 const NONE: &str = "CHATTY_NO_BROWSER";
 
+/// The name of each IndexedDB database, and everything in it as text.
+const STORED: &str = "(async () => {
+    const done = (request) => new Promise((resolve, reject) => {
+        request.onsuccess = () => resolve(request.result);
+        request.onerror = () => reject(request.error);
+    });
+    const as_text = (_, value) => (value instanceof Uint8Array ? new TextDecoder().decode(value) : value);
+    // The lock keeps this from recreating a cache that is being deleted.
+    return navigator.locks.request('chatty cache', async () => {
+        let all = '';
+        for (const { name } of await indexedDB.databases()) {
+            const database = await done(indexedDB.open(name));
+            for (const store of database.objectStoreNames) {
+                const values = await done(database.transaction(store).objectStore(store).getAll());
+                all += `${name}: ${JSON.stringify(values, as_text)}\\n`;
+            }
+            database.close();
+        }
+        return all;
+    });
+})()";
+
 /// A browser with a separate profile for each user. Dropping it closes it.
 #[derive(Debug)]
 pub struct Browser {
@@ -309,6 +331,18 @@ impl Page<'_> {
             let reason = format!("\n{screen}");
             before = Some(screen);
             Err(reason)
+        });
+    }
+
+    /// Waits until the browser's databases contain all of `present` and none of `absent`.
+    #[track_caller]
+    pub fn wait_for_storage(&self, present: &[&str], absent: &[&str]) {
+        eventually("the browser stores what it should", LONG, || {
+            let stored = self.evaluate(STORED).as_str().expect("a text").to_owned();
+            let missing = present.iter().filter(|text| !stored.contains(**text));
+            let wrong =
+                Vec::from_iter(missing.chain(absent.iter().filter(|it| stored.contains(**it))));
+            if wrong.is_empty() { Ok(()) } else { Err(format!("{wrong:?} in {stored}")) }
         });
     }
 

@@ -26,11 +26,17 @@ pub enum Release {
     Second,
     /// Commit 6059e71f, version 0.2.0: data format 4.
     Third,
+    /// Commit b1584473, version 0.3.0: data format 5.
+    Fourth,
 }
 
 impl Release {
     /// All releases, oldest first.
-    pub const ALL: [Self; 3] = [Self::First, Self::Second, Self::Third];
+    pub const ALL: [Self; 4] = [Self::First, Self::Second, Self::Third, Self::Fourth];
+    /// The newest release. Slow tests use only this one in CI.
+    pub const LAST: Self = Self::Fourth;
+    /// The releases before [`Self::LAST`], for the long tests.
+    pub const OLDER: [Self; 3] = [Self::First, Self::Second, Self::Third];
     /// The releases of version 0.1.0.
     pub const V0_1: [Self; 2] = [Self::First, Self::Second];
 
@@ -40,6 +46,7 @@ impl Release {
             Self::First => "2919afb",
             Self::Second => "bc1c0b14",
             Self::Third => "6059e71f",
+            Self::Fourth => "b1584473",
         }
     }
 
@@ -55,6 +62,7 @@ impl Release {
             Self::First => ReleaseFixture::Release,
             Self::Second => ReleaseFixture::SecondRelease,
             Self::Third => ReleaseFixture::ThirdRelease,
+            Self::Fourth => ReleaseFixture::FourthRelease,
         }
     }
 
@@ -94,6 +102,16 @@ pub enum ReleaseFixture {
     ThirdReleaseFormat4,
     /// A small cluster that 0.2.0 made with `new` and `join`, and its backup.
     ThirdReleaseRoster,
+    /// The same as [`Self::Release`], written by 0.3.0.
+    FourthRelease,
+    /// What format 3 added, written by 0.3.0.
+    FourthReleaseFormat3,
+    /// What format 4 added, written by 0.3.0.
+    FourthReleaseFormat4,
+    /// What format 5 added, written by 0.3.0.
+    FourthReleaseFormat5,
+    /// A small cluster that 0.3.0 made with `new` and `join`, and its backup.
+    FourthReleaseRoster,
 }
 
 impl ReleaseFixture {
@@ -110,6 +128,11 @@ impl ReleaseFixture {
             Self::ThirdReleaseFormat3 => "6059e71f/format-3",
             Self::ThirdReleaseFormat4 => "6059e71f/format-4",
             Self::ThirdReleaseRoster => "6059e71f/roster",
+            Self::FourthRelease => "b1584473/data",
+            Self::FourthReleaseFormat3 => "b1584473/format-3",
+            Self::FourthReleaseFormat4 => "b1584473/format-4",
+            Self::FourthReleaseFormat5 => "b1584473/format-5",
+            Self::FourthReleaseRoster => "b1584473/roster",
         }
     }
 }

@@ -32,6 +32,7 @@ chmod +x chatty-server
             ReleaseFixture::SecondReleaseFormat3,
             ReleaseFixture::ThirdReleaseFormat4,
             ReleaseFixture::ThirdReleaseRoster,
+            ReleaseFixture::FourthReleaseFormat5,
         ] {
             let cluster = TestCluster::from_fixture(sample);
             let mut emulated = cluster.server("s1").with(&arm).started(&[]);

@@ -35,26 +35,28 @@ fn recorded_texts(release: Release) -> Vec<String> {
 
 #[test]
 fn released_data_and_accounts_open_unchanged() {
-    for release in Release::ALL {
-        let cluster = TestCluster::from_fixture(release.data());
-        // Start each server alone so that its answers come from its own disk.
-        for server in cluster.names() {
-            cluster.ok(&["start", &server]);
-            cluster.assert_recorded_queries(release.data(), &server);
-            cluster.ok(&["stop", &server]);
-        }
+    assert_data_and_accounts_open(Release::LAST);
+}
 
-        cluster.start_all();
-        cluster.wait_converged();
-        cluster.user("ann").ok(&["verify"]);
-        // Karl was renamed from Carl and kicked from the room. The account reflects both.
-        cluster.user("karl").send("tips", "the same karl");
-        let tips = cluster.converged_history("tips");
-        assert_eq!(
-            tips.last().map(|tip| (&tip["nick"], text(tip))),
-            Some((&"karl".into(), "the same karl"))
-        );
+fn assert_data_and_accounts_open(release: Release) {
+    let cluster = TestCluster::from_fixture(release.data());
+    // Start each server alone so that its answers come from its own disk.
+    for server in cluster.names() {
+        cluster.ok(&["start", &server]);
+        cluster.assert_recorded_queries(release.data(), &server);
+        cluster.ok(&["stop", &server]);
     }
+
+    cluster.start_all();
+    cluster.wait_converged();
+    cluster.user("ann").ok(&["verify"]);
+    // Karl was renamed from Carl and kicked from the room. The account reflects both.
+    cluster.user("karl").send("tips", "the same karl");
+    let tips = cluster.converged_history("tips");
+    assert_eq!(
+        tips.last().map(|tip| (&tip["nick"], text(tip))),
+        Some((&"karl".into(), "the same karl"))
+    );
 }
 
 #[test]
@@ -63,13 +65,8 @@ fn format_3_data_opens_complete() {
 }
 
 #[test]
-fn format_3_data_from_second_release_opens_complete() {
-    assert_every_disk_of_format_3_opens(ReleaseFixture::SecondReleaseFormat3);
-}
-
-#[test]
-fn format_3_data_from_third_release_opens_complete() {
-    assert_every_disk_of_format_3_opens(ReleaseFixture::ThirdReleaseFormat3);
+fn format_3_data_from_last_release_opens_complete() {
+    assert_every_disk_of_format_3_opens(ReleaseFixture::FourthReleaseFormat3);
 }
 
 #[test]
@@ -78,8 +75,8 @@ fn format_4_data_opens_complete() {
 }
 
 #[test]
-fn format_4_data_from_third_release_opens_complete() {
-    assert_every_disk_of_format_4_opens(ReleaseFixture::ThirdReleaseFormat4);
+fn format_4_data_from_last_release_opens_complete() {
+    assert_every_disk_of_format_4_opens(ReleaseFixture::FourthReleaseFormat4);
 }
 
 #[test]
@@ -91,32 +88,49 @@ fn format_5_data_opens_complete() {
 }
 
 #[test]
-fn recorded_invitations_stay_revoked_until_they_expire() {
-    for sample in [ReleaseFixture::Format4, ReleaseFixture::ThirdReleaseFormat4] {
-        let cluster = TestCluster::from_fixture(sample);
-        // The servers' clocks start a minute after the recording.
-        let recorded = cluster.folder().join("backup").metadata().and_then(|it| it.modified());
-        let age = recorded.expect("a backup").elapsed().unwrap_or_default().as_secs();
-        let clock = FakeClock::new(cluster.folder().join("clock"), 60 - age.cast_signed());
-        let environment = clock.expect("a clock").environment();
-        let _servers = ["s1", "s2", "s3"].map(|name| cluster.server(name).started(&environment));
-        cluster.wait_linked();
+fn format_5_data_from_last_release_opens_complete() {
+    let sample = ReleaseFixture::FourthReleaseFormat5;
+    let cluster = TestCluster::from_fixture(sample);
+    for server in cluster.names() {
+        cluster.ok(&["start", &server]);
+        cluster.assert_recorded_queries(sample, &server);
+        cluster.ok(&["stop", &server]);
+    }
+    assert_backup_restores(sample);
+}
 
-        let mut queries = RecordedQuery::of(sample);
-        queries.retain(|query| query.arguments[0] == "accept");
-        assert_eq!(queries.len(), 2);
-        for RecordedQuery { user, arguments, .. } in queries {
-            for server in cluster.names() {
-                let error = cluster.user(&user).on(&server).refused(&["accept", &arguments[1]]);
-                assert!(error.contains("was revoked"), "{sample:?}: {error}");
-            }
+#[test]
+fn recorded_invitations_stay_revoked_until_they_expire() {
+    assert_invitations_stay_revoked(ReleaseFixture::FourthReleaseFormat4);
+}
+
+fn assert_invitations_stay_revoked(sample: ReleaseFixture) {
+    let cluster = TestCluster::from_fixture(sample);
+    // The servers' clocks start a minute after the recording.
+    let recorded = cluster.folder().join("backup").metadata().and_then(|it| it.modified());
+    let age = recorded.expect("a backup").elapsed().unwrap_or_default().as_secs();
+    let clock = FakeClock::new(cluster.folder().join("clock"), 60 - age.cast_signed());
+    let environment = clock.expect("a clock").environment();
+    let _servers = ["s1", "s2", "s3"].map(|name| cluster.server(name).started(&environment));
+    cluster.wait_linked();
+
+    let mut queries = RecordedQuery::of(sample);
+    queries.retain(|query| query.arguments[0] == "accept");
+    assert_eq!(queries.len(), 2);
+    for RecordedQuery { user, arguments, .. } in queries {
+        for server in cluster.names() {
+            let error = cluster.user(&user).on(&server).refused(&["accept", &arguments[1]]);
+            assert!(error.contains("was revoked"), "{sample:?}: {error}");
         }
     }
 }
 
 #[test]
 fn released_roster_opens_and_can_replace_a_server() {
-    let sample = ReleaseFixture::ThirdReleaseRoster;
+    assert_roster_opens_and_can_replace_a_server(ReleaseFixture::FourthReleaseRoster);
+}
+
+fn assert_roster_opens_and_can_replace_a_server(sample: ReleaseFixture) {
     let cluster = TestCluster::from_fixture(sample);
     for server in cluster.names() {
         cluster.ok(&["start", &server]);
@@ -133,7 +147,10 @@ fn released_roster_opens_and_can_replace_a_server() {
 
 #[test]
 fn released_backup_with_roster_recovers_with_new_keys() {
-    let sample = ReleaseFixture::ThirdReleaseRoster;
+    assert_backup_recovers_with_new_keys(ReleaseFixture::FourthReleaseRoster);
+}
+
+fn assert_backup_recovers_with_new_keys(sample: ReleaseFixture) {
     let cluster = TestCluster::from_fixture(sample);
     std::fs::remove_dir_all(cluster.dir()).expect("a cluster to lose");
     let (backup, address) = (cluster.folder().join("backup"), cluster.address("s1"));
@@ -196,38 +213,32 @@ fn assert_every_disk_of_format_3_opens(sample: ReleaseFixture) {
 
 #[test]
 fn released_outbox_is_sent_once() {
-    for release in Release::ALL {
-        let cluster = TestCluster::from_fixture(release.data());
-        cluster.start_all();
-        let file = cluster.folder().join("ann.outbox");
+    assert_outbox_is_sent_once(Release::LAST);
+}
 
-        let output = cluster.user("ann").ok(&["send", ROOM, "--stdin", "--state", path(&file)]);
+fn assert_outbox_is_sent_once(release: Release) {
+    let cluster = TestCluster::from_fixture(release.data());
+    cluster.start_all();
+    let file = cluster.folder().join("ann.outbox");
 
-        // Two were stored before the sender was killed, and two never reached a server.
-        let unsent = ["under way 1", "under way 2", "nobody listens 1", "nobody listens 2"];
-        let resent: BTreeSet<_> =
-            output.iter().filter(|o| o["type"] == "resent").map(text).collect();
-        assert_eq!(resent, BTreeSet::from(unsent), "{output:?}");
-        let wanted =
-            [recorded_texts(release), unsent[2..].iter().map(|line| (*line).to_owned()).collect()]
-                .concat();
-        let history = cluster.converged_history(ROOM);
-        assert_eq!(history.iter().map(text).collect::<Vec<_>>(), wanted);
-        assert_eq!(history.last().map(|line| &line["nick"]), Some(&"ann".into()));
-    }
+    let output = cluster.user("ann").ok(&["send", ROOM, "--stdin", "--state", path(&file)]);
+
+    // Two were stored before the sender was killed, and two never reached a server.
+    let unsent = ["under way 1", "under way 2", "nobody listens 1", "nobody listens 2"];
+    let resent: BTreeSet<_> = output.iter().filter(|o| o["type"] == "resent").map(text).collect();
+    assert_eq!(resent, BTreeSet::from(unsent), "{output:?}");
+    let wanted =
+        [recorded_texts(release), unsent[2..].iter().map(|line| (*line).to_owned()).collect()]
+            .concat();
+    let history = cluster.converged_history(ROOM);
+    assert_eq!(history.iter().map(text).collect::<Vec<_>>(), wanted);
+    assert_eq!(history.last().map(|line| &line["nick"]), Some(&"ann".into()));
 }
 
 #[test]
 fn released_backup_restores_cluster_after_total_loss() {
-    for sample in [
-        ReleaseFixture::Release,
-        ReleaseFixture::SecondRelease,
-        ReleaseFixture::SecondReleaseFormat3,
-        ReleaseFixture::ThirdRelease,
-        ReleaseFixture::ThirdReleaseFormat3,
-    ] {
-        assert_backup_restores(sample);
-    }
+    assert_backup_restores(ReleaseFixture::FourthRelease);
+    assert_backup_restores(ReleaseFixture::FourthReleaseFormat3);
 }
 
 fn assert_backup_restores(sample: ReleaseFixture) {
@@ -253,25 +264,26 @@ fn assert_backup_restores(sample: ReleaseFixture) {
 
 #[test]
 fn current_and_released_clients_and_servers_interoperate() {
-    let samples = [
-        (Release::First, ReleaseFixture::Release),
-        (Release::Second, ReleaseFixture::SecondRelease),
-        (Release::Second, ReleaseFixture::SecondReleaseFormat3),
-        (Release::Third, ReleaseFixture::ThirdReleaseFormat3),
-        (Release::Third, ReleaseFixture::ThirdReleaseFormat4),
-        (Release::Third, ReleaseFixture::ThirdReleaseRoster),
-    ];
-    for (release, sample) in samples {
-        let cluster = TestCluster::from_fixture(sample);
-        let Some(released) = release.programs(cluster.folder()) else { return };
-        let servers = cluster.run_all_of(&released);
-        cluster.assert_recorded_queries(sample, "s1");
+    for sample in [
+        ReleaseFixture::FourthReleaseFormat3,
+        ReleaseFixture::FourthReleaseFormat4,
+        ReleaseFixture::FourthReleaseFormat5,
+        ReleaseFixture::FourthReleaseRoster,
+    ] {
+        assert_interoperates(Release::Fourth, sample);
+    }
+}
 
-        drop(servers);
-        cluster.start_all();
-        for query in RecordedQuery::of(sample) {
-            query.assert_same_for(&cluster.user(&query.user).on("s2").with_programs(&released));
-        }
+fn assert_interoperates(release: Release, sample: ReleaseFixture) {
+    let cluster = TestCluster::from_fixture(sample);
+    let Some(released) = release.programs(cluster.folder()) else { return };
+    let servers = cluster.run_all_of(&released);
+    cluster.assert_recorded_queries(sample, "s1");
+
+    drop(servers);
+    cluster.start_all();
+    for query in RecordedQuery::of(sample) {
+        query.assert_same_for(&cluster.user(&query.user).on("s2").with_programs(&released));
     }
 }
 
@@ -347,24 +359,103 @@ fn assert_rolling_upgrade(release: Release, load_time: Duration) {
 
 #[test]
 fn rolling_upgrade_under_load_causes_no_loss_or_duplicates() {
-    assert_rolling_upgrade(Release::Third, Duration::ZERO);
-}
-
-#[test]
-fn rolling_upgrade_from_second_release_under_load() {
-    assert_rolling_upgrade(Release::Second, Duration::ZERO);
-}
-
-#[test]
-fn rolling_upgrade_from_first_release_under_load() {
-    assert_rolling_upgrade(Release::First, Duration::ZERO);
+    assert_rolling_upgrade(Release::LAST, Duration::ZERO);
 }
 
 mod long {
     use super::*;
 
     #[test]
+    fn data_and_accounts_of_older_releases_open_unchanged() {
+        Release::OLDER.into_iter().for_each(assert_data_and_accounts_open);
+    }
+
+    #[test]
+    fn outboxes_of_older_releases_are_sent_once() {
+        Release::OLDER.into_iter().for_each(assert_outbox_is_sent_once);
+    }
+
+    #[test]
+    fn older_invitations_stay_revoked_until_they_expire() {
+        assert_invitations_stay_revoked(ReleaseFixture::Format4);
+        assert_invitations_stay_revoked(ReleaseFixture::ThirdReleaseFormat4);
+    }
+
+    #[test]
+    fn roster_of_third_release_opens_and_can_replace_a_server() {
+        assert_roster_opens_and_can_replace_a_server(ReleaseFixture::ThirdReleaseRoster);
+    }
+
+    #[test]
+    fn backup_of_third_release_recovers_with_new_keys() {
+        assert_backup_recovers_with_new_keys(ReleaseFixture::ThirdReleaseRoster);
+    }
+
+    #[test]
+    fn backups_of_older_releases_restore_cluster_after_total_loss() {
+        for sample in [
+            ReleaseFixture::Release,
+            ReleaseFixture::SecondRelease,
+            ReleaseFixture::SecondReleaseFormat3,
+            ReleaseFixture::ThirdRelease,
+            ReleaseFixture::ThirdReleaseFormat3,
+        ] {
+            assert_backup_restores(sample);
+        }
+    }
+
+    #[test]
+    fn current_and_older_clients_and_servers_interoperate() {
+        let samples = [
+            (Release::First, ReleaseFixture::Release),
+            (Release::Second, ReleaseFixture::SecondRelease),
+            (Release::Second, ReleaseFixture::SecondReleaseFormat3),
+            (Release::Third, ReleaseFixture::ThirdReleaseFormat3),
+            (Release::Third, ReleaseFixture::ThirdReleaseFormat4),
+            (Release::Third, ReleaseFixture::ThirdReleaseRoster),
+        ];
+        for (release, sample) in samples {
+            assert_interoperates(release, sample);
+        }
+    }
+
+    #[test]
+    fn format_3_data_from_second_release_opens_complete() {
+        assert_every_disk_of_format_3_opens(ReleaseFixture::SecondReleaseFormat3);
+    }
+
+    #[test]
+    fn format_3_data_from_third_release_opens_complete() {
+        assert_every_disk_of_format_3_opens(ReleaseFixture::ThirdReleaseFormat3);
+    }
+
+    #[test]
+    fn format_4_data_from_third_release_opens_complete() {
+        assert_every_disk_of_format_4_opens(ReleaseFixture::ThirdReleaseFormat4);
+    }
+
+    #[test]
+    fn rolling_upgrade_from_third_release_under_load() {
+        assert_rolling_upgrade(Release::Third, Duration::ZERO);
+    }
+
+    #[test]
+    fn rolling_upgrade_from_second_release_under_load() {
+        assert_rolling_upgrade(Release::Second, Duration::ZERO);
+    }
+
+    #[test]
+    fn rolling_upgrade_from_first_release_under_load() {
+        assert_rolling_upgrade(Release::First, Duration::ZERO);
+    }
+
+    #[test]
     fn rolling_upgrade_during_two_minutes_of_load() {
+        assert_rolling_upgrade(Release::LAST, Duration::from_secs(60));
+    }
+
+    #[test]
+    fn rolling_upgrade_from_third_release_during_two_minutes_of_load() {
         assert_rolling_upgrade(Release::Third, Duration::from_secs(60));
     }
 

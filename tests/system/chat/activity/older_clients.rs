@@ -45,12 +45,12 @@ fn released_clients_irc_and_commands_see_every_reply() {
     let column =
         |messages: &[Value], key| Value::from_iter(messages.iter().map(|it| it[key].clone()));
     let parents = json!([null, root, root, null]);
-    for (_, user) in released.iter().filter(|(release, _)| *release == Release::Third) {
+    for (release, user) in released.iter().filter(|(release, _)| !Release::V0_1.contains(release)) {
         assert_eq!(column(&user.ok(&["history", ROOM]), "reply_to"), parents);
         for file in &files {
             assert_eq!(user.download(ROOM, file), b"two pots");
         }
-        let export = cluster.folder().join("released export");
+        let export = cluster.folder().join(format!("export of {}", release.commit()));
         assert_eq!(user.ok(&["export", export.to_str().unwrap()])[0]["messages"], expected.len());
     }
     let history = bob.ok(&["history", ROOM]);

@@ -4,39 +4,6 @@ use super::*;
 
 const OFFLINE_BANNER: &str = ".banner summary:has-text(\"You're offline\")";
 
-/// The name of each IndexedDB database, and everything in it as text.
-const STORED: &str = "(async () => {
-    const done = (request) => new Promise((resolve, reject) => {
-        request.onsuccess = () => resolve(request.result);
-        request.onerror = () => reject(request.error);
-    });
-    const as_text = (_, value) => (value instanceof Uint8Array ? new TextDecoder().decode(value) : value);
-    // The lock keeps this from recreating a cache that is being deleted.
-    return navigator.locks.request('chatty cache', async () => {
-        let all = '';
-        for (const { name } of await indexedDB.databases()) {
-            const database = await done(indexedDB.open(name));
-            for (const store of database.objectStoreNames) {
-                const values = await done(database.transaction(store).objectStore(store).getAll());
-                all += `${name}: ${JSON.stringify(values, as_text)}\\n`;
-            }
-            database.close();
-        }
-        return all;
-    });
-})()";
-
-/// Waits until the browser's databases contain all of `present` and none of `absent`.
-#[track_caller]
-fn wait_for_storage(page: &Page<'_>, present: &[&str], absent: &[&str]) {
-    eventually("the browser stores what it should", LONG, || {
-        let stored = page.evaluate(STORED).as_str().expect("a text").to_owned();
-        let missing = present.iter().filter(|text| !stored.contains(**text));
-        let wrong = Vec::from_iter(missing.chain(absent.iter().filter(|it| stored.contains(**it))));
-        if wrong.is_empty() { Ok(()) } else { Err(format!("{wrong:?} in {stored}")) }
-    });
-}
-
 /// Turns flight mode on, and starts the app again.
 #[track_caller]
 fn reload_offline(browser: &Browser, who: &str, page: &Page<'_>) {
@@ -85,7 +52,7 @@ fn works_in_flight_mode(browser: &Browser) {
     let page = browser.open("ann", &cluster.web_address("s1"));
     page.log_in("ann", PASSWORD);
     page.wait_for_text("bob Who steers, ann?\n");
-    wait_for_storage(&page, &["The anchor is up", "Who steers"], &[]);
+    page.wait_for_storage(&["The anchor is up", "Who steers"], &[]);
 
     reload_offline(browser, "ann", &page);
     // She has never opened this room here.
@@ -120,7 +87,7 @@ fn works_in_flight_mode(browser: &Browser) {
     assert_eq!(page.evaluate("document.querySelector('.banner.offline')"), Value::Null);
     page.reload();
     page.wait_for_selector("[aria-label='👍 1: ann'][aria-pressed=true]");
-    wait_for_storage(&page, &["We sail at nine"], &["nien", "Wrong room", "Bring"]);
+    page.wait_for_storage(&["We sail at nine"], &["nien", "Wrong room", "Bring"]);
     assert_eq!(bob.history(ROOM), ["We sail at nine", "Who steers, ann?", "I do"]);
     // Neither fetching nor reading offline has marked it as read.
     if page.evaluate("document.querySelector('.sidebar') === null") == true {
@@ -161,7 +128,7 @@ fn threads_acknowledgements_and_the_first_unread_message_survive_flight_mode() {
     bob.send("/urgent @ann Which course?");
     bob.wait_for_text("Which course?\n");
     reply_in_thread(&bob, "North, perhaps");
-    wait_for_storage(&ann, &["North, perhaps"], &[]);
+    ann.wait_for_storage(&["North, perhaps"], &[]);
 
     reload_offline(&browser, "ann", &ann);
     ann.click("Acknowledge");
@@ -207,16 +174,16 @@ fn cache_loses_deleted_expired_and_forbidden_messages_in_rooms_that_are_not_open
     page.log_in("ann", PASSWORD);
     page.wait_for_text("▏Message lobby\n");
     let gone = ["a deleted text", "an expired text", "a private text"];
-    wait_for_storage(&page, &gone, &[]);
+    page.wait_for_storage(&gone, &[]);
 
     reload_offline(&browser, "ann", &page);
     bob.ok(&["delete-message", "deck", mid(&deleted)]);
     bob.ok(&["keep", "log", "--messages", "1"]);
     bob.ok(&["kick", "den", "ann"]);
     bob.wait_for_history("log", &["a recent text"]);
-    wait_for_storage(&page, &gone, &[]);
+    page.wait_for_storage(&gone, &[]);
     browser.set_offline("ann", false);
-    wait_for_storage(&page, &["a recent text"], &gone);
+    page.wait_for_storage(&["a recent text"], &gone);
 
     let config = cluster.server("s1");
     for (days, present, absent) in
@@ -229,7 +196,7 @@ fn cache_loses_deleted_expired_and_forbidden_messages_in_rooms_that_are_not_open
             days,
         ]))
         .expect("the setting is changed");
-        wait_for_storage(&page, present, absent);
+        page.wait_for_storage(present, absent);
     }
 }
 
@@ -244,12 +211,12 @@ fn cache_is_deleted_by_logout_revocation_suspension_and_account_deletion() {
     let log_in = |device: &str| {
         let page = browser.open(device, &cluster.web_address("s1"));
         page.log_in("ann", PASSWORD);
-        wait_for_storage(&page, &["chatty cache", "a cached text"], &[]);
+        page.wait_for_storage(&["chatty cache", "a cached text"], &[]);
         page
     };
     let wait_for_erasure = |page: &Page<'_>, shown: &str| {
         page.wait_for_selector(&format!("body:has-text('{shown}')"));
-        wait_for_storage(page, &[], &["chatty cache", "a cached text"]);
+        page.wait_for_storage(&[], &["chatty cache", "a cached text"]);
         assert!(!page.screen().contains("a cached text"), "{}", page.screen());
     };
 

@@ -15,7 +15,7 @@ fn parse(json: &str) -> Value {
     serde_json::from_str(json).unwrap_or_else(|error| panic!("{error}: {json}"))
 }
 
-/// The release named no charset, so some libraries decoded the stream as Latin-1.
+/// Version 0.2.0 named no charset, so some libraries decoded the stream as Latin-1.
 const EVENT_STREAM: &str = "text/event-stream; charset=utf-8";
 
 /// The content of a body. For an event stream, that is the names and data, without the opaque IDs.
@@ -54,10 +54,14 @@ fn matches(now: &Value, then: &Value, varying: &[Value]) -> bool {
 
 #[test]
 fn recorded_requests_get_the_recorded_responses() {
-    let cluster = TestCluster::from_fixture(ReleaseFixture::ThirdReleaseRoster);
+    assert_recorded_responses(Release::Fourth, ReleaseFixture::FourthReleaseRoster);
+}
+
+fn assert_recorded_responses(release: Release, sample: ReleaseFixture) {
+    let cluster = TestCluster::from_fixture(sample);
     cluster.start_all();
     cluster.wait_converged();
-    for exchange in Release::Third.read("http.jsonl").lines().map(parse) {
+    for exchange in release.read("http.jsonl").lines().map(parse) {
         let [method, path, body] = ["method", "path", "body"].map(|key| string(&exchange[key]));
         let headers: Vec<&str> = items(&exchange["headers"]).iter().map(string).collect();
         let url = cluster.web_address("s1") + path;
@@ -140,8 +144,10 @@ fn description_is_compatible_with_the_released_one() {
     let cluster = TestCluster::up(1);
     let url = cluster.web_address("s1") + "/api/v1/openapi.json";
     let current = &http_request("GET", &url, &[], b"").ok();
-    let released = &parse(&Release::Third.read("openapi.json"));
-    assert_eq!(Descriptions { current, released }.check(), Ok(()));
+    for release in [Release::Third, Release::Fourth] {
+        let released = &parse(&release.read("openapi.json"));
+        assert_eq!(Descriptions { current, released }.check(), Ok(()), "{release:?}");
+    }
 }
 
 #[test]
@@ -162,5 +168,14 @@ fn comparison_of_descriptions_allows_only_additions() {
         assert!(text.contains(from), "{from}");
         let result = Descriptions { current: &parse(&text.replace(from, to)), released }.check();
         assert_eq!(result.is_ok(), is_compatible, "{to}: {result:?}");
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    fn requests_of_third_release_get_the_recorded_responses() {
+        assert_recorded_responses(Release::Third, ReleaseFixture::ThirdReleaseRoster);
     }
 }
