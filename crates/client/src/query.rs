@@ -7,11 +7,12 @@ use std::time::Duration;
 use bytes::{BufMut as _, BytesMut};
 use chatty_net::{Endpoint, FrameReader, FrameWriter, Trust};
 use chatty_protocol::features::Tell as _;
-use chatty_protocol::features::account::check_name::{CheckName, NAME_IN_USE};
+use chatty_protocol::features::account::check_name::CheckName;
 use chatty_protocol::features::admin::file_status::FileStatus;
 use chatty_protocol::features::admin::health::{GetHealth, HealthReport};
 use chatty_protocol::features::admin::roster::{GetRoster, ServerRoster};
 use chatty_protocol::features::admin::sites::NetworkStatus;
+use chatty_protocol::features::cause::Cause;
 use chatty_protocol::features::invite::{GetIdentityOffer, IdentityOffer, UseInvitation};
 use chatty_protocol::id::RequestId;
 use chatty_protocol::session::{Code, Item, Plain, Refused, Request, Status, Verified};
@@ -183,7 +184,9 @@ pub(crate) async fn is_name_taken(cluster: &Cluster, name: &str, link: Option<&S
     while let Some(answer) = answers.join_next().await {
         match answer {
             Ok(Ok(())) => return false,
-            Ok(Err(reason)) if reason == NAME_IN_USE => return true,
+            Ok(Err(reason)) if Cause::from_english(&reason) == Some(Cause::NameInUse) => {
+                return true;
+            }
             _ => {}
         }
     }

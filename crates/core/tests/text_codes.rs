@@ -56,8 +56,15 @@ fn split_arguments(code: &str) -> Vec<String> {
 
 fn calls() -> io::Result<Vec<Call>> {
     let mut calls = Vec::new();
-    for folder in ["core/src", "runtime/src", "services/src", "server/src", "view/src", "page/src"]
-    {
+    for folder in [
+        "protocol/src",
+        "core/src",
+        "runtime/src",
+        "services/src",
+        "server/src",
+        "view/src",
+        "page/src",
+    ] {
         for (_, source) in sources(folder)? {
             let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
             for (at, name) in code.match_indices("text!(").chain(code.match_indices("tr!(")) {

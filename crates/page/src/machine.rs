@@ -10,12 +10,10 @@ use std::time::Duration;
 use chatty_protocol::client::{
     self, ClientEvent, Conn, Failure, Input, Journal, Output, Roam, Timing,
 };
-use chatty_protocol::features::account::check_name::NAME_IN_USE;
-use chatty_protocol::features::account::delete::{DELETED, DELETED_WITH_MESSAGES};
+use chatty_protocol::features::cause::Cause;
 use chatty_protocol::session::{Code, Direct, Item, Request, ServerAddr, Why};
 use chatty_protocol::time::Time;
 use chatty_protocol::types::secret_link::parts;
-use chatty_protocol::types::token::FOREIGN_TOKEN;
 use chatty_protocol::wire::{DecodeError, Wire as _};
 use chatty_view::commands::grammar::{ParsedInput, parse};
 use chatty_view::commands::messages::MessageCommand;
@@ -446,18 +444,20 @@ impl Machine {
         }
     }
 
-    /// Handles a failure that ends the session. It compares the released English, because older servers send no codes.
+    /// Handles a failure that ends the session.
     fn on_failure(&mut self, failure: &Failure) -> EndReason {
         let shown = translate(&translate_failure(self.view.client(), failure.clone(), None));
         let Failure::Refused(code, english) = failure else { return EndReason::Refused(shown) };
         let reason = self.view.client().end_reason();
-        match (code, english.as_str()) {
+        match (code, self.view.client().cause_of(english)) {
             _ if reason == Some(Why::LoginExpired) => EndReason::Expired(shown),
             _ if reason == Some(Why::SecondFactorRequired) => EndReason::FactorRequired(shown),
-            (Code::BadToken, FOREIGN_TOKEN) => EndReason::Stranger(shown),
-            (Code::BadToken, DELETED | DELETED_WITH_MESSAGES) => EndReason::Deleted(shown),
+            (Code::BadToken, Some(Cause::ForeignToken)) => EndReason::Stranger(shown),
+            (Code::BadToken, Some(cause)) if cause.is_account_deletion() => {
+                EndReason::Deleted(shown)
+            }
             (Code::BadToken, _) => EndReason::Locked(shown),
-            (_, NAME_IN_USE) => EndReason::NameTaken(shown),
+            (_, Some(Cause::NameInUse)) => EndReason::NameTaken(shown),
             (Code::Conflict, _) if self.view.client().login_refusal().is_none() => {
                 self.forget_outbox();
                 EndReason::Refused(shown)

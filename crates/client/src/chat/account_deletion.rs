@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use chatty_protocol::client::{Client, ClientEvent, Failure};
-use chatty_protocol::features::account::delete::{DeleteAccount, is_deletion};
+use chatty_protocol::features::account::delete::DeleteAccount;
+use chatty_protocol::features::cause::Cause;
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::Code;
 use chatty_protocol::token::Token;
@@ -43,7 +44,7 @@ impl Chat {
 pub(super) fn deleted_account(event: &ClientEvent, client: &Client) -> Option<AccountId> {
     match event {
         ClientEvent::Ended(Some(Failure::Refused(Code::BadToken, reason)))
-            if is_deletion(reason) =>
+            if client.cause_of(reason).is_some_and(Cause::is_account_deletion) =>
         {
             // No server may have welcomed this client, so only the token names the account.
             Token::unverified(client.token()).map(|token| token.account)

@@ -4,8 +4,9 @@ use std::io;
 use std::time::Duration;
 
 use chatty_net::transfer::TransferError;
+use chatty_protocol::features::cause::Cause;
 use chatty_protocol::id::Slot;
-use chatty_protocol::wire::transfer::{RefusalCode, STORED_WITHOUT_MAJORITY, TransferRefusal};
+use chatty_protocol::wire::transfer::{RefusalCode, TransferRefusal};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::connection::TransferConnection;
@@ -26,8 +27,9 @@ pub(super) enum Interruption {
 }
 
 impl Interruption {
-    pub(super) fn has_reason(&self, reason: &str) -> bool {
-        matches!(self, Self::Server(TransferError::Refused(it)) if it.reason == reason)
+    pub(super) fn cause(&self) -> Option<Cause> {
+        let Self::Server(TransferError::Refused(refusal)) = self else { return None };
+        Cause::from_english(&refusal.reason)
     }
 
     /// A problem with the server that it did not report itself.
@@ -115,7 +117,9 @@ impl<'a> Failover<'a> {
         if let Some(refusal) = failures.iter().map(|(_, refusal)| refusal).find(is_final) {
             return Err(TransferFailure::Refused(refusal.clone()));
         }
-        let lacks_majority = failures.iter().any(|(_, it)| it.reason == STORED_WITHOUT_MAJORITY);
+        let lacks_majority = failures.iter().any(|(_, refusal)| {
+            Cause::from_english(&refusal.reason) == Some(Cause::StoredWithoutMajority)
+        });
         if self.progressed_at.elapsed() >= self.servers.patience
             || lacks_majority && self.servers.patience != Duration::MAX
         {

@@ -4,8 +4,9 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use chatty_net::transfer::Requester;
+use chatty_protocol::features::cause::Cause;
 use chatty_protocol::types::file::{FileState, Part};
-use chatty_protocol::wire::transfer::{STORED_AT_SITE, TransferStatus};
+use chatty_protocol::wire::transfer::TransferStatus;
 use tokio::time::Instant;
 
 use super::connection::TransferConnection;
@@ -42,7 +43,7 @@ impl FileServers {
                 Ok(uploaded) => return Ok(uploaded),
                 Err(interruption) => interruption,
             };
-            if interruption.has_reason(STORED_AT_SITE) && self.patience != Duration::MAX {
+            if interruption.cause() == Some(Cause::StoredAtSite) && self.patience != Duration::MAX {
                 return Ok(Uploaded {
                     server: upload.failover.server().clone(),
                     replicas: 1,

@@ -9,6 +9,7 @@ use chatty_protocol::session::{
     Level, OpenedRoom, Plain, Pong, Refused, RoomOpened, Send, ServerAddr, Target, Welcome,
 };
 use chatty_protocol::time::Hlc;
+use chatty_protocol::types::token::FOREIGN_TOKEN;
 
 use super::*;
 use std::collections::BTreeMap;

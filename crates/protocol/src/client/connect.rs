@@ -307,8 +307,9 @@ impl Client {
 
     /// Answers requests to delete this account, if that is the reason why its token was refused.
     fn confirm_account_deletion(&mut self, reason: &str) {
+        let Some(cause) = self.cause_of(reason) else { return };
         for (request, deletion) in self.requests.of_feature::<DeleteAccount>() {
-            if Some(deletion.account) == self.account && deletion.is_confirmed_by(reason) {
+            if Some(deletion.account) == self.account && deletion.is_confirmed_by(cause) {
                 self.answer(request, Answer::Done);
             }
         }

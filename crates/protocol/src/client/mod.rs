@@ -40,6 +40,7 @@ mod texts;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use crate::features::cause::Cause;
 use crate::features::refusal_detail::RefusalDetail;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
 use crate::types::rng::Rng;
@@ -199,6 +200,11 @@ impl Client {
     /// The code and arguments of an English text in a recent event or update. Older servers send no codes.
     pub fn text_of(&self, english: &str) -> Text {
         self.texts.find(english)
+    }
+
+    /// Recognises the reason in a recent event, if it is one that clients act on.
+    pub fn cause_of(&self, reason: &str) -> Option<Cause> {
+        Cause::of(&self.text_of(reason))
     }
 
     /// Marks the client as unattended: direct messages delivered to it stay unread for the

@@ -16,6 +16,7 @@ pub mod durability;
 pub mod invite;
 pub mod refusal_detail;
 pub mod text_code;
+pub mod cause;
 #[doc(hidden)]
 pub mod fixed_texts;
 pub mod user_ref;

@@ -1,6 +1,7 @@
 //! Tells the user why a room was closed for them, and how to get back in if they can.
 
 use chatty_protocol::event::Rank;
+use chatty_protocol::features::cause::Cause;
 use chatty_protocol::features::moderation::removed::Rejoin;
 use chatty_protocol::features::room::naming::DELETED_REASON;
 use chatty_protocol::features::room::policy::Door;
@@ -20,7 +21,9 @@ impl Conversations {
         let Some(conversation) = self.listed.get_mut(&id) else { return };
         let is_private = conversation.join_policy == Door::Invited;
         let (cause, advice) = match &closed.why {
-            ClosedWhy::Kicked { by, reason } if reason == DELETED_REASON => {
+            ClosedWhy::Kicked { by, reason }
+                if Cause::from_english(reason) == Some(Cause::RoomDeleted) =>
+            {
                 let cause = if by.is_empty() {
                     tr!("view-room-was-deleted", DELETED_REASON)
                 } else {

@@ -11,6 +11,7 @@
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};
 
+use crate::features::cause::Cause;
 use crate::types::id::AccountId;
 
 /// The reason with which a deleted account's sessions end and its tokens are refused.
@@ -31,13 +32,13 @@ pub struct DeleteAccount {
 }
 
 impl DeleteAccount {
-    /// Whether the reason with which the account's session ended shows that this request is done.
-    pub(crate) fn is_confirmed_by(self, reason: &str) -> bool {
-        reason == DELETED_WITH_MESSAGES || (reason == DELETED && !self.messages)
+    /// Whether the cause for which the account's session ended shows that this request is done.
+    pub(crate) fn is_confirmed_by(self, cause: Cause) -> bool {
+        cause == Cause::AccountErased || (cause == Cause::AccountDeleted && !self.messages)
     }
 }
 
 /// Whether a token was refused for this reason because its account no longer exists.
 pub fn is_deletion(reason: &str) -> bool {
-    [DELETED, DELETED_WITH_MESSAGES].contains(&reason)
+    Cause::from_english(reason).is_some_and(Cause::is_account_deletion)
 }

@@ -5,7 +5,7 @@ use std::io::{ErrorKind, IsTerminal as _, Write as _};
 use chatty_client::sanitize;
 use chatty_client::{Attached, DetailedMessage, Event, Happening, LostWhy, Message, Rejoin, What};
 use chatty_protocol::event::Retention;
-use chatty_protocol::features::room::naming::DELETED_REASON;
+use chatty_protocol::features::cause::Cause;
 use chatty_protocol::id::Slot;
 use chatty_protocol::session::{ClosedWhy, RoomClosed};
 use chatty_view::author_label;
@@ -183,7 +183,9 @@ pub fn room_event_line(room_event: &Happening, is_ban: bool) -> String {
 pub fn closed_line(closed: &RoomClosed, rejoin: Rejoin) -> String {
     let room = sanitize::one_line(&closed.name);
     match &closed.why {
-        ClosedWhy::Kicked { by, reason } if reason == DELETED_REASON && !by.is_empty() => {
+        ClosedWhy::Kicked { by, reason }
+            if Cause::from_english(reason) == Some(Cause::RoomDeleted) && !by.is_empty() =>
+        {
             format!("{} deleted {room}", sanitize::one_line(by))
         }
         ClosedWhy::Kicked { by, reason } if by.is_empty() => {

@@ -9,7 +9,7 @@ use chatty_protocol::session::by_id;
 use chatty_protocol::types::strings::name::fold;
 
 /// The error for a message while no conversation is active.
-pub const NO_ROOM: &str = "you are in no room; /join ROOM first";
+const NO_ROOM: &str = "you are in no room; /join ROOM first";
 
 /// The active conversation.
 #[derive(Debug)]
@@ -128,6 +128,11 @@ impl Conversations {
             Active::Direct(nick, _) => Some(nick),
             Active::None | Active::Room(..) => None,
         }
+    }
+
+    /// Whether the user is in no room and no direct conversation.
+    pub const fn is_nowhere(&self) -> bool {
+        matches!(self.active, Active::None)
     }
 
     /// Where messages go, or an error that says what to do.

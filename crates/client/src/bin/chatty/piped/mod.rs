@@ -28,7 +28,6 @@ use crate::Trouble;
 use crate::args::{Answers, Args};
 use crate::commands::upload::delete_unfinished;
 use crate::output::printer::{self, Paint, unacknowledged};
-use conversations::NO_ROOM;
 use parser::Command;
 use session::{Rejected, Session};
 
@@ -56,8 +55,7 @@ fn summarize(rejected: &Rejected) -> String {
         1 => "1 line was not said".to_owned(),
         count => format!("{count} lines were not said, the first for this reason"),
     };
-    let instead =
-        if rejected.reason == NO_ROOM { ", or use `chatty send ROOM --stdin`" } else { "" };
+    let instead = if rejected.lacked_room { ", or use `chatty send ROOM --stdin`" } else { "" };
     format!("{lines}: {}{instead}", rejected.reason)
 }
 
@@ -151,12 +149,14 @@ mod tests {
 
     #[test]
     fn rejected_lines_are_counted_with_the_first_reason() {
-        let of = |count, reason: &str| summarize(&Rejected { count, reason: reason.to_owned() });
+        let of = |count, reason: &str, lacked_room| {
+            summarize(&Rejected { count, reason: reason.to_owned(), lacked_room })
+        };
         assert_eq!(
-            of(1, NO_ROOM),
+            of(1, "you are in no room; /join ROOM first", true),
             "1 line was not said: you are in no room; /join ROOM first, or use `chatty send ROOM \
              --stdin`"
         );
-        assert_eq!(of(2, "x"), "2 lines were not said, the first for this reason: x");
+        assert_eq!(of(2, "x", false), "2 lines were not said, the first for this reason: x");
     }
 }

@@ -76,6 +76,8 @@ pub struct Rejected {
     pub count: u64,
     /// The reason for the first rejection.
     pub reason: String,
+    /// Whether that reason is that the user was in no room.
+    pub lacked_room: bool,
 }
 
 impl Rejected {

@@ -3,9 +3,9 @@
 //! The answer does not say whether the name has a password. It reveals no more than making the account would.
 
 pub use chatty_protocol::features::account::check_name::{CheckName, NAME_IN_USE};
+use chatty_protocol::features::cause::Cause;
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
-use crate::text;
 use crate::wire::session::Why;
 
 impl FeatureHandler for CheckName {
@@ -20,7 +20,7 @@ impl FeatureHandler for CheckName {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_before_attach()?;
         if context.admits_newcomer() && context.rooms().account(&self.name).is_some() {
-            return Err((Why::NameTaken, text!("name-in-use", NAME_IN_USE)));
+            return Err((Why::NameTaken, Cause::NameInUse.text()));
         }
         context.done();
         Ok(())

@@ -11,6 +11,7 @@
 pub use chatty_protocol::features::account::delete::{
     DELETED, DELETED_WITH_MESSAGES, DeleteAccount, is_deletion,
 };
+use chatty_protocol::features::cause::Cause;
 
 use crate::chat::features::admin::owner;
 use crate::chat::features::admin::owner::owner;
@@ -32,9 +33,9 @@ const DELETED_MAX: usize = 1_000_000;
 pub(crate) fn deletion(rooms: &Rooms, account: AccountId) -> Option<Refusal> {
     rooms.account_deletion(account)?;
     let reason = if rooms.is_account_erased(account) {
-        text!("account-erased", DELETED_WITH_MESSAGES)
+        Cause::AccountErased.text()
     } else {
-        text!("account-deleted", DELETED)
+        Cause::AccountDeleted.text()
     };
     Some((Why::BadToken, reason))
 }

@@ -6,6 +6,8 @@
 
 use std::sync::Arc;
 
+use chatty_protocol::features::cause::Cause;
+
 use super::api::has_api_token;
 use crate::bugs::bug;
 use crate::chat::Chat;
@@ -27,7 +29,7 @@ use crate::text;
 use crate::types::event::{Body, Nick};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Now, Time};
-use crate::types::token::{FOREIGN_TOKEN, LoginClaims, Token};
+use crate::types::token::{LoginClaims, Token};
 use crate::types::vector::Vector;
 use crate::wire::session::{
     Attach, Direct, ROOMS_OPEN_MAX, ServerState, Why, validate_nick, validate_room,
@@ -237,7 +239,7 @@ impl Chat {
         }
         let config = &node.config;
         let Some(token) = Token::open(&attach.token, &config.token_key, config.me.cluster) else {
-            return Err(refusal(SESSION, Why::BadToken, text!("foreign-token", FOREIGN_TOKEN)));
+            return Err(refusal(SESSION, Why::BadToken, Cause::ForeignToken.text()));
         };
         let Token { account, given, hlc: seen, .. } = token;
         if let Some((code, reason)) = deletion(&self.rooms, account)

@@ -32,7 +32,7 @@ impl Session {
             Command::Help => self.help(),
             Command::Text(text) => match self.conversations.target() {
                 Ok(target) => self.send(target, text),
-                Err(reason) => self.reject(&reason),
+                Err(reason) => self.reject_without_target(&reason),
             },
             Command::Join(name) => self.switch_to(name),
             Command::Leave(named) => {
@@ -224,6 +224,7 @@ impl Session {
         };
         let conversation = match conversation {
             Ok(conversation) => conversation,
+            Err(reason) if sends_message && is_ready => return self.reject_without_target(&reason),
             Err(reason) if sends_message => return self.reject(&reason),
             Err(reason) => return self.line(error(sanitize::one_line(&reason))),
         };
@@ -284,6 +285,14 @@ impl Session {
         self.echoes.expect(id, room, text.clone());
         // The receiver lives as long as the session.
         let _ = self.outgoing.send((id, target, text));
+    }
+
+    /// Rejects a message because no conversation can take it.
+    fn reject_without_target(&mut self, reason: &str) {
+        if self.rejected.count == 0 {
+            self.rejected.lacked_room = self.conversations.is_nowhere();
+        }
+        self.reject(reason);
     }
 
     /// Rejects a message without sending it.

@@ -1,0 +1,101 @@
+//! The errors that a client acts on, although no number in a frame distinguishes them.
+//!
+//! A client recognises one by the code of its [`Text`]. Servers before 0.3.0 send no codes, and no server sends them
+//! with a closed room or in a transfer. [`Cause::from_english`] covers these cases, so the sentences must not be reworded.
+
+use super::account::check_name::NAME_IN_USE;
+use super::account::delete::{DELETED, DELETED_WITH_MESSAGES};
+use super::room::naming::DELETED_REASON;
+use crate::text;
+use crate::types::token::FOREIGN_TOKEN;
+use crate::types::translatable::Text;
+use crate::wire::transfer::{STORED_AT_SITE, STORED_WITHOUT_MAJORITY};
+
+/// Why a request was refused, a room was closed or a transfer was interrupted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Cause {
+    /// Another cluster issued the token.
+    ForeignToken,
+    /// The account was deleted, but its messages remain.
+    AccountDeleted,
+    /// The account was deleted with its messages.
+    AccountErased,
+    /// A newcomer asked for the name of an existing account.
+    NameInUse,
+    /// The room was deleted.
+    RoomDeleted,
+    /// The server has the whole file, and will pass it on to the main site.
+    StoredAtSite,
+    /// The server has the whole file, but can't reach a majority.
+    StoredWithoutMajority,
+}
+
+impl Cause {
+    const ALL: [Self; 7] = [
+        Self::ForeignToken,
+        Self::AccountDeleted,
+        Self::AccountErased,
+        Self::NameInUse,
+        Self::RoomDeleted,
+        Self::StoredAtSite,
+        Self::StoredWithoutMajority,
+    ];
+
+    /// What a server sends.
+    pub fn text(self) -> Text {
+        match self {
+            Self::ForeignToken => text!("foreign-token", FOREIGN_TOKEN),
+            Self::AccountDeleted => text!("account-deleted", DELETED),
+            Self::AccountErased => text!("account-erased", DELETED_WITH_MESSAGES),
+            Self::NameInUse => text!("name-in-use", NAME_IN_USE),
+            Self::RoomDeleted => DELETED_REASON.into(),
+            Self::StoredAtSite => STORED_AT_SITE.into(),
+            Self::StoredWithoutMajority => STORED_WITHOUT_MAJORITY.into(),
+        }
+    }
+
+    /// Recognises a text by its code, or by its English if it has none.
+    pub fn of(text: &Text) -> Option<Self> {
+        match text.code() {
+            Some(code) => Self::ALL.into_iter().find(|cause| cause.text().code() == Some(code)),
+            None => Self::from_english(text),
+        }
+    }
+
+    /// Recognises a reason that came without a code.
+    pub fn from_english(reason: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|cause| cause.text() == reason)
+    }
+
+    /// Whether the account no longer exists.
+    pub const fn is_account_deletion(self) -> bool {
+        matches!(self, Self::AccountDeleted | Self::AccountErased)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn code_takes_precedence_over_english() {
+        assert_eq!(Cause::of(&text!("account-deleted", "reworded")), Some(Cause::AccountDeleted));
+        assert_eq!(Cause::of(&text!("another", DELETED)), None);
+    }
+
+    #[test]
+    fn sentences_of_released_servers_are_recognised() {
+        let released = [
+            "the account's token is not of this cluster; remove the identity file or choose another",
+            "this account was deleted",
+            "this account and its messages were deleted",
+            "That name is taken. If it is yours, log in.",
+            "the room was deleted",
+            "it has the file, and will pass it on to the main site",
+            "it has the file, but can't reach a majority of the servers",
+        ];
+        assert_eq!(released.map(|english| Cause::of(&english.into())), Cause::ALL.map(Some));
+        assert_eq!(Cause::of(&"that message was deleted".into()), None);
+    }
+}
