@@ -64,6 +64,9 @@ mod bc1c0b14 {
 #[path = "6059e71f/mod.rs"]
 mod v0_2;
 
+#[path = "b1584473/mod.rs"]
+mod v0_3;
+
 /// The bot of the library's documentation; it keeps its account in a file, and leaves when told to.
 async fn bot(cluster: &str, account: PathBuf) -> Result<(), Box<dyn std::error::Error>> {
     let cluster = Cluster::open(cluster)?;
