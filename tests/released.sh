@@ -23,7 +23,8 @@ http.jsonl. Add it to `Release` in tests/src/released.rs.
 --format writes only the scenario `format-N`, to tests/released. For a new format, add a function
 scenario_format_N to this script and a variant to `ReleaseFixture` in tests/src/released.rs.
 
---release also updates tests/released/obeys.txt: the newest released server version, and its features.
+--release also updates obeys.txt and numbers.txt in tests/released: the newest released server version, its
+registers, and its requests and updates.
 Run this on the architecture that the tests run on. It needs curl, jq, oathtool and xz, takes a few minutes, and
 uses the ports 7900 to 7902.
 TEXT
@@ -585,4 +586,9 @@ pack "$work/programs" | xz --x86 --lzma2=preset=9e,nice=273 >"$recordings/$relea
 
 if ((version >= $(sed -n 's/^SERVER_MINOR = //p' "$recordings/obeys.txt"))); then
   printf 'SERVER_MINOR = %s\n%s\n' "$version" "$features" >"$recordings/obeys.txt"
+  # Releases up to 0.3.0 lack this page.
+  if page=$(git -C "$tests" show "$release:docs/reference/features.md" 2>/dev/null); then
+    awk -F '[|` ]+' '/^## / { kind = tolower($2); sub(/s$/, "", kind) } /^\| [0-9]/ { print kind, $2, $3 }' \
+      <<<"$page" >"$recordings/numbers.txt"
+  fi
 fi

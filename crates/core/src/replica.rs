@@ -26,14 +26,15 @@ mod sites;
 
 use std::sync::Arc;
 
+use crate::chat::Chat;
 use crate::chat::features::SINCE;
 use crate::chat::features::account::reset::ResetLink;
 use crate::chat::features::admin::{cluster_settings, health};
 use crate::chat::features::invite::LinkPreview;
-use crate::chat::salts::Salts;
+use crate::chat::servers::handover;
 use crate::chat::sessions::auth::reset::operator_link;
 use crate::chat::sessions::gateway::GatewayContext;
-use crate::chat::{Chat, handover};
+use crate::chat::sessions::messages::salts::Salts;
 use crate::config::{Config, Members};
 use crate::io::{Input, Output, Peer, Severity};
 use crate::node::Node;
@@ -203,7 +204,7 @@ impl Replica {
             }
         }
         chat.write_marks(node, now);
-        crate::chat::positions::write_due(chat, node, now);
+        crate::chat::history::positions::write_due(chat, node, now);
         chat.site_batch.flush(node, now.time, &chat.ephemeral_outbox);
         chat.broadcast_ephemeral(node, &links);
         GatewayContext::new(chat, node, now).confirm_barriers();

@@ -58,6 +58,7 @@ fn calls() -> io::Result<Vec<Call>> {
     let mut calls = Vec::new();
     for folder in [
         "protocol/src",
+        "replication/src",
         "core/src",
         "runtime/src",
         "services/src",

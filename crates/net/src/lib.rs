@@ -10,7 +10,7 @@
 //! - [`link`]: the streams between two servers, one for each class and direction.
 //! - [`transfer`]: the streams that carry files.
 //!
-//! Apart from file transfers, this crate does not know the protocol. `chatty-core` and the caller interpret frame kinds and
+//! Apart from file transfers, this crate does not know the protocol. `chatty-protocol` and the caller interpret frame kinds and
 //! handle invalid bodies.
 
 pub mod pki;

@@ -1,4 +1,4 @@
-### Texts that servers send as a code with arguments: see `text!` in crates/core.
+### Texts that servers send as a code with arguments: see `text!` in crates/protocol.
 ### A text without a full stop is a reason, which is shown alone or inside another sentence.
 
 ## Access to rooms

@@ -1,38 +1,23 @@
 //! The chat layer, which interprets events as rooms, users and sessions. It knows nothing of
 //! replication: it has [`crate::node`] write events, and is told what has been persisted.
+//!
+//! `registers`, `accounts` and `rooms` are the stored state, and import from nothing else here. `access` decides from
+//! that state who may do what. The other folders build on both, and share `Chat`.
 
-pub mod access;
+pub(crate) mod registers;
 pub(crate) mod accounts;
-pub(crate) mod activity;
-pub(crate) mod address_bans;
-mod away_status;
-pub(crate) mod balance;
-pub mod features;
-pub(crate) mod handover;
-pub mod imported_messages;
-pub(crate) mod invitation_uses;
-mod login_cache;
-mod account_cache;
-mod listeners;
-pub(crate) mod read_markers;
-mod nicknames;
-pub mod presence;
-mod problems;
-pub(crate) mod positions;
-pub mod push;
-pub(crate) mod register_kinds;
-mod revocation;
-pub(crate) mod retention;
-pub mod room_import;
-pub(crate) mod user_import;
 pub mod rooms;
-pub(crate) mod salts;
+pub mod access;
 pub(crate) mod sessions;
-pub(crate) mod history_cache;
-mod withheld;
-mod site_batch;
-mod checkpoints;
-pub(crate) mod ephemeral;
+pub mod features;
+pub mod presence;
+pub(crate) mod history;
+pub(crate) mod notifications;
+pub(crate) mod servers;
+pub(crate) mod import;
+
+pub use import::{messages as imported_messages, rooms as room_import};
+pub use notifications::push;
 
 use std::time::Duration;
 
@@ -45,28 +30,29 @@ use crate::types::time::{Now, Time};
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Item, Moving};
 
-use activity::Activity;
-use address_bans::Addresses;
-use away_status::AwayStatuses;
-use balance::Balance;
+use features::invite::uses::InvitationUses;
 use features::room::modes::ModesBefore;
-use handover::Handover;
-use history_cache::HistoryCache;
-use invitation_uses::InvitationUses;
-use listeners::Listeners;
-use login_cache::LoginCache;
-use positions::Positions;
+use history::cache::HistoryCache;
+use history::positions::Positions;
+use history::read_markers::ReadMarkers;
+use history::retention::RetentionState;
+use notifications::activity::{self, Activity};
+use notifications::push::Pushes;
 use presence::Presence;
-use problems::Problems;
-use push::Pushes;
-use read_markers::ReadMarkers;
-use retention::RetentionState;
+use presence::away::AwayStatuses;
 use rooms::Rooms;
-use salts::Salts;
+use servers::balance::Balance;
+use servers::handover::Handover;
+use servers::listeners::Listeners;
+use servers::problems::Problems;
+use servers::site_batch::SiteBatch;
 use sessions::Sessions;
+use sessions::auth::address_bans::Addresses;
 use sessions::auth::devices::Logins;
+use sessions::auth::login_cache::LoginCache;
+use sessions::delivery::withheld::Withheld;
 use sessions::gateway::{GatewayContext, Gateways};
-use withheld::Withheld;
+use sessions::messages::salts::Salts;
 
 /// A server's state of rooms and users, and its client sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -91,7 +77,7 @@ pub(crate) struct Chat {
     pub(crate) listeners: Listeners,
     pub(crate) problems: Problems,
     pub(crate) salts: Salts,
-    pub(crate) site_batch: site_batch::SiteBatch,
+    pub(crate) site_batch: SiteBatch,
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) public_urls: Vec<String>,
     pub(crate) pushes: Pushes,
@@ -130,7 +116,7 @@ impl Chat {
             listeners: Listeners::default(),
             problems: Problems::default(),
             salts: Salts::default(),
-            site_batch: site_batch::SiteBatch::default(),
+            site_batch: SiteBatch::default(),
             public_urls: Vec::new(),
             ephemeral_outbox: Vec::new(),
         }

@@ -1,7 +1,7 @@
 //! Lets the driver finish pending erasure at once, before it purges the disk.
 
 use super::Replica;
-use crate::chat::retention;
+use crate::chat::history::retention;
 use crate::types::id::Slot;
 use crate::types::time::Now;
 use crate::types::vector::Vector;

@@ -6,16 +6,14 @@
 //! [`Replica::import_messages`], oldest first, and finally waits until those are stored.
 
 use super::Replica;
-use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
-use crate::chat::imported_messages::{ImportReport, MessagePlan, MessageWriter};
-use crate::chat::register_kinds::IMPORTS_USED;
+use crate::chat::import::messages::{ImportReport, MessagePlan, MessageWriter};
+use crate::chat::registers::IMPORTS_USED;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
 use crate::node::Unwritable;
 use crate::node::import_log::ImportLog;
-use crate::store::register::FeatureKey;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RequestId, RoomId, Slot};
 use crate::types::time::{Hlc, Now};
 use crate::types::vector::Vector;
@@ -51,12 +49,9 @@ impl Replica {
         }
         let (nobody, refused) =
             (AccountId::new(0), |(_, reason): Refusal| ImportBlocked::Refused(reason.into()));
-        if chat.rooms.feature(IMPORTS_USED, RoomId::cluster(), 0).is_none() {
-            let (by, marker) = (
-                Author::without_session(nobody),
-                FeatureKey::new(IMPORTS_USED, RoomId::cluster(), 0),
-            );
-            chat.write_change(node, now, by, marker, Merge::First, &()).map_err(refused)?;
+        if !chat.rooms.has(registers::imports_used()) {
+            let (by, marker) = (Author::without_session(nobody), registers::imports_used());
+            chat.write_change(node, now, by, marker, &()).map_err(refused)?;
         }
         chat.begin_using_annotations(node, now, nobody).map_err(refused)?;
         Draft::by_operator(AuditAction::ImportStarted).write(

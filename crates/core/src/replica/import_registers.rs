@@ -5,19 +5,18 @@
 use serde::{Deserialize, Serialize};
 
 use super::{ImportBlocked, Replica};
-use crate::chat::activity;
 use crate::chat::features::account::favourites::FAVOURITES_MAX;
 use crate::chat::features::profiles::emoji;
 use crate::chat::features::profiles::emoji::{EMOJI_MAX, emoji_named};
 use crate::chat::features::room::defaults::{DEFAULT_ROOMS_MAX, default_rooms};
 use crate::chat::features::timeline::pins::{PINS_MAX, Place, pin_count};
-use crate::chat::register_kinds::{
-    ACTIVITY_USED, ARCHIVED, CUSTOM_EMOJI, DEFAULT_ROOM, FAVOURITE, PINS,
-};
+use crate::chat::notifications::activity;
+use crate::chat::registers;
+use crate::chat::registers::ACTIVITY_USED;
 use crate::chat::sessions::request::write::Author;
 use crate::store::register::FeatureKey;
 use crate::types::annotation::is_emoji_name;
-use crate::types::event::{Identity, Merge};
+use crate::types::event::Identity;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::image::{ImageChange, check_image, digest};
 use crate::types::time::Now;
@@ -68,15 +67,11 @@ impl ImportedState {
 
     fn register(&self) -> FeatureKey {
         match self {
-            Self::Pin(message) => FeatureKey::new(PINS, message.room, message.mid.bits()),
-            Self::Archived(room) => FeatureKey::new(ARCHIVED, *room, 0),
-            Self::Default(room) => FeatureKey::new(DEFAULT_ROOM, RoomId::cluster(), room.bits()),
-            Self::Favourite(user, room) => {
-                FeatureKey::new(FAVOURITE, RoomId::own(*user), room.bits())
-            }
-            Self::Emoji(name, _) => {
-                FeatureKey::new(CUSTOM_EMOJI, RoomId::cluster(), emoji::subkey(name))
-            }
+            Self::Pin(message) => registers::pin(message.room, message.mid).key,
+            Self::Archived(room) => registers::archived(*room).key,
+            Self::Default(room) => registers::default_room(*room).key,
+            Self::Favourite(user, room) => registers::favourite(*user, *room).key,
+            Self::Emoji(name, _) => registers::emoji(emoji::subkey(name)).key,
         }
     }
 }
@@ -126,26 +121,32 @@ impl Replica {
             return Ok(());
         }
         let Self { node, chat } = self;
-        let (by, key) = (Author::without_session(OPERATOR), state.register());
+        let by = Author::without_session(OPERATOR);
         let written = match state {
-            ImportedState::Pin(message) => {
-                chat.write_change(node, now, by, key, Merge::Last, &(message.account, Place::Up))
-            }
-            ImportedState::Favourite(user, _) => chat.write_change(
+            ImportedState::Pin(message) => chat.write_change(
+                node,
+                now,
+                by,
+                registers::pin(message.room, message.mid),
+                &(message.account, Place::Up),
+            ),
+            ImportedState::Favourite(user, room) => chat.write_change(
                 node,
                 now,
                 Author::without_session(*user),
-                key,
-                Merge::Last,
+                registers::favourite(*user, *room),
                 &true,
             ),
-            ImportedState::Archived(_) | ImportedState::Default(_) => {
-                chat.write_change(node, now, by, key, Merge::Last, &true)
+            ImportedState::Archived(room) => {
+                chat.write_change(node, now, by, registers::archived(*room), &true)
+            }
+            ImportedState::Default(room) => {
+                chat.write_change(node, now, by, registers::default_room(*room), &true)
             }
             ImportedState::Emoji(name, image) => {
                 let header = to_bytes(&(name, digest(image)));
                 let value = ImageChange { header: &header, image };
-                chat.write_change(node, now, by, key, Merge::Last, &value)
+                chat.write_change(node, now, by, registers::emoji(emoji::subkey(name)), &value)
             }
         };
         written.map(drop).map_err(|(_, reason)| ImportBlocked::Refused(reason.into()))

@@ -1,9 +1,8 @@
 //! Records that the cluster has new keys.
 
 use super::Replica;
-use crate::chat::rooms::keys::replacement_register;
+use crate::chat::registers;
 use crate::chat::sessions::request::write::Author;
-use crate::types::event::Merge;
 use crate::types::id::AccountId;
 use crate::types::time::Now;
 
@@ -21,8 +20,7 @@ impl Replica {
                 &mut self.node,
                 now,
                 by,
-                replacement_register(),
-                Merge::Last,
+                registers::key_replacement(),
                 &replaced_ms,
             );
         }

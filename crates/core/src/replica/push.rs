@@ -1,7 +1,7 @@
-//! Connects the driver's Web Push client to [`crate::chat::push`].
+//! Connects the driver's Web Push client to [`crate::chat::notifications::push`].
 
 use super::Replica;
-use crate::chat::push;
+use crate::chat::notifications::push;
 use crate::types::push::{Push, PushId, PushOutcome, PushSettings};
 use crate::types::time::Now;
 

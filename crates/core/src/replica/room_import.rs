@@ -1,13 +1,14 @@
-//! Connects the operator's import to [`crate::chat::room_import`].
+//! Connects the operator's import to [`crate::chat::import::rooms`].
 //!
 //! Import the users first, then the rooms sorted by their kind, then the messages. The writes are
 //! complete once this server's own log is replicated.
 
 use super::Replica;
-use crate::chat::register_kinds::IDENTITY_CONTACT;
-use crate::chat::room_import::{
-    self, ImportError, ImportPreview, ImportedRoom, ImportedUser, Importer, RoomOutcome,
+use crate::chat::import::rooms::{
+    ImportError, ImportPreview, ImportedRoom, ImportedUser, Importer, RoomOutcome,
 };
+use crate::chat::registers::IDENTITY_CONTACT;
+use crate::chat::room_import;
 use crate::types::id::RoomId;
 use crate::types::time::Now;
 

@@ -1,12 +1,12 @@
 //! The cluster settings, for the driver and the operator.
 
 use super::Replica;
-use crate::chat::features::admin::cluster_settings::{erasure_query, register};
+use crate::chat::features::admin::cluster_settings::erasure_query;
+use crate::chat::registers;
 use crate::chat::sessions::request::write::Author;
 use crate::node::setting_table::{Setting, SettingValues};
 use crate::node::settings::ClusterSettings;
 use crate::store::Query;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, EventId};
 use crate::types::time::Now;
 use crate::types::vector::Vector;
@@ -50,8 +50,13 @@ impl Replica {
         value: Option<&str>,
     ) -> Result<EventId, String> {
         let (now, by) = (self.node.tick(now), Author::without_session(AccountId::new(0)));
-        let written =
-            self.chat.write_change(&mut self.node, now, by, register(setting), Merge::Last, &value);
+        let written = self.chat.write_change(
+            &mut self.node,
+            now,
+            by,
+            registers::cluster_setting(setting),
+            &value,
+        );
         written.map(|key| key.event()).map_err(|(_, reason)| reason.into())
     }
 

@@ -61,6 +61,20 @@ fn numbered(item: &DeriveInput, number: &LitInt) -> Tokens {
     let name = &item.ident;
     let docs = item.attrs.iter().filter(|attribute| attribute.path().is_ident("doc"));
     let docs = docs.filter_map(|doc| Some(&doc.meta.require_name_value().ok()?.value));
+    let parts: Vec<String> = match &item.data {
+        Data::Enum(data) => {
+            data.variants.iter().map(|variant| format!("`{}`", variant.ident)).collect()
+        }
+        _ => {
+            let (names, types) = fields(item);
+            let part = |(name, ty): (&Option<Ident>, &syn::Type)| match name {
+                Some(name) => format!("`{name}`"),
+                None => format!("`{}`", quote!(#ty).to_string().replace(' ', "")),
+            };
+            names.into_iter().zip(types).map(part).collect()
+        }
+    };
+    let parts = parts.join(if matches!(item.data, Data::Enum(_)) { " or " } else { ", " });
     quote! {
         #item
         impl crate::features::Numbered for #name {
@@ -68,7 +82,7 @@ fn numbered(item: &DeriveInput, number: &LitInt) -> Tokens {
         }
         #[cfg(test)]
         impl #name {
-            pub(crate) const DOC: &[&str] = &[#(#docs),*];
+            pub(crate) const DECLARATION: (&str, &str, &[&str]) = (stringify!(#name), #parts, &[#(#docs),*]);
         }
     }
 }

@@ -101,3 +101,6 @@ macro_rules! effect {
     };
 }
 with_requests!(effect);
+
+#[cfg(test)]
+mod tests;

@@ -304,6 +304,9 @@ pub struct UpdateCause {
 }
 
 /// A message's new state. The client may not have the message.
+///
+/// Replace the message's state. Keep a deletion, and keep an edit with a greater ID. The `cause` can repeat after a
+/// failover, and has an ID to recognize that.
 #[update(30)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -27,7 +27,7 @@
 //! - `inspect.rs`: accessors for simulations
 //! - `model_checking.rs`: the protocol without a clock, for model checkers
 //!
-//! This module knows nothing about rooms or clients and works without them.
+//! Of what events mean, this module knows only the retention cutoffs and which messages have files.
 
 mod acks;
 mod feeds;

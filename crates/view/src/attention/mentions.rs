@@ -1,7 +1,7 @@
 //! `@channel` and `@here`: who can use them, the question before they are sent, and their highlighting.
 
 use chatty_protocol::event::Rank;
-use chatty_protocol::features::room::room_mentions::RoomMentionRule;
+use chatty_protocol::features::room::flags::RoomMentionRule;
 use chatty_protocol::id::RoomId;
 use chatty_protocol::types::attention::RoomMention;
 

@@ -4,7 +4,7 @@ use chatty_protocol::features::account::settings::Switch;
 use chatty_protocol::features::moderation::ban::{Ban, BanAction};
 use chatty_protocol::features::moderation::quiet::SetReadOnly;
 use chatty_protocol::features::moderation::transfer::TransferRoom;
-use chatty_protocol::features::room::archive::SetArchived;
+use chatty_protocol::features::room::flags::SetArchived;
 use chatty_protocol::features::room::group::CreateGroup;
 use chatty_protocol::features::room::modes::RoomMode;
 use chatty_protocol::features::room::policy::{

@@ -6,7 +6,7 @@ use chatty_protocol::client::{Answer, Failure, Ticket};
 use chatty_protocol::features::Tell as _;
 use chatty_protocol::features::account::notifications::{Alert, NotificationPreferences};
 use chatty_protocol::features::account::settings::Settings;
-use chatty_protocol::features::room::room_mentions::RoomMentionRule;
+use chatty_protocol::features::room::flags::RoomMentionRule;
 use chatty_protocol::features::timeline::activity::{
     ActivityPage, ActivityUpdate, ThreadSummaries,
 };

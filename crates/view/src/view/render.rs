@@ -8,7 +8,7 @@ mod panel;
 use std::cmp::Reverse;
 
 use chatty_protocol::event::Rank;
-use chatty_protocol::features::room::archive::archived_reason;
+use chatty_protocol::features::room::flags::archived_reason;
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
 use chatty_protocol::features::timeline::conversations::UNREAD_COUNT_MAX;
 

@@ -1,7 +1,7 @@
 //! Executes [`RoomAction`]s, and handles their responses.
 
 use chatty_protocol::client::{Answer, Failure, Ticket};
-use chatty_protocol::features::room::archive::SetArchived;
+use chatty_protocol::features::room::flags::SetArchived;
 use chatty_protocol::features::timeline::conversations::{ConversationKind, ConversationsUpdate};
 use chatty_protocol::features::timeline::pins::{Pin, Place};
 use chatty_protocol::session::Why;

@@ -4,7 +4,7 @@ pub(super) const BEGIN: &str = "\
 `scripts/bench scale` takes all of these measurements and writes this page and its charts. To measure only a part,
 see `cargo run --release -p chatty-simulations -- scale --help`.
 
-Every server runs the real broadcast code (`crates/core/src/node/broadcast`) on a lightweight simulated
+Every server runs the real broadcast code (`crates/replication/src/broadcast`) on a lightweight simulated
 network (`simulations/src/scale`). A link has 0.2 to 1 ms of latency and up to 0.3 ms of jitter, and an fsync
 takes 0.1 to 0.3 ms. Byte counts are the sizes of the encoded frames. Time is simulated, so all figures are
 exactly reproducible.

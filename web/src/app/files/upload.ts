@@ -3,7 +3,7 @@
 import { t } from "../../i18n";
 import { STALL_MS, ServerError, type Transfer, onAnyServer, pause, refusalOf } from "./failover";
 
-/** `PIECE_BYTES` in `crates/core/src/types/file.rs`. */
+/** `PIECE_BYTES` in `crates/protocol/src/types/file.rs`. */
 export const PIECE_BYTES = 512 * 1024;
 /** How many parts are sent at once. More would delay chat messages on a slow link. */
 const PARALLEL = 2;

@@ -1,6 +1,6 @@
 //! Messages for denied requests. They reveal no more about a room than the user is allowed to know.
 
-use chatty_protocol::features::room::archive::archived_reason;
+use chatty_protocol::features::room::flags::archived_reason;
 use chatty_protocol::features::room::policy::{Door, Writers};
 
 use super::{AccessLevel, Permission};

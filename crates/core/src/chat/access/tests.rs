@@ -1,7 +1,7 @@
 //! Tests of the permission table, using rooms with a user at each access level.
 
 use super::*;
-use crate::chat::features::{moderation::admit, moderation::ban, room::policy};
+use crate::chat::registers;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::event::Merge;
 use crate::types::time::Key;
@@ -141,7 +141,7 @@ fn pending_ban_applies_and_pending_kick_does_not_lift_ban() {
         [None, Some(BanRemaining::Permanent)].map(|ban| joins(&rooms, removed, ban)),
         [true, false]
     );
-    keep(&mut rooms, ban::FEATURE_ID, outside.bits(), &Some((0_u64, "spam")));
+    keep(&mut rooms, registers::BANS, outside.bits(), &Some((0_u64, "spam")));
     assert!(!joins(&rooms, outside, None));
 }
 
@@ -149,7 +149,7 @@ fn pending_ban_applies_and_pending_kick_does_not_lift_ban() {
 fn banned_founder_can_only_lift_the_ban() {
     let (mut rooms, users) = room(Door::Open);
     let (founder, _) = users[5];
-    keep(&mut rooms, ban::FEATURE_ID, founder.bits(), &Some((0_u64, "spam")));
+    keep(&mut rooms, registers::BANS, founder.bits(), &Some((0_u64, "spam")));
     let permissions = [Permission::Ban, Permission::Kick, Permission::Say];
     assert_eq!(
         permissions.map(|permission| authorize(&rooms, 9, founder, ROOM, permission).is_ok()),
@@ -173,7 +173,7 @@ fn moderator_who_left_private_room_can_neither_rejoin_nor_read() {
 #[test]
 fn kicked_user_must_rejoin_public_room_even_if_admitted() {
     let (mut rooms, [(removed, _), ..]) = room(Door::Open);
-    keep(&mut rooms, admit::FEATURE_ID, removed.bits(), &());
+    keep(&mut rooms, registers::INVITED, removed.bits(), &());
     let permissions = [Permission::Join, Permission::Watch];
     assert_eq!(
         permissions.map(|permission| authorize(&rooms, 9, removed, ROOM, permission).is_ok()),
@@ -188,13 +188,13 @@ fn denial_reveals_only_what_user_may_know() {
     let (code, _) = denied(&open, removed, Permission::Watch).to_refusal("tea", Permission::Watch);
     assert_eq!(code, Why::Kicked, "the user is not banned");
     let (mut closed, _) = room(Door::Invited);
-    keep(&mut closed, ban::FEATURE_ID, outside.bits(), &Some((0_u64, "spam")));
+    keep(&mut closed, registers::BANS, outside.bits(), &Some((0_u64, "spam")));
     assert_eq!(
         denied(&closed, outside, Permission::Join),
         Denied::Unknown,
         "the user was never a member"
     );
-    keep(&mut closed, policy::FEATURE_ID, 2, &Listing::Listed);
+    keep(&mut closed, registers::ROOM, 2, &Listing::Listed);
     assert_eq!(denied(&closed, outside, Permission::Join), Denied::Uninvited);
 }
 
@@ -203,7 +203,7 @@ fn directory_shows_all_or_name_or_nothing() {
     use DirectoryVisibility::{All, Name, Nothing};
     let seen = |join_policy, listing: Listing| {
         let (mut rooms, users) = room(join_policy);
-        keep(&mut rooms, policy::FEATURE_ID, 2, &listing);
+        keep(&mut rooms, registers::ROOM, 2, &listing);
         (users.map(|(who, _)| directory_visibility(&rooms, who, ROOM)), is_public(&rooms, ROOM))
     };
     let (open, closed) = (Door::Open, Door::Invited);

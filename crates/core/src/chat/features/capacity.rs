@@ -4,17 +4,17 @@
 //! count for a while, which bounds how fast they accumulate.
 
 use super::account::api_tokens;
-use super::account::settings::{Setting, Switch};
+use super::account::settings::Switch;
 use super::admin::suspend::suspension;
 use super::timeline::pins;
 use super::{Refusal, RequestContext};
-use crate::chat::register_kinds as kinds;
+use crate::chat::registers as kinds;
+use crate::chat::registers::TypedKey;
 use crate::chat::rooms::bans::StoredBan;
-use crate::chat::rooms::masks::StoredMask;
 use crate::chat::rooms::{Rooms, members, modes};
-use crate::store::register::FeatureKey;
+use crate::store::register::{FeatureKey, RegisterKey};
 use crate::text;
-use crate::types::id::{AccountId, DeviceId, RoomId};
+use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::translatable::Text;
 use crate::wire::session::Why;
 
@@ -33,16 +33,19 @@ fn is_in_effect(
     let FeatureKey { feature, room, about } = register;
     let account = AccountId::new(about);
     match feature {
-        kinds::PINS => pins::pinned_message(rooms, room, about, value).is_some(),
+        kinds::PINS => pins::pinned_message(rooms, room, Mid::new(about)).is_some(),
         kinds::API_TOKEN => {
             api_tokens::check(rooms, by, api_tokens::ApiTokenId::of_subkey(about)).is_ok()
         }
         kinds::DEVICE => rooms.active_device(by, DeviceId::new(about)).is_some(),
-        kinds::NOTIFY_ALL | kinds::QUIET => postcard::from_bytes(value) == Ok(Switch::On),
-        kinds::FAVOURITE => postcard::from_bytes(value) == Ok(true),
-        kinds::SETTINGS => {
-            matches!(postcard::from_bytes::<(Setting, Switch)>(value), Ok((_, Switch::On)))
+        kinds::NOTIFY_ALL => {
+            kinds::notify_all(by, RoomId::new(about)).decode(value) == Some(Switch::On)
         }
+        kinds::QUIET => {
+            matches!(kinds::read_only(room, account).decode(value), Some((Switch::On, _)))
+        }
+        kinds::FAVOURITE => kinds::favourite(by, RoomId::new(about)).decode(value) == Some(true),
+        kinds::SETTINGS => matches!(kinds::setting(by, about).decode(value), Some((_, Switch::On))),
         kinds::SUSPENDED => suspension(rooms, now_ms, account).is_some(),
         kinds::INVITED => {
             members::is_admitted(rooms, room, account) || rooms.is_member(room, account)
@@ -52,7 +55,7 @@ fn is_in_effect(
         }
         kinds::VOICED => modes::is_voiced(rooms, room, account) && rooms.is_member(room, account),
         kinds::ROOM_MASKS => {
-            postcard::from_bytes(value).is_ok_and(|mask: StoredMask| mask.is_listed)
+            kinds::room_mask(room, about).decode(value).is_some_and(|mask| mask.is_listed)
         }
         kinds::CUSTOM_EMOJI => !value.is_empty(),
         _ => true,
@@ -77,11 +80,14 @@ pub(crate) fn check(
     {
         return Ok(());
     }
+    let written_ms = |about| {
+        rooms.written_by(&RegisterKey::Feature(feature, room, about)).map_or(0, |key| key.hlc.ms())
+    };
     let (mut active, mut ended) = (0, 0);
     for (about, value, by) in rooms.features(feature, room) {
         if is_in_effect(rooms, now_ms, FeatureKey::new(feature, room, about), value, by) {
             active += 1;
-        } else if now_ms.saturating_sub(rooms.written_ms(feature, room, about)) < RECENT_MS {
+        } else if now_ms.saturating_sub(written_ms(about)) < RECENT_MS {
             ended += 1;
         }
     }
@@ -100,14 +106,12 @@ pub(crate) fn check(
 
 impl RequestContext<'_> {
     /// See [`check`].
-    pub(crate) fn require_capacity(
+    pub(crate) fn require_capacity<V>(
         &self,
-        feature: u16,
-        room: RoomId,
-        about: u128,
+        register: TypedKey<V>,
         max: usize,
         full: Text,
     ) -> Result<(), Refusal> {
-        check(self.rooms(), self.clock_ms(), FeatureKey::new(feature, room, about), max, full)
+        check(self.rooms(), self.clock_ms(), register.key, max, full)
     }
 }

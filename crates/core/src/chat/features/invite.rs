@@ -14,6 +14,7 @@
 //! - `preview.rs`: what a link shows before it is used
 //! - `personal.rs`, `claim.rs`: invitations that carry an imported identity
 
+pub(crate) mod uses;
 pub(crate) mod claim;
 pub(crate) mod list;
 pub(crate) mod personal;
@@ -25,7 +26,6 @@ pub use chatty_protocol::features::invite::{
     CreatedInvitation, InvitationIs, Invite, PEOPLE_MAX, UseInvitation, VALIDITY_MS_MAX,
 };
 use chatty_protocol::features::invite::{CreatedInvitationFields, SECRET_BYTES};
-use serde::{Deserialize, Serialize};
 
 use super::admin::owner::can_invite;
 use super::moderation::admit::{admit_user, was_admitted};
@@ -33,11 +33,12 @@ use super::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextFi
 use crate::bugs::bug;
 use crate::chat::access::Permission;
 use crate::chat::features::invite::list::invitation_info;
-use crate::chat::register_kinds::{INVITATION, USED};
+use crate::chat::registers;
+use crate::chat::registers::Trailing;
+use crate::chat::registers::values::{Invitation, InvitationAudience};
 use crate::chat::rooms::Rooms;
-use crate::store::register::{Membership, RegisterKey};
+use crate::store::register::Membership;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId, Slot};
 use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, SECRET_BYTES_MAX};
@@ -48,14 +49,11 @@ use crate::wire::session::{Item, Why};
 
 pub use claim::{ClaimIdentity, GetIdentityOffer, IdentityOffer};
 pub use list::{InvitationId, InvitationInfo, InvitationList, LISTED_MAX, ListInvitations};
-pub(crate) use personal::Invitee;
 pub use personal::{INVITEES_MAX, InviteIdentities, PersonalInvitation, PersonalInvitations};
 pub use preview::LinkPreview;
 pub use revoke::RevokeInvitations;
 pub(crate) use validity::{StoredInvitation, Validator};
 
-/// The feature number of the registers that record uses.
-pub(crate) const USES: u16 = USED;
 /// The maximum number of active invitations per account.
 const ACTIVE_PER_ACCOUNT_MAX: usize = 1000;
 /// The maximum number of invitations per account, including recent ones that have ended.
@@ -65,24 +63,6 @@ const STORED_PER_ACCOUNT_MAX: usize = 10_000;
 const ROOM_INVITATIONS_MAX: usize = 100_000;
 /// The context string for the keyed hash that is stored in place of the secret.
 const SECRET_HASH_CONTEXT: &str = "chatty 1 invitations";
-
-/// An invitation as stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Invitation {
-    pub(super) room: Option<RoomId>,
-    pub(super) until_ms: u64,
-    people: u32,
-    lets_in: InvitationAudience,
-}
-
-/// Whom an invitation admits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum InvitationAudience {
-    /// Also users without an account, on listeners that refuse guests.
-    Anybody,
-    /// Existing accounts only.
-    Accounts,
-}
 
 impl Invitation {
     /// Finds an invitation by ID. If it is missing, the unreachable servers in `away` may know it.
@@ -142,12 +122,6 @@ fn unknown(away: &[Slot]) -> Refusal {
 pub(crate) fn id(secret: &Secret, key: &TokenKey) -> Result<u128, Refusal> {
     let bytes = secret.bytes().filter(|bytes| bytes.len() == SECRET_BYTES);
     bytes.map(|bytes| key.sign(SECRET_HASH_CONTEXT, &bytes)).ok_or_else(|| unknown(&[]))
-}
-
-/// The register key for a user's use of an invitation. The value is empty, because the writer
-/// identifies the user.
-pub(crate) const fn use_key(invitation: u128, account: AccountId) -> u128 {
-    invitation ^ account.bits()
 }
 
 /// The inverse of `use_key`.
@@ -258,13 +232,7 @@ impl FeatureHandler for Invite {
         let Self { room, until_ms, people: users } = *self;
         let terms = Invitation { room, until_ms, people: users, lets_in: audience };
         let id = id(&context.new_secret(), context.token_key())?;
-        context.change(
-            INVITATION,
-            RoomId::cluster(),
-            id,
-            Merge::Last,
-            &(terms, context.login()),
-        )?;
+        context.change(registers::invitation(id), &(terms, Trailing::of(context.login())))?;
         // The register is not on disk yet. It will be newer than everything that is.
         let stored = StoredInvitation {
             id,
@@ -306,7 +274,7 @@ fn was_never_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
 
 /// When an invitation was created.
 fn created_at(rooms: &Rooms, id: u128) -> Option<Key> {
-    rooms.winner(&RegisterKey::Feature(INVITATION, RoomId::cluster(), id))
+    rooms.winner(&registers::invitation(id).raw())
 }
 
 /// Whether a user was kicked from a room after the invitation was created.
@@ -388,7 +356,7 @@ impl FeatureHandler for UseInvitation {
         }
         // Written last, because the server may crash in between.
         if is_first {
-            context.change(USED, RoomId::cluster(), use_key(id, account), Merge::First, &())?;
+            context.change(registers::invitation_use(id, account), &())?;
             context.record_invitation_use(id);
         }
         let Some((_, name)) = room else {
@@ -443,6 +411,6 @@ mod tests {
     #[test]
     fn use_key_round_trips() {
         let ann = AccountId::new(3);
-        assert_eq!(invitation_of_use(use_key(6, ann), ann), 6);
+        assert_eq!(invitation_of_use(registers::invitation_use(6, ann).key.about, ann), 6);
     }
 }

@@ -1,22 +1,12 @@
-//! Features: the requests that users can make about rooms and each other, one file each.
+//! The handlers of the requests that [`chatty_protocol::features`] declares, in files of the same names.
 //!
-//! A file defines the request, its cost, its permissions, its writes and its response. The list
-//! below maps it to its wire number. It reaches the rest of the server only through its
-//! `RequestContext`.
+//! A handler states the request's cost, checks its permissions, writes its registers and responds. It reaches the rest of
+//! the server only through its `RequestContext`. Once a change is on a server's disk, `changed` applies its effects there,
+//! only through its `CommitContext`.
 //!
-//! Messages and requests about the session or server (attach, ping) are not features. The wire
-//! format defines their types, and `chat/sessions` handles them.
+//! Messages and requests about the session or server (attach, ping) are not features: `chat/sessions` handles them.
 //!
-//! A feature stores its state in registers, each holding one value about one subject in one room. A
-//! register is written by a [`Change`](crate::types::event::Change), which itself says whether the
-//! first or last write wins, so servers merge changes without knowing the feature. Once a change is
-//! on a server's disk, `changed` in the feature's file applies its effects there, only through its
-//! `CommitContext`.
-//!
-//! To add a feature, copy `annotations.rs` if it is about a message, `quiet.rs` if about a user,
-//! `policy.rs` if about a room, or `TopicLine` in `topic.rs` if it is read-only. Permissions are
-//! one table in [`crate::chat::access`]. Stored state needs an entry in `register_kinds!`, in
-//! `chat/register_kinds.rs`. `docs/internals/adding-a-feature.md` lists the other files to change.
+//! `docs/internals/adding-a-feature.md` walks through an example.
 
 pub mod admin;
 pub mod members;
@@ -53,14 +43,15 @@ pub use chatty_protocol::features::{
 pub(crate) use chatty_protocol::features::{effect, fixed_texts, request_id, unread};
 use serde::de::DeserializeOwned;
 
-use super::Chat;
-use super::register_kinds as kinds;
+use crate::chat::Chat;
+use crate::chat::registers as kinds;
 #[cfg(any(test, feature = "kit"))]
-pub use super::register_kinds::FUTURE_FEATURE;
-pub use super::register_kinds::SINCE;
-pub(crate) use super::rooms::Refusal;
-pub(crate) use super::sessions::request::commit_context::CommitContext;
-pub(crate) use super::sessions::request::context::RequestContext;
+pub use crate::chat::registers::FUTURE_FEATURE;
+use crate::chat::registers::RegisterKind;
+pub use crate::chat::registers::SINCE;
+pub(crate) use crate::chat::rooms::Refusal;
+pub(crate) use crate::chat::sessions::request::commit_context::CommitContext;
+pub(crate) use crate::chat::sessions::request::context::RequestContext;
 
 use crate::types::event;
 use crate::types::id::{AccountId, RoomId};
@@ -108,20 +99,19 @@ macro_rules! dispatch_legacy {
 }
 chatty_protocol::with_legacy_requests!(dispatch_legacy);
 
-/// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
+/// Applies the effects of a committed change, and notifies the clients that its register names.
 fn changed(context: &mut CommitContext<'_>) {
     if matches!(context.change.feature, kinds::ROOM | kinds::ROOM_MODES | kinds::ARCHIVED) {
         room::defaults::room_changed(context);
     }
     match context.change.feature {
-        kinds::PINS => timeline::pins::changed(context),
         kinds::SETTINGS => account::settings::changed(context),
         kinds::ROOM | kinds::IMPORTED_ROOM => room::policy::changed(context),
         kinds::BANS => moderation::ban::changed(context),
-        kinds::QUIET => moderation::quiet::changed(context),
+
         kinds::INVITED => moderation::admit::changed(context),
         kinds::ROOM_MODES | kinds::ROOM_MASKS => room::modes::changed(context),
-        kinds::VOICED => room::modes::voice_changed(context),
+
         kinds::ACCOUNT | kinds::SECOND_FACTOR | kinds::PROVIDER_LINK => {
             account::register::changed(context)
         }
@@ -132,22 +122,19 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::USED => invite::used(context),
         kinds::SUSPENDED => admin::suspend::changed(context),
         kinds::CLUSTER_SETTING => admin::cluster_settings::changed(context),
-        kinds::CHAT_NAME => admin::chat_name::changed(context),
+
         kinds::DELETED_ACCOUNT | kinds::ERASED_ACCOUNT => account::delete::changed(context),
         kinds::IMPORTED_MEMBERS => admin::identities::members_imported(context),
         kinds::IMPORTED_DIRECT => room::imported_direct::changed(context),
         kinds::ASSIGNMENT => admin::identities::assigned(context),
-        kinds::PUSH_SUBSCRIPTION => account::push::subscription_changed(context),
-        kinds::NOTIFY_ALL => account::push::notify_all_changed(context),
-        kinds::NOTIFICATIONS | kinds::FAVOURITE | kinds::CODE_USE => {
-            context.changed_for_own_devices()
-        }
-        kinds::ROOM_MENTIONS => context.changed_for_subscribers(),
-        kinds::ARCHIVED => room::archive::changed(context),
-        kinds::DEFAULT_ROOM => context.changed_for_all_devices(),
+        kinds::PUSH_SUBSCRIPTION => context.add_push_subscriber(),
+        kinds::NOTIFY_ALL => context.changed_push_settings(),
         kinds::PROFILE | kinds::PHOTO | kinds::CUSTOM_EMOJI => profiles::changed(context),
-        kinds::API_TOKEN => account::api_tokens::changed(context),
+        kinds::API_TOKEN => context.end_old_logins(),
         _ => {}
+    }
+    for audience in RegisterKind::of(context.change.feature).map_or(&[][..], |kind| kind.notifies) {
+        context.notify(*audience);
     }
 }
 
@@ -171,12 +158,12 @@ follow_up! {
     Kick => moderation::kick::changed,
     Role => moderation::roles::changed,
     Nick => account::nick::changed,
-    // All others have numbers: see `register_kinds!`.
+    // All others have numbers: see `chat/registers`.
     Change => changed,
 }
 
 /// The state sent to a room's subscribers, in order. A feature that adds to it needs an entry here,
-/// and its `changed` calls [`CommitContext::changed_for_subscribers`].
+/// and its register notifies the `Subscribers`.
 pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
     let Chat { rooms, presence, away_statuses, .. } = chat;
     let mut updates = vec![
@@ -190,26 +177,24 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
             room::policy::room_details(rooms, room, room::policy::RoomRelation::Open).to_fact(),
         );
     }
-    updates.extend(room::room_mentions::room_mention_rule(rooms, room).map(|it| it.to_fact()));
-    updates.extend(room::archive::archive_status(rooms, room).map(|it| it.to_fact()));
+    updates.extend(room::flags::subscriber_updates(rooms, room));
     updates.extend(timeline::pins::pinned_messages(rooms, room).map(|it| it.to_fact()));
     updates
 }
 
 /// The state that precedes a room in a member's conversation list, initially and when it has changed. A feature that
-/// adds to it needs an entry here, and its `changed` calls [`CommitContext::changed_for_all`].
+/// adds to it needs an entry here, and its register notifies the `Members`.
 pub(crate) fn conversation_updates(chat: &Chat, room: RoomId, account: AccountId) -> Vec<Fact> {
     let updates = [
-        room::archive::archive_status(&chat.rooms, room).map(|it| it.to_fact()),
         room::group::group_members(&chat.rooms, room, account).map(|it| it.to_fact()),
         room::imported_direct::imported_direct(&chat.rooms, room, account).map(|it| it.to_fact()),
         room::add::added_by(&chat.rooms, room, account).map(|it| it.to_fact()),
     ];
-    updates.into_iter().flatten().collect()
+    room::flags::member_updates(&chat.rooms, room).chain(updates.into_iter().flatten()).collect()
 }
 
 /// The state sent to an account's followers besides its conversations. A feature that adds to it
-/// needs an entry here, and its `changed` calls [`CommitContext::changed_for_own_devices`].
+/// needs an entry here, and its register notifies the `Author`.
 pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
     let mut updates = vec![account::settings::settings_of(&chat.rooms, account).to_fact()];
     updates.extend(account::push::notify_all_rooms(&chat.rooms, account).map(|it| it.to_fact()));

@@ -1,15 +1,13 @@
 //! Who is an administrator.
 
 use super::Rooms;
-use super::rules::read;
-use crate::chat::register_kinds::ADMINISTRATOR;
-use crate::types::id::{AccountId, RoomId};
+use crate::chat::registers;
+use crate::types::id::AccountId;
 
 impl Rooms {
     /// Whether the owner has made a user an administrator.
     pub(crate) fn is_appointed_administrator(&self, account: AccountId) -> bool {
-        let stored = self.feature(ADMINISTRATOR, RoomId::cluster(), account.bits());
-        stored.is_some_and(|(value, _)| read(value) == Some(true))
+        self.get(registers::administrator(account)) == Some(true)
             && !self.is_account_deleted(account)
     }
 

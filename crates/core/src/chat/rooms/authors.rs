@@ -3,17 +3,17 @@
 use chatty_protocol::features::room::webhooks::NAME_SUFFIX;
 
 use super::Rooms;
-use crate::chat::register_kinds::{DELETED_ACCOUNT, WEBHOOK};
+use crate::chat::registers;
+use crate::chat::registers::DELETED_ACCOUNT;
 use crate::types::id::{AccountId, RoomId};
 
 impl Rooms {
     /// The name in the messages of a webhook or an imported user.
     pub(crate) fn author_name(&self, account: AccountId) -> Option<String> {
-        let Some((webhook, _)) = self.feature(WEBHOOK, RoomId::cluster(), account.bits()) else {
-            return Some(self.identity(account)?.name);
-        };
-        let (_, name): (RoomId, &str) = postcard::from_bytes(webhook).ok()?;
-        Some(format!("{name}{NAME_SUFFIX}"))
+        match self.get(registers::webhook(account)) {
+            Some((_, name)) => Some(format!("{name}{NAME_SUFFIX}")),
+            None => Some(self.identity(account)?.name),
+        }
     }
 
     /// Whether an account can have written messages. Nothing is stored about a visitor who is gone.
@@ -26,9 +26,7 @@ impl Rooms {
 
     /// The imported users, deleted accounts and recent visitors.
     pub(crate) fn nameless_authors(&self) -> impl Iterator<Item = AccountId> {
-        let deleted = self
-            .features(DELETED_ACCOUNT, RoomId::cluster())
-            .map(|(about, ..)| AccountId::new(about));
+        let deleted = self.subjects(DELETED_ACCOUNT, RoomId::cluster()).map(AccountId::new);
         let visitors = self.former_visitors.iter().map(|(account, ..)| account);
         self.identities_after(AccountId::new(0)).chain(deleted).chain(visitors)
     }

@@ -6,8 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use super::Rooms;
 use crate::bugs::bug;
-use crate::chat::register_kinds::BANS;
-use crate::store::register::{Register, RegisterKey};
+use crate::chat::registers;
+use crate::chat::rooms::typed::Written;
+use crate::store::register::Register;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::types::token::AddressHash;
@@ -28,11 +29,8 @@ pub(crate) struct StoredBan {
 impl StoredBan {
     /// A user's ban, or `None` if there is none or it was lifted.
     pub(crate) fn of(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<Self> {
-        let (value, by) = rooms.feature(BANS, room, account.bits())?;
-        // The remaining bytes hold the address ban.
-        let (stored, _) = postcard::take_from_bytes::<Option<(u64, String)>>(value).ok()?;
-        let (until_ms, reason) = stored?;
-        Some(Self { until_ms, reason, by })
+        let Written { value: (ban, _), by, .. } = rooms.written(registers::ban(room, account))?;
+        ban.map(|(until_ms, reason)| Self { until_ms, reason: reason.into(), by })
     }
 
     pub(crate) const fn is_expired(&self, now_ms: u64) -> bool {
@@ -49,7 +47,7 @@ pub(crate) fn overrides_join(rooms: &Rooms, room: RoomId, account: AccountId, jo
     match StoredBan::of(rooms, room, account) {
         Some(ban) => !ban.is_expired(joined.hlc.ms()),
         None => {
-            let lifted = rooms.winner(&RegisterKey::Feature(BANS, room, account.bits()));
+            let lifted = rooms.winner(&registers::ban(room, account).raw());
             lifted.is_some_and(|lifted| joined < lifted)
         }
     }
@@ -69,12 +67,17 @@ pub(crate) struct AddressBan {
 impl AddressBan {
     /// Decodes it from a ban's value, after the expiry and reason. Returns `None` if the ban has
     /// expired or was lifted.
-    pub(crate) fn read(ban: &[u8], now_ms: u64) -> Option<Self> {
-        let (ban, _) =
-            postcard::take_from_bytes::<(Option<(u64, &str)>, Option<Self>)>(ban).ok()?;
-        let (Some((until_ms, _)), address_ban) = ban else { return None };
+    pub(crate) fn stored(
+        rooms: &Rooms,
+        now_ms: u64,
+        room: RoomId,
+        account: AccountId,
+    ) -> Option<Self> {
+        let (Some((until_ms, _)), address_ban) = rooms.get(registers::ban(room, account))? else {
+            return None;
+        };
         // 0 means permanent.
-        address_ban.filter(|_| until_ms == 0 || now_ms <= until_ms)
+        address_ban.or_default().filter(|_| until_ms == 0 || now_ms <= until_ms)
     }
 
     pub(crate) const fn is_active(&self, now_ms: u64) -> bool {
@@ -100,6 +103,11 @@ impl AddressBanIndex {
         before: Option<&Register>,
         now: &Register,
     ) {
+        let address_of = |ban: &Register| {
+            let Register::Feature { value, .. } = ban else { return None };
+            let (ban, address_ban) = registers::ban(room, account).decode(value)?;
+            ban.and(address_ban.or_default()).map(|address_ban| address_ban.address)
+        };
         if let Some(from) = before.and_then(address_of)
             && let Some(accounts) = self.0.get_mut(&(room, from))
         {
@@ -121,10 +129,4 @@ impl AddressBanIndex {
     ) -> impl Iterator<Item = AccountId> + '_ {
         self.0.get(&(room, from)).into_iter().flatten().copied()
     }
-}
-
-/// The address in a ban. Expiry is checked later, when a new account arrives from that address.
-fn address_of(ban: &Register) -> Option<AddressHash> {
-    let Register::Feature { value, .. } = ban else { return None };
-    AddressBan::read(value, 0).map(|address_ban| address_ban.address)
 }

@@ -9,7 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Applied, Rooms, members};
 use crate::bugs::bug;
-use crate::chat::register_kinds::{BANS, ERASED_ACCOUNT, QUIET, ROOM};
+use crate::chat::registers;
+use crate::chat::registers::{BANS, QUIET, ROOM};
 use crate::store::deleted_accounts::{PERSONAL_FEATURES, deletion_registers};
 use crate::store::register::{Membership, RegisterKey};
 use crate::types::event::Rank;
@@ -47,7 +48,7 @@ impl Rooms {
 
     /// Whether an account was deleted with its messages.
     pub(crate) fn is_account_erased(&self, account: AccountId) -> bool {
-        self.feature(ERASED_ACCOUNT, RoomId::cluster(), account.bits()).is_some()
+        self.has(registers::account_erasure(account))
     }
 
     /// The event that deleted a room's founder.

@@ -4,17 +4,16 @@ use std::iter::once;
 
 use chatty_protocol::features::admin::identities::IdentityContact;
 
-use super::{Rooms, rules};
-use crate::chat::register_kinds::{ASSIGNMENT, IDENTITY_CONTACT};
-use crate::store::register::RegisterKey;
-use crate::types::id::{AccountId, RoomId};
+use super::Rooms;
+use crate::chat::registers;
+use crate::chat::registers::TypedKey;
+use crate::types::id::AccountId;
 use crate::types::time::Key;
 
 impl Rooms {
     /// An identity's contact details.
     pub fn identity_contact(&self, identity: AccountId) -> IdentityContact {
-        let stored = self.feature(IDENTITY_CONTACT, RoomId::own(identity), 0);
-        stored.and_then(|(value, _)| rules::read(value)).unwrap_or_default()
+        self.get(registers::identity_contact(identity)).unwrap_or_default()
     }
 
     /// Whether an identity is an active person's, and nobody holds it.
@@ -26,7 +25,7 @@ impl Rooms {
 
     /// The event that last assigned or unassigned an identity.
     pub(crate) fn last_assignment(&self, identity: AccountId) -> Option<Key> {
-        self.winner(&RegisterKey::Feature(ASSIGNMENT, RoomId::cluster(), identity.bits()))
+        self.winner(&registers::assignment(identity).raw())
     }
 
     /// The IDs of all personal invitations that were created for an identity.
@@ -36,17 +35,16 @@ impl Rooms {
 
     /// A register of a profile, and whose it is. What an account has never set comes from its identities, so that
     /// correcting a wrong assignment also takes back the name and the photo.
-    pub(crate) fn profile_register(
+    pub(crate) fn profile_source<V>(
         &self,
-        kind: u16,
         account: AccountId,
-        about: u128,
-    ) -> Option<(&[u8], AccountId)> {
+        register: impl Fn(AccountId) -> TypedKey<V>,
+    ) -> Option<AccountId> {
         let is_inherited = |identity: &AccountId| {
             !self.is_account_deleted(account)
                 && self.identity(*identity).is_some_and(|profile| !profile.is_bot)
         };
         let mut sources = once(account).chain(self.identities_of(account).filter(is_inherited));
-        sources.find_map(|source| Some((self.feature(kind, RoomId::own(source), about)?.0, source)))
+        sources.find(|source| self.has(register(*source)))
     }
 }

@@ -14,28 +14,13 @@ use std::ops::Bound;
 
 use chatty_protocol::features::admin::identities::IdentityProfile;
 
-use super::{Rooms, rules};
+use super::Rooms;
 use crate::bugs::bug;
-use crate::chat::register_kinds::{ASSIGNMENT, IMPORTED_MEMBERS, IMPORTED_ROOM, IMPORTED_USER};
-use crate::store::register::{FeatureKey, Register, RegisterKey};
+use crate::chat::registers;
+use crate::chat::registers::IMPORTED_MEMBERS;
+use crate::store::register::Register;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
-
-/// What is stored about an imported room, as the subkey of its register.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum RoomDefault {
-    /// Whether it is public. The first write wins.
-    IsPublic = 0,
-    /// Its topic. The last write wins, so that deleting the room can erase it.
-    Topic = 1,
-}
-
-impl RoomDefault {
-    /// Its register.
-    pub(crate) const fn of(self, room: RoomId) -> FeatureKey {
-        FeatureKey::new(IMPORTED_ROOM, room, self as u128)
-    }
-}
 
 /// Derived from the registers, and rebuilt at start.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
@@ -50,16 +35,10 @@ pub(super) struct IdentityIndex {
     held: BTreeMap<AccountId, BTreeMap<AccountId, Key>>,
 }
 
-/// The account in an assignment's register.
-fn holder_in(assignment: &Register) -> Option<AccountId> {
-    let Register::Feature { value, .. } = assignment else { return None };
-    rules::read::<Option<AccountId>>(value)?
-}
-
 impl Rooms {
     /// Who an imported identity was. `None` if it is unknown or was erased.
     pub fn identity(&self, identity: AccountId) -> Option<IdentityProfile> {
-        rules::read(self.feature(IMPORTED_USER, RoomId::own(identity), 0)?.0)
+        self.get(registers::imported_user(identity))
     }
 
     /// The imported identities after this one, in order.
@@ -72,8 +51,7 @@ impl Rooms {
         if !identity.is_imported() {
             return None;
         }
-        let assignment = RegisterKey::Feature(ASSIGNMENT, RoomId::cluster(), identity.bits());
-        holder_in(self.register(&assignment)?)
+        self.get(registers::assignment(identity))?
     }
 
     /// The identities that are assigned to an account.
@@ -88,8 +66,11 @@ impl Rooms {
 
     /// The identities that were members of an imported room, assigned or not.
     pub fn imported_members(&self, room: RoomId) -> BTreeSet<AccountId> {
-        let lists = self.features(IMPORTED_MEMBERS, room);
-        lists.filter_map(|(_, list, _)| rules::read::<Vec<AccountId>>(list)).flatten().collect()
+        let parts = self.subjects(IMPORTED_MEMBERS, room);
+        parts
+            .filter_map(|hash| self.get(registers::imported_members(room, hash)))
+            .flatten()
+            .collect()
     }
 
     /// The existing rooms that an identity was a member of.
@@ -111,14 +92,12 @@ impl Rooms {
 
     /// Whether a room was public when it was imported.
     pub(super) fn was_imported_public(&self, room: RoomId) -> bool {
-        let stored = self.feature(IMPORTED_ROOM, room, RoomDefault::IsPublic as u128);
-        stored.and_then(|(value, _)| rules::read(value)).unwrap_or(false)
+        self.get(registers::imported_public(room)).unwrap_or(false)
     }
 
     /// The topic with which a room was imported; empty if none.
     pub(crate) fn imported_topic(&self, room: RoomId) -> &str {
-        let stored = self.feature(IMPORTED_ROOM, room, RoomDefault::Topic as u128);
-        stored.and_then(|(value, _)| postcard::from_bytes(value).ok()).unwrap_or_default()
+        self.get(registers::imported_topic(room)).unwrap_or_default()
     }
 
     /// Since when an account's identities make it a member of a room. Earlier messages count as read.
@@ -130,8 +109,13 @@ impl Rooms {
     }
 
     /// Handles a list of a room's imported members.
-    pub(super) fn on_members_imported(&mut self, room: RoomId, key: Key, list: &[u8]) {
-        for identity in rules::read::<Vec<AccountId>>(list).unwrap_or_default() {
+    pub(super) fn on_members_imported(
+        &mut self,
+        room: RoomId,
+        key: Key,
+        identities: Vec<AccountId>,
+    ) {
+        for identity in identities {
             let first = self.identities.rooms.entry((identity, room)).or_insert(key);
             *first = key.min(*first);
             if let Some(holder) = self.identity_holder(identity) {
@@ -143,7 +127,13 @@ impl Rooms {
 
     /// Moves an identity's rooms from its previous holder to its new one.
     pub(super) fn on_assigned(&mut self, identity: AccountId, before: Option<&Register>, key: Key) {
-        let previous = before.and_then(holder_in).filter(|_| !bug!(FormerHolderStays));
+        let previous = match before {
+            Some(Register::Feature { value, .. }) => {
+                registers::assignment(identity).decode(value).flatten()
+            }
+            _ => None,
+        };
+        let previous = previous.filter(|_| !bug!(FormerHolderStays));
         let (holder, held) = (self.identity_holder(identity), &mut self.identities.held);
         if let Some(previous) = previous {
             held.entry(previous).or_default().remove(&identity);

@@ -8,16 +8,13 @@ use std::collections::BTreeSet;
 use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use super::Rooms;
-use crate::chat::register_kinds::IMPORTED_DIRECT;
-use crate::store::register::{FeatureKey, Register, RegisterKey};
+use crate::chat::registers;
+use crate::store::register::{Register, RegisterKey};
 use crate::types::id::{AccountId, RoomId};
-
-/// The subkey that records a message sent since the import. The mark itself is under 0.
-const RESUMED: u128 = 1;
 
 /// Whether a room was a direct or group conversation in the chat that it was imported from.
 pub(crate) fn is_marked(rooms: &Rooms, room: RoomId) -> bool {
-    room.is_group() && rooms.feature(IMPORTED_DIRECT, room, 0).is_some()
+    room.is_group() && rooms.has(registers::imported_direct(room))
 }
 
 /// Whether it still is one. Renaming it or making it public turns it into an ordinary room.
@@ -32,12 +29,7 @@ pub(crate) fn is_direct(rooms: &Rooms, room: RoomId) -> bool {
 
 /// Whether it is one in which nobody has written since.
 pub(crate) fn is_dormant(rooms: &Rooms, room: RoomId) -> bool {
-    is_direct(rooms, room) && rooms.feature(IMPORTED_DIRECT, room, RESUMED).is_none()
-}
-
-/// The register that ends that.
-pub(crate) const fn resumed(room: RoomId) -> FeatureKey {
-    FeatureKey::new(IMPORTED_DIRECT, room, RESUMED)
+    is_direct(rooms, room) && !rooms.has(registers::direct_resumed(room))
 }
 
 /// The other side of a member's one-to-one conversation, unless someone has joined or left it. That is an account, an

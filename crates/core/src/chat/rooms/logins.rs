@@ -1,16 +1,15 @@
 //! How each account logs in besides its password: its second factor, and its identity at the sign-on provider. Decision
 //! 31 has the reasons.
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::Rooms;
 use crate::bugs::bug;
-use crate::chat::register_kinds::{PROVIDER_LINK, PROVIDER_STATE, SECOND_FACTOR};
+use crate::chat::registers;
 use crate::node::setting_table::{REQUIRE_SECOND_FACTOR, SSO_ADMIN_GROUP, SSO_ISSUER};
 use crate::store::register::{Register, RegisterKey};
 use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
-use crate::types::time::Hlc;
+use crate::types::time::{Hlc, Key};
 use crate::types::token::LoginClaims;
 
 /// The subkey of an account's only register under [`SECOND_FACTOR`] and [`PROVIDER_LINK`]. Its value is the ID of the
@@ -91,31 +90,22 @@ pub(crate) struct Lapse {
 }
 
 impl Rooms {
-    /// A register in an account's own room, and when it was written.
-    pub(crate) fn own_value<T: DeserializeOwned>(
-        &self,
-        feature: u16,
-        account: AccountId,
-        about: u128,
-    ) -> Option<(Hlc, T)> {
-        let register = self.register(&RegisterKey::Feature(feature, RoomId::own(account), about));
-        let Some(Register::Feature { key, value, .. }) = register else { return None };
-        Some((key.hlc, postcard::from_bytes(value).ok()?))
-    }
-
     pub(crate) fn credential_changes(&self, account: AccountId) -> CredentialChanges {
         // The link with which a provider account is created has no ID, so that all servers agree without a write.
-        let last = |feature| {
-            let change = self.own_value(feature, account, CURRENT);
-            let change = change.filter(|(_, id): &(Hlc, Mid)| *id != Mid::default());
-            change.map(|(since, id)| Generation { id, since }).unwrap_or_default()
-        };
+        let generation =
+            |id: Mid, key: Key| (id != Mid::default()).then_some(Generation { id, since: key.hlc });
+        let factor = self
+            .written(registers::second_factor(account))
+            .and_then(|factor| generation(factor.value.0, factor.key));
+        let link = self
+            .written(registers::provider_link(account))
+            .and_then(|link| generation(link.value.0, link.key));
         let password =
             self.stored_password(account).map(|it| Generation { id: it.event, since: it.set_at });
         CredentialChanges {
             password: password.unwrap_or_default(),
-            factor: last(SECOND_FACTOR),
-            link: last(PROVIDER_LINK),
+            factor: factor.unwrap_or_default(),
+            link: link.unwrap_or_default(),
         }
     }
 
@@ -127,8 +117,7 @@ impl Rooms {
 
     /// An account's second factor, and the ID of its enrolment.
     pub(crate) fn second_factor(&self, account: AccountId) -> Option<(Mid, StoredFactor)> {
-        let (_, (enrolment, factor)): (_, (Mid, Option<StoredFactor>)) =
-            self.own_value(SECOND_FACTOR, account, CURRENT)?;
+        let (enrolment, factor) = self.get(registers::second_factor(account))?;
         Some((enrolment, factor?))
     }
 
@@ -149,15 +138,14 @@ impl Rooms {
 
     /// The subject that an account is linked to. The outer option says whether it ever was.
     pub(crate) fn link(&self, account: AccountId) -> Option<Option<Subject>> {
-        let (_, (_, subject)): (_, (Mid, _)) = self.own_value(PROVIDER_LINK, account, CURRENT)?;
-        Some(subject)
+        self.get(registers::provider_link(account)).map(|(_, subject, _)| subject)
     }
 
     /// Whether the password from before an account's link still works. Only the owner's does, and a user who becomes
     /// owner later doesn't get theirs back.
     pub(crate) fn link_keeps_password(&self, account: AccountId) -> bool {
-        let link = self.own_value::<(Mid, Option<Subject>, bool)>(PROVIDER_LINK, account, CURRENT);
-        link.is_some_and(|(_, (.., keeps_password))| keeps_password)
+        self.get(registers::provider_link(account))
+            .is_some_and(|(.., keeps_password)| keeps_password)
     }
 
     /// Whether an account has an identity at a provider, which may no longer be in use.
@@ -173,16 +161,16 @@ impl Rooms {
     }
 
     pub(crate) fn confirmation(&self, account: AccountId) -> Confirmation {
-        self.own_value(PROVIDER_STATE, account, CONFIRMED).map(|(_, it)| it).unwrap_or_default()
+        self.get(registers::confirmation(account)).unwrap_or_default()
     }
 
     pub(crate) fn extended_until_ms(&self, account: AccountId) -> u64 {
-        self.own_value(PROVIDER_STATE, account, EXTENDED).map_or(0, |(_, until_ms)| until_ms)
+        self.get(registers::extension(account)).unwrap_or(0)
     }
 
     /// Whether an account is paused until its next login at the provider.
     pub(crate) fn is_login_expired(&self, account: AccountId) -> bool {
-        self.own_value(PROVIDER_STATE, account, LAPSED).is_some_and(|(_, lapse): (_, Lapse)| {
+        self.get(registers::lapse(account)).is_some_and(|lapse| {
             self.confirmation(account).at_ms <= lapse.confirmed_by_ms
                 && self.extended_until_ms(account) <= lapse.extended_to_ms
                 && self.owner != Some(account)
@@ -202,7 +190,7 @@ impl Rooms {
     /// When an account was created, in Unix milliseconds. The ID of a provider account has no time.
     pub(crate) fn account_created_ms(&self, account: AccountId) -> u64 {
         if account.is_of_provider() {
-            return self.written_ms(PROVIDER_LINK, RoomId::own(account), CURRENT);
+            return self.written_ms(registers::provider_link(account));
         }
         account.made_ms()
     }

@@ -6,8 +6,7 @@ use chatty_protocol::features::room::modes::MaskList;
 use serde::{Deserialize, Serialize};
 
 use super::Rooms;
-use super::rules::read;
-use crate::chat::register_kinds::ROOM_MASKS;
+use crate::chat::registers;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::{first_sixteen, mask, to_bytes};
@@ -35,7 +34,7 @@ pub(crate) struct MaskIndex(BTreeMap<RoomId, BTreeSet<u128>>);
 impl MaskIndex {
     /// Updates the index after a mask's register has changed to `value`.
     pub(super) fn update(&mut self, room: RoomId, subkey: u128, value: &[u8]) {
-        if read::<StoredMask>(value).is_some_and(|stored| stored.is_listed) {
+        if registers::room_mask(room, subkey).decode(value).is_some_and(|stored| stored.is_listed) {
             self.0.entry(room).or_default().insert(subkey);
         } else {
             super::membership::remove_from(&mut self.0, room, &subkey);
@@ -46,7 +45,7 @@ impl MaskIndex {
 /// The masks in all of a room's lists, with their subkeys.
 pub(crate) fn listed(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = (u128, StoredMask)> {
     let subkeys = rooms.masks.0.get(&room).into_iter().flatten();
-    subkeys.filter_map(move |key| Some((*key, read(rooms.feature(ROOM_MASKS, room, *key)?.0)?)))
+    subkeys.filter_map(move |key| Some((*key, rooms.get(registers::room_mask(room, *key))?)))
 }
 
 /// Whether a mask is in a list.

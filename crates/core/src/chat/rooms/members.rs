@@ -3,30 +3,29 @@
 use chatty_protocol::features::account::settings::Switch;
 
 use super::Rooms;
-use crate::chat::register_kinds::{INVITED, QUIET};
-use crate::store::register::RegisterKey;
+use crate::chat::registers;
+use crate::chat::registers::Trailing;
 use crate::types::id::{AccountId, RoomId};
 
 /// Whether a user was ever admitted.
 pub(crate) fn was_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    rooms.feature(INVITED, room, account.bits()).is_some()
+    rooms.has(registers::admission(room, account))
 }
 
 /// Whether a user was admitted after their last membership change.
 pub(crate) fn is_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let invited = rooms.winner(&RegisterKey::Feature(INVITED, room, account.bits()));
+    let invited = rooms.winner(&registers::admission(room, account).raw());
     let was_in = rooms.membership(room, account).map(|(key, _)| key);
     invited.is_some_and(|invited| was_in.is_none_or(|was_in| was_in < invited))
 }
 
 /// Whether a user is read-only in a room.
 pub(crate) fn is_quiet(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let stored = rooms.feature(QUIET, room, account.bits());
-    if stored.is_none() {
-        return !read_only_predecessors(rooms, room, account).is_empty();
-    }
     // A value that this version cannot decode counts as read-only.
-    stored.is_some_and(|(value, _)| !matches!(postcard::from_bytes(value), Ok(Switch::Off)))
+    match rooms.get_or(registers::read_only(room, account), (Switch::On, Trailing::ABSENT)) {
+        Some((switch, _)) => switch == Switch::On,
+        None => !read_only_predecessors(rooms, room, account).is_empty(),
+    }
 }
 
 /// The earlier connections of a visitor that were made read-only in a room.
@@ -37,6 +36,11 @@ pub(crate) fn read_only_predecessors(
 ) -> Vec<AccountId> {
     let name = rooms.visitor(account).and_then(|visitor| visitor.name.as_ref());
     name.map_or_else(Vec::new, |name| {
-        rooms.restricted_predecessors::<Switch>(QUIET, room, account, &name.nick)
+        rooms.restricted_predecessors(
+            |user| registers::read_only(room, user),
+            |(_, trace)| trace.or_default(),
+            account,
+            &name.nick,
+        )
     })
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Rooms, bans, members, rules};
 use crate::bugs::bug;
-use crate::chat::revocation::{Revocation, room_access_registers};
+use crate::chat::registers::revocation::{Revocation, room_access_registers};
 use crate::store::register::{Membership, Register, RegisterKey};
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, Log, RoomId};
@@ -102,7 +102,7 @@ impl Rooms {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::register_kinds as kinds;
+    use crate::chat::registers as kinds;
     use crate::types::event::Merge;
     use crate::types::id::Origin;
     use crate::types::time::Hlc;

@@ -6,28 +6,14 @@ use std::collections::BTreeSet;
 use chatty_protocol::features::members::lookup::Privileges;
 use chatty_protocol::features::room::modes::TopicDetails;
 use chatty_protocol::features::room::policy::Writers;
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::Rooms;
-use super::rules::{FOUNDER, WRITERS, read};
-use crate::chat::register_kinds::{ROOM, ROOM_MODES, VOICED};
+use crate::chat::registers;
+use crate::chat::registers::{Trailing, VOICED};
 use crate::store::register::RegisterKey;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
-
-/// The subkeys of a room's `ROOM_MODES` registers. The numbers are stored on disk.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum ModeRegister {
-    /// An `Option<String>`.
-    Key = 1,
-    /// An `Option<u32>`.
-    Limit = 2,
-    /// A `bool`.
-    TopicLocked = 3,
-    /// An `Option<AccountId>`: the founder, if they have stopped moderating.
-    SteppedDown = 4,
-}
 
 /// The restrictions on posting, as independent switches. They are stored after the strictest one's
 /// [`Writers`] in the same register, so that the two always agree.
@@ -41,11 +27,12 @@ pub(crate) struct Posting {
 
 impl Posting {
     pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Self {
-        let value = rooms.feature(ROOM, room, WRITERS).map(|(value, _)| value);
-        if let Some((_, posting)) = value.and_then(read::<(Writers, Self)>) {
-            return posting;
-        }
-        let writers = value.map_or(Writers::All, |value| read(value).unwrap_or(Writers::Ops));
+        let writers = match rooms.get_or(registers::writers(room), (Writers::Ops, Trailing::ABSENT))
+        {
+            Some((_, Trailing(Some(posting)))) => return posting,
+            Some((writers, _)) => writers,
+            None => Writers::All,
+        };
         Self {
             moderated: writers == Writers::Ops,
             registered_only: writers == Writers::Registered,
@@ -64,41 +51,37 @@ impl Posting {
     }
 }
 
-fn stored<T: DeserializeOwned>(rooms: &Rooms, room: RoomId, mode: ModeRegister) -> Option<T> {
-    read(rooms.feature(ROOM_MODES, room, mode as u128)?.0)
-}
-
 /// The key that users need to join a room.
 pub(crate) fn key(rooms: &Rooms, room: RoomId) -> Option<String> {
-    stored(rooms, room, ModeRegister::Key)?
+    rooms.get(registers::room_key(room))?
 }
 
 /// A room's maximum number of members.
 pub(crate) fn limit(rooms: &Rooms, room: RoomId) -> Option<u32> {
-    stored(rooms, room, ModeRegister::Limit)?
+    rooms.get(registers::member_limit(room))?
 }
 
 /// Whether only moderators can set a room's topic.
 pub(crate) fn is_topic_locked(rooms: &Rooms, room: RoomId) -> bool {
-    stored(rooms, room, ModeRegister::TopicLocked).unwrap_or(false)
+    rooms.get(registers::topic_locked(room)).unwrap_or(false)
 }
 
 /// Whether a user is a room's founder and has stopped moderating it. A later transfer ends that.
 pub(crate) fn has_stepped_down(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let written = |kind, about| rooms.winner(&RegisterKey::Feature(kind, room, about));
-    stored(rooms, room, ModeRegister::SteppedDown) == Some(Some(account))
+    rooms.get(registers::stepped_down(room)) == Some(Some(account))
         && rooms.founder(room) == Some(account)
-        && written(ROOM_MODES, ModeRegister::SteppedDown as u128) > written(ROOM, FOUNDER)
+        && rooms.winner(&registers::stepped_down(room).raw())
+            > rooms.winner(&registers::founder(room).raw())
 }
 
 /// Whether a user can post in a moderated room while they are a member of it.
 pub(crate) fn is_voiced(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    rooms.feature(VOICED, room, account.bits()).and_then(|(value, _)| read(value)).unwrap_or(false)
+    rooms.get(registers::voiced(room, account)).unwrap_or(false)
 }
 
 /// A room's voiced members.
 pub(crate) fn voiced_members(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = AccountId> {
-    let stored = rooms.features(VOICED, room).map(|(subkey, ..)| AccountId::new(subkey));
+    let stored = rooms.subjects(VOICED, room).map(AccountId::new);
     stored
         .filter(move |account| rooms.is_member(room, *account) && is_voiced(rooms, room, *account))
 }

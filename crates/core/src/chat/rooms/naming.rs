@@ -22,7 +22,8 @@ use std::iter::successors;
 
 use super::Rooms;
 use super::rules::{DELETED, is_name};
-use crate::chat::register_kinds as kinds;
+use crate::chat::registers;
+use crate::chat::registers as kinds;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::id::RoomId;
 use crate::types::strings::name::fold;
@@ -271,7 +272,7 @@ impl Rooms {
                 (RegisterKey::Feature(_, _, about), Register::Feature { key, value, .. })
                     if is_name(*about) =>
                 {
-                    Some((*key, postcard::from_bytes::<&str>(value).ok()?))
+                    Some((*key, registers::room_name(room, *about).decode(value)?))
                 }
                 _ => None,
             });
@@ -295,12 +296,8 @@ impl Rooms {
     /// The event that deleted a room, and the Unix millisecond up to which its messages were
     /// deleted.
     fn deletion(&self, room: RoomId) -> Option<(Key, u64)> {
-        match self.registers.get(&RegisterKey::Feature(kinds::ROOM, room, DELETED))? {
-            Register::Feature { key, value, .. } => {
-                Some((*key, postcard::from_bytes(value).unwrap_or_default()))
-            }
-            _ => None,
-        }
+        let deletion = registers::room_deletion(room);
+        Some((self.written_by(&deletion.raw())?, self.get(deletion).unwrap_or_default()))
     }
 }
 

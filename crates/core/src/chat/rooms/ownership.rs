@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Rooms;
 use crate::bugs::bug;
-use crate::chat::register_kinds::OWNER;
-use crate::store::register::RegisterKey;
+use crate::chat::registers;
+use crate::chat::registers::OWNER;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 
@@ -22,11 +22,9 @@ pub(crate) struct Grant {
 
 /// All grants ever made, with their subkeys.
 fn grants(rooms: &Rooms) -> impl Iterator<Item = (u128, Grant)> + '_ {
-    let stored = rooms.features(OWNER, RoomId::cluster());
-    stored.filter_map(|(about, value, _)| {
-        let grant: Grant = postcard::from_bytes(value).ok()?;
-        Some((about, grant))
-    })
+    rooms
+        .subjects(OWNER, RoomId::cluster())
+        .filter_map(|id| Some((id, rooms.get(registers::ownership(id))?)))
 }
 
 /// The grant in effect. The owner cannot be deleted, but an account can be deleted while another
@@ -42,7 +40,7 @@ fn effective(rooms: &Rooms) -> Option<(u128, Grant)> {
 /// The event that wrote the grant in effect.
 pub(crate) fn granted_by(rooms: &Rooms) -> Option<Key> {
     let (about, _) = effective(rooms)?;
-    rooms.written_by(&RegisterKey::Feature(OWNER, RoomId::cluster(), about))
+    rooms.written_by(&registers::ownership(about).raw())
 }
 
 /// The newest grant, even if it does not count.
@@ -72,7 +70,6 @@ pub(crate) fn owned_since(rooms: &Rooms) -> Option<(AccountId, Key)> {
     let interrupted = of_others.map(|(about, grant)| (grant.since_ms, about));
     let interrupted = interrupted.filter(|other| *other < (since_ms, about)).max();
     let since = grants(rooms).filter(|(about, grant)| Some((grant.since_ms, *about)) > interrupted);
-    let event =
-        |(about, _)| rooms.written_by(&RegisterKey::Feature(OWNER, RoomId::cluster(), about));
+    let event = |(about, _)| rooms.written_by(&registers::ownership(about).raw());
     Some((owner, since.filter_map(event).min()?))
 }

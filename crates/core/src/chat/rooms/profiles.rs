@@ -8,7 +8,8 @@ use serde::de::DeserializeOwned;
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::Rooms;
-use crate::chat::register_kinds::PROFILE;
+use crate::chat::registers;
+use crate::chat::registers::TypedKey;
 use crate::types::id::AccountId;
 use crate::types::strings::name::fold;
 
@@ -18,7 +19,6 @@ pub(crate) enum ProfileField {
     Name = 0,
     Title = 1,
     TimeZone = 2,
-    Status = 3,
 }
 
 /// Derived from the registers. It has every account with a nickname.
@@ -83,13 +83,19 @@ impl ProfileIndex {
 
 impl Rooms {
     /// A field of a profile, or its default.
-    pub(crate) fn profile_field<T: DeserializeOwned + Default>(
+    pub(crate) fn profile_field(&self, account: AccountId, field: ProfileField) -> String {
+        self.profile_value(account, |user| registers::profile_text(user, field))
+    }
+
+    /// The value of one of the registers of a profile, which the account may have inherited.
+    pub(crate) fn profile_value<V: DeserializeOwned + Default>(
         &self,
         account: AccountId,
-        field: ProfileField,
-    ) -> T {
-        let stored = self.profile_register(PROFILE, account, field as u128);
-        stored.and_then(|(value, _)| postcard::from_bytes(value).ok()).unwrap_or_default()
+        register: impl Fn(AccountId) -> TypedKey<V>,
+    ) -> V {
+        self.profile_source(account, &register)
+            .and_then(|source| self.get(register(source)))
+            .unwrap_or_default()
     }
 
     /// Updates the index after an account's nickname or profile has changed, or that of an identity that it holds.

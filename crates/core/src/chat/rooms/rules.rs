@@ -1,11 +1,11 @@
 //! The registers that describe a room itself: its join policy, visibility, writers, names and founder.
 
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, RoomRulesSource, Writers};
-use serde::de::DeserializeOwned;
 
 use super::Rooms;
 use crate::bugs::bug;
-use crate::chat::register_kinds::{ARCHIVED, ROOM};
+use crate::chat::registers;
+use crate::chat::registers::ROOM;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
@@ -36,9 +36,19 @@ impl RoomRulesSource for Rooms {
         let (mut listing, mut writers) = (None, Writers::All);
         for (about, value, _) in self.features(ROOM, room) {
             match about {
-                JOIN_POLICY => join_policy = read(value).unwrap_or(Door::Invited),
-                LISTING => listing = Some(read(value).unwrap_or(Listing::Hidden)),
-                WRITERS => writers = read(value).unwrap_or(Writers::Ops),
+                JOIN_POLICY => {
+                    join_policy =
+                        registers::join_policy(room).decode(value).unwrap_or(Door::Invited)
+                }
+                LISTING => {
+                    listing =
+                        Some(registers::listing(room).decode(value).unwrap_or(Listing::Hidden))
+                }
+                WRITERS => {
+                    writers = registers::writers(room)
+                        .decode(value)
+                        .map_or(Writers::Ops, |(writers, _)| writers)
+                }
                 _ => {}
             }
         }
@@ -48,18 +58,14 @@ impl RoomRulesSource for Rooms {
     }
 }
 
-pub(crate) fn read<T: DeserializeOwned>(value: &[u8]) -> Option<T> {
-    postcard::from_bytes(value).ok()
-}
-
 /// Whether a room is archived. A value that this version cannot decode counts as archived.
 pub(crate) fn is_archived(rooms: &Rooms, room: RoomId) -> bool {
-    rooms.feature(ARCHIVED, room, 0).is_some_and(|(value, _)| read(value) != Some(false))
+    rooms.get_or(registers::archived(room), true) == Some(true)
 }
 
 /// The user to whom a room was last transferred.
 pub(crate) fn transferred_to(rooms: &Rooms, room: RoomId) -> Option<AccountId> {
-    read(rooms.feature(ROOM, room, FOUNDER)?.0)
+    rooms.get(registers::founder(room))
 }
 
 /// Whether a subkey of a room's registers is one of its names.

@@ -3,12 +3,14 @@
 //! Unlike the rest of the room state, this is broadcast and not stored. It feeds the same indexes as
 //! the registers do, so the rest of the core sees a visitor as a member with a name.
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::bans::ADDRESS_BAN_MS;
-use super::{Refusal, Rooms, members, rules};
-use crate::store::register::{Membership, RegisterKey};
+use super::{Refusal, Rooms, members};
+use crate::chat::registers;
+use crate::chat::registers::TypedKey;
+use crate::chat::rooms::typed::Written;
+use crate::store::register::{FeatureKey, Membership, RegisterKey};
 use crate::text;
 use crate::types::id::{AccountId, Origin, RoomId};
 use crate::types::strings::name::fold;
@@ -69,22 +71,23 @@ impl Rooms {
     }
 
     /// The earlier visitors whose restriction of this kind, with a value of type `T`, also applies to a visitor.
-    pub(crate) fn restricted_predecessors<T: DeserializeOwned>(
-        &self,
-        feature: u16,
-        room: RoomId,
+    pub(crate) fn restricted_predecessors<'a, V: Deserialize<'a>>(
+        &'a self,
+        restriction: impl Fn(AccountId) -> TypedKey<V>,
+        trace_in: impl Fn(V) -> Option<VisitorTrace>,
         visitor: AccountId,
         nick: &str,
     ) -> Vec<AccountId> {
-        let same_host = self
-            .features(feature, room)
-            .filter(|(about, ..)| AccountId::new(*about).host_bits() == visitor.host_bits());
-        let predecessors = same_host.filter_map(|(about, value, _)| {
-            let trace = postcard::from_bytes::<(T, Option<VisitorTrace>)>(value).ok()?.1?;
-            let age_ms = visitor.made_ms().checked_sub(self.written_ms(feature, room, about));
+        let FeatureKey { feature, room, .. } = restriction(visitor).key;
+        let restricted = self.subjects(feature, room).map(AccountId::new);
+        let same_host = restricted.filter(|account| account.host_bits() == visitor.host_bits());
+        let predecessors = same_host.filter_map(|account| {
+            let Written { value, key, .. } = self.written(restriction(account))?;
+            let trace = trace_in(value)?;
+            let age_ms = visitor.made_ms().checked_sub(key.hlc.ms());
             let is_recent = age_ms.is_some_and(|ms| ms < ADDRESS_BAN_MS);
             (fold(&trace.nick) == fold(nick) || (trace.has_own_address && is_recent))
-                .then_some(AccountId::new(about))
+                .then_some(account)
         });
         predecessors.collect()
     }
@@ -164,7 +167,7 @@ impl Rooms {
 
     /// The events that other servers need before they show a visitor joining a room.
     pub(crate) fn join_dependencies(&self, room: RoomId, account: AccountId) -> Vec<Key> {
-        let founder = RegisterKey::Feature(super::ROOM, room, rules::FOUNDER);
+        let founder = registers::founder(room).raw();
         let registers = [RegisterKey::Room(room), RegisterKey::Member(room, account), founder];
         registers.iter().filter_map(|register| self.written_by(register)).collect()
     }

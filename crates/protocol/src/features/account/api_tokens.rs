@@ -66,6 +66,8 @@ pub struct ApiToken {
 
 /// Creates an API token. Answered by [`CreatedApiToken`], then `Done`, once it works on every
 /// reachable server.
+///
+/// - Response: `CreatedApiToken` (39), with the secret, once the linked servers accept it.
 #[request(60, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -86,6 +88,8 @@ pub struct CreatedApiToken {
 }
 
 /// Requests the account's API tokens. Answered by [`ApiTokenList`], then `Done`.
+///
+/// - Response: `ApiTokenList` (40).
 #[request(61, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -101,6 +105,8 @@ pub struct ApiTokenList {
 }
 
 /// Revokes an API token permanently. Answered once every reachable server refuses it.
+///
+/// - Response: `Done`, once the linked servers refuse it.
 #[request(62, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

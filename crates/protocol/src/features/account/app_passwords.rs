@@ -12,6 +12,8 @@ use crate::types::secret::Secret;
 pub const APP_PASSWORD_PREFIX: &str = "App password: ";
 
 /// Creates an app password. Answered by [`AppPassword`], then done.
+///
+/// - Response: `AppPassword` (102), then `Done`. It works in a plain `Login`.
 #[request(157, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -16,6 +16,8 @@ pub const CODE_CHARS: usize = 12;
 
 /// Asks for the token of a device. Sent before the attach, and answered by [`LoggedIn`](super::login::LoggedIn). Until
 /// the device is approved, it is refused with [`Why::ApprovalPending`], and the client repeats it.
+///
+/// - Response: `LoggedIn`, or `approval-pending`: repeat it every 2 s.
 #[request(154, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct AwaitApproval {
@@ -25,6 +27,8 @@ pub struct AwaitApproval {
 }
 
 /// Asks which device shows a code. Answered by [`WaitingDevice`], then done.
+///
+/// - Response: `WaitingDevice` (101), then `Done`.
 #[request(155, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -34,6 +38,8 @@ pub struct FindApproval {
 }
 
 /// Logs the device that shows a code in to the requester's account. Answered by done.
+///
+/// - Response: `Done`.
 #[request(156, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

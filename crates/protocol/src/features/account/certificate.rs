@@ -37,6 +37,8 @@ impl Fingerprint {
 }
 
 /// Lets the holder of a certificate log in to the requester's account. Answered by done.
+///
+/// - Response: `Done`. The certificate becomes a device, and logs in on the IRC listener.
 #[request(99, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddCertificate(pub Fingerprint);

@@ -21,6 +21,8 @@ pub const DELETED_WITH_MESSAGES: &str = "this account and its messages were dele
 
 /// Deletes the requester's account, or anyone's if they own the cluster. The owner can repeat it
 /// with `messages` for an account that was deleted without them.
+///
+/// - Response: `Done`, once the linked servers have the change.
 #[request(52, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

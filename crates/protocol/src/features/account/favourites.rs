@@ -9,6 +9,8 @@ use crate::types::id::RoomId;
 pub const FAVOURITES_MAX: usize = 1000;
 
 /// Adds or removes a favourite. Any ID is accepted, because a direct conversation exists only from its first message.
+///
+/// - Response: `Done`. The account's followers get `Favourites` (94).
 #[request(144, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 use crate::features::members::profile::Profile;
 
 /// Makes this a gateway session. Sent before the attach, and answered by done.
+///
+/// - Response: `Done`.
 #[request(74, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StartGateway {
@@ -22,12 +24,17 @@ pub struct StartGateway {
 
 /// Answered by done once the linked servers have delivered the effects of the session's earlier
 /// requests to their clients, and this server has delivered what they had accepted by then.
+///
+/// - Response: `Done`, once the linked servers have delivered the effects of the session's earlier requests, or
+///   after 0.6 s. Immediate if there were none since the last one.
 #[request(75, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Synchronize;
 
 /// Ends the user's presence in this session, with a reason that may be empty. Answered by done once
 /// the linked servers know, so that a visitor's name is free on all of them. The session then closes.
+///
+/// - Response: `Done`, once the linked servers know. The session then closes.
 #[request(76, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quit(pub String);

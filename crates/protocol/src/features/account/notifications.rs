@@ -67,6 +67,8 @@ impl NotificationPreferences {
 }
 
 /// Replaces the account's preferences.
+///
+/// - Response: `Done`. The account's followers get `NotificationPreferences` (73).
 #[request(127, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

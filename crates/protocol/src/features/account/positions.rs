@@ -8,6 +8,9 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::vector::Vector;
 
 /// Asks what the session has been sent. Answered by [`Cursor`], then done.
+///
+/// - Response: `Cursor` (59), which covers what the session has been sent, then `Done`. `Busy` while entries are
+///   being dropped.
 #[request(95, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetCursor;
@@ -24,6 +27,8 @@ pub struct Cursor(pub Vector);
 pub struct ReplayEnd(pub Vector);
 
 /// Advances the cursor from which a device's next gateway session is replayed. Answered by done.
+///
+/// - Response: `Done`.
 // Repeating either changes nothing, so they need no deduplication.
 #[request(96, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,6 +40,8 @@ pub struct SaveCursor {
 }
 
 /// A request about the times up to which the user has read their conversations.
+///
+/// - Response: `ReadTimes` (60) for a list, then `Done`. The user's gateway sessions get `ReadTimeChanged` (61).
 #[request(97, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ReadTime {

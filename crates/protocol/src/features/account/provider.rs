@@ -10,6 +10,8 @@ use crate::types::id::AccountId;
 use crate::types::secret::Secret;
 
 /// Exchanges a proof for a token. Sent before the attach, and answered by [`LoggedIn`](super::login::LoggedIn).
+///
+/// - Response: `LoggedIn`, or `no-account-yet`.
 #[request(152, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -40,6 +42,8 @@ pub enum AccountChoice {
 
 /// Detaches an account from the provider and logs it out, so that a reset link can give it a password. Only the owner
 /// can. Answered by done.
+///
+/// - Response: `Done`.
 #[request(153, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

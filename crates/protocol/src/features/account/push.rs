@@ -12,6 +12,8 @@ pub const SUBSCRIPTIONS_MAX: usize = 16;
 
 /// Requests the key that a browser needs to subscribe. Answered by [`PushKey`], or refused with
 /// `Forbidden` if the operator has turned push off.
+///
+/// - Response: `PushKey` (35), with the cluster's VAPID public key. Refused with `Forbidden` if push is turned off.
 #[request(56, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -32,6 +34,8 @@ pub struct PushKey {
 /// The subscription ends with the device's login, so a client sends it again after it registers or
 /// changes the password. The endpoint must be an `https://` URL of a browser's push service, or of a
 /// host in `extra_hosts` in the `[push]` section of `server.toml`.
+///
+/// - Response: `Done`. Repeating it changes nothing.
 #[request(57, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -41,6 +45,8 @@ pub struct SubscribePush {
 }
 
 /// Ends one of the account's subscriptions. It succeeds if there is none.
+///
+/// - Response: `Done`.
 #[request(58, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -57,6 +63,8 @@ pub struct TestPush(pub String);
 
 /// Sets whether every message in a room notifies the account, unless the room is muted. Otherwise
 /// only mentions and highlight words do.
+///
+/// - Response: `Done`. The account's followers get `NotifyAllRooms` (36).
 #[request(59, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

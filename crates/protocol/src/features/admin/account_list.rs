@@ -12,6 +12,8 @@ use crate::types::id::AccountId;
 pub const ACCOUNTS_PER_PAGE: usize = 50;
 
 /// Requests an [`AccountPage`]. Only the owner and administrators can.
+///
+/// - Response: `AccountPage` (106), then `Done`.
 #[request(161, Reads)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

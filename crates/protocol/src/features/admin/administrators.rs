@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::AccountId;
 
 /// Appoints or removes an administrator. Only the owner can.
+///
+/// - Response: `Done`. The user gets `AdministratorStatus` (105).
 #[request(160, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -6,11 +6,16 @@ use serde::{Deserialize, Serialize};
 use crate::types::setting_table::Setting;
 
 /// Asks for the [`ClusterSettingList`]. Only the owner and administrators can.
+///
+/// - Response: `ClusterSettingList` (65), then `Done`.
 #[request(117, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListClusterSettings {}
 
 /// Changes a setting. Only the owner and administrators can.
+///
+/// - Response: `Done`. If it shortens retention and is not confirmed, `ErasureWarning` (66) comes first, and
+///   nothing changes.
 #[request(118, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

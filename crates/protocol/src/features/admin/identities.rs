@@ -15,6 +15,8 @@ pub const HELD_MAX: usize = 64;
 
 /// Lists imported identities for the cluster's owner, up to [`LIST_ENTRIES_MAX`] at a time. Answered
 /// by [`IdentityList`] chunks, then `Done`.
+///
+/// - Response: `IdentityList` (43) chunks with up to 5,000 identities in all, then `Done`.
 #[request(69, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -24,6 +26,8 @@ pub struct ListIdentities {
 }
 
 /// Assigns an identity to an account, in place of any earlier one. Only the cluster's owner can do this.
+///
+/// - Response: `Done`, once the linked servers have the change.
 #[request(70, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

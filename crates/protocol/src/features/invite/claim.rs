@@ -30,6 +30,8 @@ pub struct IdentityOffer {
 
 /// Looks at a link without using it, also before the attach. Answered by an [`IdentityOffer`] if it is a valid personal
 /// invitation, then `Done`.
+///
+/// - Response: `IdentityOffer` (109) for a valid personal invitation, then `Done`. It also works before the attach.
 #[request(164, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -39,6 +41,8 @@ pub struct GetIdentityOffer {
 }
 
 /// Assigns a personal invitation's identity to the requester. Answered by `Done`.
+///
+/// - Response: `Done`.
 #[request(165, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

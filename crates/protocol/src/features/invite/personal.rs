@@ -14,6 +14,8 @@ pub const INVITEES_MAX: usize = 100;
 
 /// Gets an invitation for each of these identities that is an active person's and unassigned. A valid one is reused, and
 /// keeps its expiry. Only the owner can do this. Answered by [`PersonalInvitations`], then `Done`.
+///
+/// - Response: `PersonalInvitations` (108), then `Done`.
 #[request(163, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -11,6 +11,10 @@ pub const WATCHED_NICKS_MAX: usize = 100;
 
 /// A change to a user. It is sent once to each gateway session that belongs to the user, shares a
 /// room with them or watches their name. A change in a room goes to the sessions that have it open.
+///
+/// The user, someone who shares a room with them, or the holder of a watched name joins, leaves, quits, is renamed,
+/// comes online, goes offline, registers, or changes their away status or real name. Visitors cause no `Join`,
+/// `Leave` or `Nick` events.
 #[update(48)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserChanged {
@@ -47,6 +51,8 @@ pub enum UserChange {
 
 /// A room was opened in a gateway session: it attached, or its user joined the room on any device.
 /// It is repeated if the room is renamed. The room's entries follow. A long member list continues in further updates.
+///
+/// For each room after the `Welcome`, when the user joins one, and when one is renamed.
 #[update(49)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomEntered {
@@ -65,6 +71,8 @@ pub struct RoomEntered {
 }
 
 /// Replaces the names whose holders' changes the session receives. Answered by done.
+///
+/// - Response: `Done`.
 #[request(80, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchNicks(pub Vec<String>);

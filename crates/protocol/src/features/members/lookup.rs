@@ -29,6 +29,8 @@ pub struct User {
 }
 
 /// Looks up users. Answered by any number of [`UserList`]s, then done.
+///
+/// - Response: `UserList` (46) chunks, then `Done`.
 #[request(77, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FindUsers {
@@ -61,6 +63,8 @@ pub struct UserList {
 }
 
 /// Asks how many users there are. Answered by [`UserCounts`], then done.
+///
+/// - Response: `UserCounts` (47), then `Done`.
 #[request(78, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CountUsers;

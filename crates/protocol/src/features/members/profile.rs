@@ -22,6 +22,8 @@ pub struct Profile {
 }
 
 /// Replaces the requester's profile. Answered by done.
+///
+/// - Response: `Done`.
 #[request(79, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetProfile(pub Profile);

@@ -18,6 +18,8 @@ pub struct DirectoryPosition {
 
 /// Finds people in the order of their names, after the one whose nickname is the query. Answered by a [`PeoplePage`],
 /// then done. Suspended users are left out.
+///
+/// - Response: `PeoplePage` (82), then `Done`.
 #[request(131, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -29,11 +29,15 @@ pub struct EmojiList {
 }
 
 /// Requests the [`EmojiList`], now and whenever it changes.
+///
+/// - Response: `EmojiList` (84), then `Done`, and a new list after each change.
 #[request(135, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchEmoji;
 
 /// Adds a custom emoji. Answered by done.
+///
+/// - Response: `Done`.
 #[request(136, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -46,6 +50,8 @@ pub struct AddEmoji {
 }
 
 /// Removes a custom emoji. Messages and reactions then show its name. Answered by done.
+///
+/// - Response: `Done`.
 #[request(137, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -4,6 +4,8 @@ use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
 /// Replaces or removes the requester's photo. Answered by done.
+///
+/// - Response: `Done`.
 #[request(133, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -14,6 +16,8 @@ pub struct SetPhoto {
 }
 
 /// Requests an [`ImageTicket`].
+///
+/// - Response: `ImageTicket` (83), then `Done`.
 #[request(134, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetImageTicket;

@@ -13,6 +13,8 @@ pub const TITLE_CHARS_MAX: usize = 80;
 pub const STATUS_CHARS_MAX: usize = 100;
 
 /// Changes the requester's profile. `None` keeps a field, and an empty value clears it. Answered by done.
+///
+/// - Response: `Done`.
 #[request(132, Changes)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[non_exhaustive]

@@ -10,6 +10,9 @@ use crate::features::user_ref::UserRef;
 use crate::types::id::{AccountId, RoomId};
 
 /// Makes a user a member of a room. [`Why::JoinFirst`] means that they can only be admitted.
+///
+/// - Response: `Done`. After the refusal `join-first`, use `AdmitUser`: the user is a visitor, or a server is too
+///   old.
 #[request(140, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -33,6 +36,8 @@ pub struct AddedBy {
 
 /// Asks whom a text mentions with `@` who is not a member of a room, in order to add them. Answered by
 /// [`MentionedOutsiders`], and then `Done`.
+///
+/// - Response: `MentionedOutsiders` (91), then `Done`.
 #[request(141, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

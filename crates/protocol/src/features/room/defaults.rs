@@ -12,6 +12,8 @@ use crate::types::id::RoomId;
 pub const DEFAULT_ROOMS_MAX: usize = 20;
 
 /// Makes a room a default room or an ordinary one, as the owner.
+///
+/// - Response: `Done`. All followers get `DefaultRooms` (93). Newcomers join them during `FollowAccount`.
 #[request(143, Changes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

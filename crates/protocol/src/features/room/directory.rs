@@ -13,6 +13,8 @@ pub struct ListRooms {
 }
 
 /// Like [`ListRooms`], with the archived rooms. Answered by any number of [`DirectoryMarks`], and then [`RoomList`].
+///
+/// - Response: `DirectoryMarks` (96), then the `Rooms` list.
 #[request(146, Reads)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

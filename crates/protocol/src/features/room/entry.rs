@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::AccountId;
 
 /// Joins a room, creating it if necessary. Answered like [`Open`].
+///
+/// - Response: `RoomOpened`. An `Open` is a join without a key.
 #[request(84, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinRoom {
@@ -18,6 +20,8 @@ pub struct JoinRoom {
 }
 
 /// Invites a user to a room that the requester is in. Answered by done.
+///
+/// - Response: `Done`. A moderator's invitation is stored like `AdmitUser`. Another member's is an ephemeral event.
 #[request(85, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InviteUser {
@@ -28,6 +32,8 @@ pub struct InviteUser {
 }
 
 /// Sent to the gateway sessions of an invited user, and of the room's other moderators.
+///
+/// The user was invited, or someone was invited to a room that they moderate.
 #[update(52)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserInvited {
@@ -40,6 +46,8 @@ pub struct UserInvited {
 }
 
 /// Asks which rooms the requester is invited to. Answered by [`InvitedRooms`], then done.
+///
+/// - Response: `InvitedRooms` (53), with up to 200 rooms that moderators have invited the user to, then `Done`.
 #[request(86, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListInvitedRooms;

@@ -1,12 +1,12 @@
 //! Features for creating, finding, joining and configuring rooms.
 
 pub mod add;
-pub mod archive;
 pub mod defaults;
 pub mod directory;
 pub mod entry;
 pub mod export;
 pub mod export_details;
+pub mod flags;
 pub mod group;
 pub mod imported_direct;
 pub mod leave;
@@ -14,7 +14,6 @@ pub mod modes;
 pub mod naming;
 pub mod open;
 pub mod policy;
-pub mod room_mentions;
 pub mod set_retention;
 pub mod topic;
 pub mod webhooks;

@@ -41,6 +41,8 @@ pub enum RoomMode {
 }
 
 /// Changes one mode. Answered by done, after the resulting [`ModeChanged`], if anything changed.
+///
+/// - Response: `Done`, also if nothing changed.
 #[request(82, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetRoomMode {
@@ -51,6 +53,8 @@ pub struct SetRoomMode {
 }
 
 /// Sent to the gateway sessions that have a room open, whichever request changed the mode.
+///
+/// A mode of one of the user's rooms has changed, whichever request or server changed it.
 #[update(50)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ModeChanged {
@@ -63,6 +67,9 @@ pub struct ModeChanged {
 }
 
 /// Asks for the modes of the room with this name. Answered by [`RoomModes`], then done.
+///
+/// - Response: `RoomModes` (51), then `Done`. A user who can't read the room gets no topic, masks or voiced
+///   members, and `*` for the key.
 #[request(83, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetRoomModes(pub String);

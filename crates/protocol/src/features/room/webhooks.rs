@@ -30,6 +30,8 @@ pub const DEFAULT_NAME: &str = "webhook";
 pub const WEBHOOKS_PER_ROOM_MAX: usize = 50;
 
 /// Creates a webhook. Answered by [`CreatedWebhook`], then `Done`.
+///
+/// - Response: `CreatedWebhook` (41), then `Done`. A retry returns the same URLs.
 #[request(64, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -41,6 +43,8 @@ pub struct CreateWebhook {
 }
 
 /// Requests a room's webhooks. Answered by [`WebhookList`], then `Done`.
+///
+/// - Response: `WebhookList` (42), then `Done`.
 #[request(65, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -50,6 +54,8 @@ pub struct ListWebhooks {
 }
 
 /// Revokes a webhook permanently. Its messages stay.
+///
+/// - Response: `Done`.
 #[request(66, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

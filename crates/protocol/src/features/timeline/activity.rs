@@ -23,6 +23,9 @@ pub const REPLIERS_NAMED: usize = 5;
 ///
 /// From then on, a room's [`mentions`](super::conversations::Conversation::mentions) count only highlight words, so
 /// send this before [`FollowAccount`](super::conversations::FollowAccount).
+///
+/// - Response: `Done`, then an `ActivityUpdate` (69) whenever unread, saved or marked messages change, and an
+///   `Alert` (74) for each notification. Rooms then count only highlight words as mentions.
 #[request(119, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -87,6 +90,8 @@ pub struct MarkedUnread {
 }
 
 /// Lists items with their text, newest first. Answered by [`ActivityPage`], and then `Done`.
+///
+/// - Response: `ActivityPage` (70), then `Done`.
 #[request(120, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -142,6 +147,8 @@ impl ActivityItem {
 }
 
 /// Describes up to [`ITEMS_MAX`] threads. Answered by [`ThreadSummaries`], and then `Done`.
+///
+/// - Response: `ThreadSummaries` (71), then `Done`.
 #[request(121, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]

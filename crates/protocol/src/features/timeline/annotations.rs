@@ -16,6 +16,8 @@ pub const REACTIONS_MAX: usize = 10_000;
 pub const EMOJI_PER_USER_MAX: usize = EMOJI_PER_MESSAGE_MAX / 2;
 
 /// Replaces the text of one's own message. It mentions and notifies nobody.
+///
+/// - Response: `Done`, once the linked servers have the change or after at most 0.6 s.
 #[request(45, Changes, follows_messages)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -27,6 +29,8 @@ pub struct EditMessage {
 }
 
 /// Deletes one's own message, or anyone's as a moderator. Succeeds if it is already deleted.
+///
+/// - Response: `Done`, once the linked servers have the change or after at most 0.6 s.
 #[request(46, Changes, follows_messages)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -36,6 +40,8 @@ pub struct DeleteMessage {
 }
 
 /// Adds or removes one's reaction to a message.
+///
+/// - Response: `Done`, once the linked servers have the change or after at most 0.6 s.
 #[request(47, Changes, follows_messages)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -60,6 +66,9 @@ pub struct ClearReaction {
 }
 
 /// Updates may have been missed, so the client should read the messages that it shows again.
+///
+/// Updates were missed. Read the messages that you show again. Also do that after leaving a server whose `Welcome`
+/// had `stale` entries.
 #[update(31)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -11,6 +11,8 @@ use crate::wire::session::{Asked, Level, Request, Send, Target};
 
 /// Sends the message of a file, whose bytes are uploaded afterwards. It is ordered, retried and
 /// acknowledged like [`Send`], and the request's ID for the change is the message's ID.
+///
+/// - Response: `Sent`, as for `Send`.
 // Messages are deduplicated by their identity, not as changes.
 #[request(53, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Fields)]
@@ -38,6 +40,8 @@ impl SendFile {
 }
 
 /// Asks whether a file of this size would be accepted now, before the work of hashing it.
+///
+/// - Response: `Done`.
 #[request(54, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -48,6 +52,8 @@ pub struct CheckUpload {
 
 /// Requests tickets for the files of up to [`SELECTED_MAX`] messages of a conversation. Answered by
 /// [`FileTickets`].
+///
+/// - Response: `Fact` 34 with a ticket and a state for each, then `Done`.
 #[request(55, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -13,6 +13,8 @@ use crate::types::time::Key;
 pub const CHANGES_MAX: usize = 100;
 
 /// Changes flags in one conversation. It succeeds for messages that are gone.
+///
+/// - Response: `Done`.
 // Flags merge by the request's ID, so a retry changes nothing and needs no deduplication.
 #[request(122, Reads, follows_messages)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
@@ -44,6 +46,8 @@ pub enum FlagChange {
 }
 
 /// Marks everything that the server has now as read.
+///
+/// - Response: `Done`.
 #[request(123, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -58,6 +62,8 @@ pub enum MarkAllRead {
 
 /// Advances read markers like [`Mark`](crate::features::Mark), but leaves Activity alone. It is for clients that
 /// report each item with [`FlagChange::Seen`].
+///
+/// - Response: `Done`.
 #[request(124, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]

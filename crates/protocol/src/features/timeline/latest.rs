@@ -4,6 +4,8 @@ use chatty_derive::request;
 use serde::{Deserialize, Serialize};
 
 /// Asks for the latest message of each open room and each direct conversation. Answered by a page.
+///
+/// - Response: A `Page` with the latest message of each open room and each direct conversation.
 #[request(98, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReadLatest;

@@ -11,6 +11,8 @@ use crate::wire::session::{Level, Request, Send, Target};
 /// Sends a reply. It is ordered, retried and acknowledged like [`Send`], and the request's ID for
 /// the change is the message's ID. The parent need not exist, so a reply is not lost if its parent
 /// is deleted meanwhile.
+///
+/// - Response: `Sent`, as for `Send`.
 // Messages are deduplicated by their identity, not as changes.
 #[request(48, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Fields)]

@@ -14,6 +14,8 @@ pub const QUERY_BYTES_MAX: usize = 512;
 pub const HITS_MAX: u32 = 50;
 
 /// Finds messages, newest first. Answered by [`SearchResults`], and then `Done`.
+///
+/// - Response: `Fact` 33, then `Done`.
 #[request(51, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]

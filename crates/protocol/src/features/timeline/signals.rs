@@ -25,6 +25,8 @@ pub enum Signal {
 }
 
 /// Sends a signal from a gateway session. Answered by done.
+///
+/// - Response: `SignalReceived` (58) to the conversation's gateway sessions, then `Done`.
 #[request(94, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SendSignal {

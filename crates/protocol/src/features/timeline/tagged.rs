@@ -13,6 +13,8 @@ pub const TAGS_BYTES_MAX: usize = 13 * 1024;
 
 /// Sends a message like [`Send`](crate::wire::session::Send), which is acknowledged once it is stored.
 /// The request's ID for the change is the message's ID.
+///
+/// - Response: `Sent`, once it is stored.
 // Messages are deduplicated by their identity, not as changes.
 #[request(93, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -14,6 +14,8 @@ pub const TYPING_LASTS: Duration = Duration::from_secs(5);
 pub const TYPING_REPEAT: Duration = Duration::from_secs(3);
 
 /// Announces that the user is typing in a room or an existing direct conversation.
+///
+/// - Response: `Done`.
 #[request(50, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
@@ -23,6 +25,8 @@ pub struct StartTyping {
 }
 
 /// Another user is typing. Sent to the sessions that receive the conversation's messages.
+///
+/// Show that the user is typing, for 5 seconds.
 #[update(32)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

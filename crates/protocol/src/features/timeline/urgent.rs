@@ -12,6 +12,8 @@ use crate::wire::session::{Asked, Level, Request, Send, Target};
 
 /// Sends a message with any extras. It is ordered, retried and acknowledged like [`Send`], and the request's ID for the
 /// change is the message's ID.
+///
+/// - Response: `Sent`.
 // Messages are deduplicated by their identity, not as changes.
 #[request(125, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Fields)]
@@ -45,6 +47,8 @@ impl SendMessage {
 }
 
 /// Asks which sites don't have a message yet. Answered by [`MissingSites`], and then `Done`.
+///
+/// - Response: `MissingSites` (72), then `Done`.
 #[request(126, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -124,7 +124,7 @@ impl Item {
     }
 }
 
-/// An encoded feature update. The code in `chat/features` interprets its number and bytes.
+/// An encoded feature update. The code in `features` interprets its number and bytes.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Fact {
     /// The type of the update.

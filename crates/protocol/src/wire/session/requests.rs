@@ -53,7 +53,7 @@ pub enum Level {
 }
 
 wire! {
-    /// A client request. Most are a number and bytes that a feature in `chat/features` decodes.
+    /// A client request. Most are a number and bytes that a feature in `features` decodes.
     /// Only messages and requests about the session or the server have types here, since they
     /// belong to no feature. All newer feature requests are a [`Request::Feature`].
     pub enum Request {
@@ -207,7 +207,7 @@ pub struct Send {
     pub level: Level,
 }
 
-/// An encoded feature request. The code in `chat/features` interprets its number and bytes.
+/// An encoded feature request. The code in `features` interprets its number and bytes.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Asked {
     /// The id that the response carries.

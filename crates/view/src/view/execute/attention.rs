@@ -1,7 +1,7 @@
 //! Executes the actions and commands about Activity, unread messages, threads, urgent messages and notifications.
 
 use chatty_protocol::features::account::notifications::{DAY_MINUTES, NotificationPreferences};
-use chatty_protocol::features::room::room_mentions::{RoomMentionRule, SetRoomMentions};
+use chatty_protocol::features::room::flags::{RoomMentionRule, SetRoomMentions};
 use chatty_protocol::features::timeline::activity::MarkedUnread;
 use chatty_protocol::features::timeline::flags::{FlagChange, MarkAllRead};
 use chatty_protocol::types::attention::ACKNOWLEDGEMENT;

@@ -10,41 +10,29 @@ pub use chatty_protocol::features::account::api_tokens::{
     ACTIVE_MAX, API_TOKEN_PREFIX, ApiToken, ApiTokenId, ApiTokenList, CreateApiToken,
     CreatedApiToken, ListApiTokens, NAME_BYTES_MAX, RevokeApiToken,
 };
-use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
-use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
-use crate::chat::register_kinds::API_TOKEN;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::registers;
+use crate::chat::registers::API_TOKEN;
+use crate::chat::registers::values::StoredApiToken;
 use crate::chat::rooms::Rooms;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::token::{LoginClaims, TokenKey};
 use crate::wire::session::{Item, Why};
 
-/// The value of a token's register, which holds `None` once the token is revoked.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Stored {
-    name: String,
-    created_ms: u64,
-    /// The login of the session that created it, or `None` for a guest.
-    login: Option<LoginClaims>,
-}
-
-impl Stored {
+impl StoredApiToken {
     fn info(self, id: ApiTokenId) -> ApiToken {
         ApiToken::new(id, self.name, self.created_ms)
     }
 }
 
 /// A token's register, or `None` if this server has none.
-fn register(rooms: &Rooms, account: AccountId, id: ApiTokenId) -> Option<Option<Stored>> {
-    let (value, _) = rooms.feature(API_TOKEN, RoomId::own(account), id.subkey())?;
-    let has_ended = rooms.predates_keys(API_TOKEN, RoomId::own(account), id.subkey());
-    Some(postcard::from_bytes(value).ok().filter(|_| !has_ended).flatten())
+fn register(rooms: &Rooms, account: AccountId, id: ApiTokenId) -> Option<Option<StoredApiToken>> {
+    let key = registers::api_token(account, id);
+    rooms.get_or(key, None).map(|token| token.filter(|_| !rooms.predates_keys(key)))
 }
 
 /// An account's working tokens.
@@ -70,7 +58,7 @@ pub(crate) fn check(
         None if !bug!(RevokedApiTokenWorks) => {
             text!("token-revoked", "this API token was revoked; create a new one")
         }
-        Some(Stored { login, .. })
+        Some(StoredApiToken { login, .. })
             if rooms.accepts_token(account, login.as_ref()).is_err()
                 && !bug!(ApiTokenOutlivesLogin) =>
         {
@@ -120,7 +108,7 @@ impl FeatureHandler for CreateApiToken {
             );
             return Err((Why::Invalid, reason));
         }
-        let (account, own) = (context.account(), RoomId::own(context.account()));
+        let account = context.account();
         // A retry yields the same token on any server.
         let seed = context.new_secret();
         let id = context.token_key().sign("chatty 1 API token IDs", seed.reveal().as_bytes());
@@ -140,10 +128,10 @@ impl FeatureHandler for CreateApiToken {
             "you have reached the limit of {max} API tokens; revoke one",
             max = ACTIVE_MAX
         );
-        context.require_capacity(API_TOKEN, own, id.subkey(), ACTIVE_MAX, full)?;
+        context.require_capacity(registers::api_token(account, id), ACTIVE_MAX, full)?;
         let (name, created_ms) = (self.name.clone(), context.clock_ms());
-        let stored = Some(Stored { name, created_ms, login: context.login() });
-        context.change(API_TOKEN, own, id.subkey(), Merge::Last, &stored)?;
+        let stored = Some(StoredApiToken { name, created_ms, login: context.login() });
+        context.change(registers::api_token(account, id), &stored)?;
         context.rerun_when_settled();
         Ok(())
     }
@@ -181,15 +169,8 @@ impl FeatureHandler for RevokeApiToken {
             context.done();
             return Ok(());
         }
-        // The first write wins, so a late retry of the token's creation can't restore it.
-        let (own, revoked) = (RoomId::own(account), None::<Stored>);
-        context.change(API_TOKEN, own, self.id.subkey(), Merge::First, &revoked)?;
+        context.change(registers::api_token(account, self.id), &None)?;
         context.rerun_when_settled();
         Ok(())
     }
-}
-
-/// Ends the sessions of a revoked token.
-pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    context.end_old_logins();
 }

@@ -52,7 +52,7 @@ impl FeatureHandler for CreateAppPassword {
         }
         let mut origin = DeviceOrigin::inherited(context.rooms(), account, login.device);
         origin.sources.insert(login.device);
-        context.add_device(login, device_of(&new_password(context, login)), name, &origin)?;
+        context.add_device(login, device_of(&new_password(context, login)), name, origin)?;
         self.execute_retry(context)
     }
 

@@ -139,7 +139,7 @@ impl FeatureHandler for ApproveDevice {
         origin.approvers.insert(login.device);
         // Older servers would ignore the approvers.
         context.require_login_features()?;
-        context.add_device(login, device, name, &origin)?;
+        context.add_device(login, device, name, origin)?;
         context.done();
         Ok(())
     }

@@ -53,7 +53,7 @@ impl FeatureHandler for AddCertificate {
                 ),
             ));
         }
-        context.add_device(login, id, self.0.device_name(), &origin)?;
+        context.add_device(login, id, self.0.device_name(), origin)?;
         context.done();
         Ok(())
     }

@@ -16,14 +16,13 @@ use chatty_protocol::features::cause::Cause;
 use crate::chat::features::admin::owner;
 use crate::chat::features::admin::owner::owner;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
-use crate::chat::register_kinds::{DELETED_ACCOUNT, ERASED_ACCOUNT};
+use crate::chat::registers;
+use crate::chat::registers::ERASED_ACCOUNT;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::{granted_by, owners};
 use crate::chat::sessions::request::write::Author;
-use crate::store::register::FeatureKey;
 use crate::text;
-use crate::types::event::Merge;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::AccountId;
 use crate::wire::session::Why;
 
 /// The maximum number of deleted accounts. Each one leaves a small record permanently.
@@ -64,11 +63,11 @@ impl FeatureHandler for DeleteAccount {
         for identity in identities {
             // Without the change's ID, so that a retry is not taken for complete.
             let by = Author::without_session(context.account());
-            let erasure = FeatureKey::new(ERASED_ACCOUNT, RoomId::cluster(), identity.bits());
-            context.change_as(by, erasure, Merge::First, &())?;
+            context.change_as(by, registers::account_erasure(identity), &())?;
         }
-        let feature = if self.messages { ERASED_ACCOUNT } else { DELETED_ACCOUNT };
-        context.change(feature, RoomId::cluster(), self.account.bits(), Merge::First, &())?;
+        let deletion =
+            if self.messages { registers::account_erasure } else { registers::account_deletion };
+        context.change(deletion(self.account), &())?;
         context.rerun_when_settled();
         Ok(())
     }
@@ -124,5 +123,6 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     }
     if owners(context.rooms()).contains(&account) {
         owner::changed(context);
+        context.changed_for_all_devices();
     }
 }

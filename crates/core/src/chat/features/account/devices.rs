@@ -6,20 +6,15 @@ pub use chatty_protocol::features::account::devices::{
     Device, DeviceList, ListDevices, RevokeDevice, Whose,
 };
 
-use crate::bugs::bug;
-use crate::chat::accounts;
 use crate::chat::accounts::DeviceAccess;
 use crate::chat::features::account::reset::password_resets;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost};
-use crate::chat::register_kinds::DEVICE;
+use crate::chat::registers::Trailing;
+use crate::chat::{accounts, registers};
 use crate::text;
-use crate::types::event::Merge;
-use crate::types::id::{DeviceId, RoomId};
+use crate::types::id::DeviceId;
 use crate::types::strings::hex;
 use crate::wire::session::{Item, Why};
-
-/// The feature number of its registers.
-pub(crate) const FEATURE_ID: u16 = DEVICE;
 
 impl FeatureHandler for ListDevices {
     fn cost(&self) -> u64 {
@@ -90,10 +85,9 @@ impl FeatureHandler for RevokeDevice {
             return Err((Why::Unknown, reason));
         };
         if device.access != DeviceAccess::TakenBack || !context.is_caught_up() {
-            let room = RoomId::own(context.account());
             let device = accounts::StoredDevice { access: DeviceAccess::TakenBack, ..device };
-            let merge = if bug!(TakenBackForNow) { Merge::Last } else { device.access.merge() };
-            context.change(FEATURE_ID, room, self.device.bits(), merge, &device)?;
+            let value = (device, Trailing::ABSENT, Trailing::ABSENT);
+            context.change(registers::device(context.account(), self.device), &value)?;
         }
         context.done();
         Ok(())

@@ -7,10 +7,10 @@ pub use chatty_protocol::features::account::favourites::{
 };
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
-use crate::chat::register_kinds::FAVOURITE;
+use crate::chat::registers;
+use crate::chat::registers::FAVOURITE;
 use crate::chat::rooms::Rooms;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
@@ -36,9 +36,8 @@ impl FeatureHandler for SetFavourite {
             return Err((Why::Full, full));
         }
         if is_change || !context.is_caught_up() {
-            let own = RoomId::own(account);
-            context.require_capacity(FAVOURITE, own, room.bits(), FAVOURITES_MAX, full)?;
-            context.change(FAVOURITE, own, room.bits(), Merge::Last, &is_favourite)?;
+            context.require_capacity(registers::favourite(account, room), FAVOURITES_MAX, full)?;
+            context.change(registers::favourite(account, room), &is_favourite)?;
         }
         context.done();
         Ok(())
@@ -47,15 +46,16 @@ impl FeatureHandler for SetFavourite {
 
 pub(crate) fn favourites_of(rooms: &Rooms, account: AccountId) -> Option<Favourites> {
     let users = std::iter::once(account).chain(rooms.identities_of(account));
-    let stored = users.flat_map(|user| rooms.features(FAVOURITE, RoomId::own(user)));
-    let stored = BTreeSet::from_iter(stored.map(|(about, ..)| RoomId::new(about)));
-    stored.first()?;
-    let chosen = stored.into_iter().filter(|room| is_favourite(rooms, account, *room));
+    let rooms_of = |user| rooms.subjects(FAVOURITE, RoomId::own(user)).map(RoomId::new);
+    let ever_chosen: BTreeSet<RoomId> = users.flat_map(rooms_of).collect();
+    if ever_chosen.is_empty() {
+        return None;
+    }
+    let chosen = ever_chosen.into_iter().filter(|room| is_favourite(rooms, account, *room));
     Some(Favourites::new(chosen.take(SENT_MAX).collect()))
 }
 
 /// The favourites of a user's imported identities count until the user decides otherwise.
 pub(crate) fn is_favourite(rooms: &Rooms, account: AccountId, room: RoomId) -> bool {
-    let choice = rooms.profile_register(FAVOURITE, account, room.bits());
-    choice.is_some_and(|(value, _)| postcard::from_bytes(value) == Ok(true))
+    rooms.profile_value(account, |user| registers::favourite(user, room))
 }

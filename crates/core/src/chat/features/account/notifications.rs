@@ -5,11 +5,10 @@ pub use chatty_protocol::features::account::notifications::{
 };
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
-use crate::chat::register_kinds::NOTIFICATIONS;
+use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::text;
-use crate::types::event::Merge;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::AccountId;
 use crate::wire::session::Why;
 
 /// How far a time zone can be from UTC, in minutes.
@@ -22,8 +21,7 @@ pub(crate) fn stored_preferences(
     rooms: &Rooms,
     account: AccountId,
 ) -> Option<NotificationPreferences> {
-    let (value, _) = rooms.feature(NOTIFICATIONS, RoomId::own(account), 0)?;
-    postcard::from_bytes(value).ok()
+    rooms.get(registers::notifications(account))
 }
 
 /// The preferences that apply to an account.
@@ -72,13 +70,7 @@ impl FeatureHandler for SetNotificationPreferences {
         let current = preferences_of(context.rooms(), account);
         if current != self.preferences || !context.is_caught_up() {
             // An account has one such register, so it needs no limit.
-            context.change(
-                NOTIFICATIONS,
-                RoomId::own(account),
-                0,
-                Merge::Last,
-                &self.preferences,
-            )?;
+            context.change(registers::notifications(account), &self.preferences)?;
         }
         context.done();
         Ok(())

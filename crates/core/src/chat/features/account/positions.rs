@@ -1,5 +1,5 @@
 //! What a gateway's clients have received and read: a cursor for each device, and a read time for each
-//! conversation. `chat/positions.rs` stores both.
+//! conversation. `chat/history/positions.rs` stores both.
 
 use std::collections::BTreeSet;
 
@@ -7,11 +7,13 @@ pub use chatty_protocol::features::account::positions::{
     Cursor, GetCursor, ReadTime, ReadTimeChanged, ReadTimes, ReplayEnd, SaveCursor,
 };
 
+use crate::chat::Chat;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
-use crate::chat::positions::{Position, PositionKey};
-use crate::chat::register_kinds::READ_TIME;
+use crate::chat::history::positions;
+use crate::chat::history::positions::PositionKey;
+use crate::chat::registers::READ_TIME;
+use crate::chat::registers::values::Position;
 use crate::chat::sessions::gateway::replay;
-use crate::chat::{Chat, positions};
 use crate::node::Node;
 use crate::text;
 use crate::types::id::RoomId;

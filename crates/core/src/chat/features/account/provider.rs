@@ -14,13 +14,12 @@ use serde::{Deserialize, Serialize};
 use self::accounts::{Resolution, check_linkable, confirm, link, resolve};
 use super::register::{check_device, device_text};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
-use crate::chat::register_kinds::PROVIDER_LINK;
+use crate::chat::registers;
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::logins::{CURRENT, Subject};
+use crate::chat::rooms::logins::Subject;
 use crate::node::setting_table::SSO_ISSUER;
-use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::id::{AccountId, Mid};
 use crate::types::secret::Secret;
 use crate::types::token::{Token, TokenKey};
 use crate::types::{first_sixteen, to_bytes};
@@ -201,8 +200,8 @@ impl FeatureHandler for UnlinkProvider {
             None::<Subject>,
             context.rooms().password(account).is_some(),
         );
-        let register = RegisterKey::Feature(PROVIDER_LINK, RoomId::own(account), CURRENT);
-        context.store_for(account, PROVIDER_LINK, CURRENT, &value, register)?;
+        let register = registers::provider_link(account);
+        context.store_for(account, register, &value, register.raw())?;
         context.done();
         Ok(())
     }

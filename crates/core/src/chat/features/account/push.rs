@@ -6,42 +6,29 @@ pub use chatty_protocol::features::account::push::{
     GetPushKey, NotifyAllRooms, PushKey, SUBSCRIPTIONS_MAX, SetNotifyAll, SubscribePush, TestPush,
     UnsubscribePush,
 };
-use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
-use crate::chat::register_kinds::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::registers::values::StoredSubscription;
+use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::imported_direct::is_marked;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::store::register::{FeatureKey, RegisterKey};
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::push::{ENDPOINT_BYTES_MAX, Endpoint, Subscription, SubscriptionId};
 use crate::types::time::{Hlc, Now};
-use crate::types::token::LoginClaims;
 use crate::wire::session::{Item, Why};
 
 /// The maximum number of rooms for which an account has turned on [`SetNotifyAll`].
 const NOTIFY_ALL_MAX: usize = 10_000;
 
-/// The value of a subscription's register, which holds `None` once the subscription has ended.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Stored {
-    subscription: Subscription,
-    /// The login of the session that subscribed, or `None` for a guest.
-    login: Option<LoginClaims>,
-}
-
-impl Stored {
+impl StoredSubscription {
     /// A subscription lasts as long as the token of the device that made it.
     fn is_active(&self, rooms: &Rooms, account: AccountId) -> bool {
         rooms.accepts_token(account, self.login.as_ref()).is_ok() || bug!(PushAfterLogout)
@@ -49,11 +36,13 @@ impl Stored {
 }
 
 /// An account's subscription registers, with their subkeys.
-fn registers(rooms: &Rooms, account: AccountId) -> impl Iterator<Item = (u128, Option<Stored>)> {
-    let all = rooms.features(PUSH_SUBSCRIPTION, RoomId::own(account));
-    all.map(move |(subkey, value, _)| {
-        let has_ended = rooms.predates_keys(PUSH_SUBSCRIPTION, RoomId::own(account), subkey);
-        (subkey, postcard::from_bytes(value).ok().filter(|_| !has_ended).flatten())
+fn stored_subscriptions(
+    rooms: &Rooms,
+    account: AccountId,
+) -> impl Iterator<Item = (u128, Option<StoredSubscription>)> {
+    rooms.subjects(PUSH_SUBSCRIPTION, RoomId::own(account)).map(move |subkey| {
+        let key = registers::push_subscription(account, subkey);
+        (subkey, rooms.get(key).flatten().filter(|_| !rooms.predates_keys(key)))
     })
 }
 
@@ -62,10 +51,9 @@ pub(crate) fn subscriptions(
     rooms: &Rooms,
     account: AccountId,
 ) -> impl Iterator<Item = (Hlc, Subscription)> {
-    let own = RoomId::own(account);
-    registers(rooms, account).filter_map(move |(subkey, stored)| {
+    stored_subscriptions(rooms, account).filter_map(move |(subkey, stored)| {
         let stored = stored.filter(|stored| stored.is_active(rooms, account))?;
-        let written = rooms.winner(&RegisterKey::Feature(PUSH_SUBSCRIPTION, own, subkey))?;
+        let written = rooms.winner(&registers::push_subscription(account, subkey).raw())?;
         Some((written.hlc, stored.subscription))
     })
 }
@@ -81,19 +69,17 @@ pub(crate) fn end_subscription(
     let found = subscriptions(&chat.rooms, account).find(|(_, it)| it.id() == id);
     let Some((_, Subscription { endpoint, .. })) = found else { return };
     for subkey in subkeys_of(&chat.rooms, account, &endpoint) {
-        let (by, register) = (
-            Author::without_session(account),
-            FeatureKey::new(PUSH_SUBSCRIPTION, RoomId::own(account), subkey),
-        );
+        let (by, register) =
+            (Author::without_session(account), registers::push_subscription(account, subkey));
         // If this server can't write, the next one to try the subscription ends it.
-        _ = chat.write_change(node, now, by, register, Merge::Last, &None::<Stored>);
+        _ = chat.write_change(node, now, by, register, &None::<StoredSubscription>);
     }
 }
 
 /// The subkeys of the registers that hold an endpoint. Concurrent writes can leave more than one.
 fn subkeys_of(rooms: &Rooms, account: AccountId, endpoint: &str) -> Vec<u128> {
-    let holds = |stored: Stored| stored.subscription.endpoint == endpoint;
-    let all = registers(rooms, account);
+    let holds = |stored: StoredSubscription| stored.subscription.endpoint == endpoint;
+    let all = stored_subscriptions(rooms, account);
     all.filter_map(|(subkey, stored)| stored.is_some_and(holds).then_some(subkey)).collect()
 }
 
@@ -101,11 +87,11 @@ fn subkeys_of(rooms: &Rooms, account: AccountId, endpoint: &str) -> Vec<u128> {
 /// has ended, or else the oldest.
 fn free_subkey(rooms: &Rooms, account: AccountId, endpoint: &str) -> u128 {
     let fresh = first_sixteen(&blake3::hash(endpoint.as_bytes()));
-    if registers(rooms, account).count() < SUBSCRIPTIONS_MAX {
+    if stored_subscriptions(rooms, account).count() < SUBSCRIPTIONS_MAX {
         return fresh;
     }
-    let reused = registers(rooms, account).min_by_key(|(subkey, stored)| {
-        let register = RegisterKey::Feature(PUSH_SUBSCRIPTION, RoomId::own(account), *subkey);
+    let reused = stored_subscriptions(rooms, account).min_by_key(|(subkey, stored)| {
+        let register = registers::push_subscription(account, *subkey).raw();
         (stored.as_ref().is_some_and(|it| it.is_active(rooms, account)), rooms.winner(&register))
     });
     reused.map_or(fresh, |(subkey, _)| subkey)
@@ -155,11 +141,16 @@ impl FeatureHandler for SubscribePush {
             return Err((Why::Invalid, reason.into()));
         }
         let (rooms, account) = (context.rooms(), context.account());
-        let new = Some(Stored { subscription: self.subscription.clone(), login: context.login() });
-        if registers(rooms, account).all(|(_, stored)| stored != new) || !context.is_caught_up() {
+        let new = Some(StoredSubscription {
+            subscription: self.subscription.clone(),
+            login: context.login(),
+        });
+        if stored_subscriptions(rooms, account).all(|(_, stored)| stored != new)
+            || !context.is_caught_up()
+        {
             let held = subkeys_of(rooms, account, endpoint).pop();
             let subkey = held.unwrap_or_else(|| free_subkey(rooms, account, endpoint));
-            context.change(PUSH_SUBSCRIPTION, RoomId::own(account), subkey, Merge::Last, &new)?;
+            context.change(registers::push_subscription(account, subkey), &new)?;
         }
         context.done();
         Ok(())
@@ -176,15 +167,19 @@ impl FeatureHandler for UnsubscribePush {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (account, room) = (context.account(), RoomId::own(context.account()));
+        let account = context.account();
         let mut subkeys = subkeys_of(context.rooms(), account, &self.endpoint);
         // The subscription may still be on its way to this server.
-        let is_below_limit = registers(context.rooms(), account).count() < SUBSCRIPTIONS_MAX;
+        let is_below_limit =
+            stored_subscriptions(context.rooms(), account).count() < SUBSCRIPTIONS_MAX;
         if subkeys.is_empty() && is_below_limit && !context.is_caught_up() {
             subkeys.push(free_subkey(context.rooms(), account, &self.endpoint));
         }
         for subkey in subkeys {
-            context.change(PUSH_SUBSCRIPTION, room, subkey, Merge::Last, &None::<Stored>)?;
+            context.change(
+                registers::push_subscription(account, subkey),
+                &None::<StoredSubscription>,
+            )?;
         }
         context.done();
         Ok(())
@@ -229,7 +224,7 @@ impl FeatureHandler for SetNotifyAll {
         if is_on {
             context.authorize_conversation(self.room, Permission::Read)?;
         }
-        let (own, subkey) = (RoomId::own(context.account()), self.room.bits());
+        let register = registers::notify_all(context.account(), self.room);
         let was_on = notifies_all(context.rooms(), context.account(), self.room);
         if was_on != is_on || !context.is_caught_up() {
             let full = text!(
@@ -237,8 +232,8 @@ impl FeatureHandler for SetNotifyAll {
                 "all messages of {max} rooms notify you, which is the limit",
                 max = NOTIFY_ALL_MAX
             );
-            context.require_capacity(NOTIFY_ALL, own, subkey, NOTIFY_ALL_MAX, full)?;
-            context.change(NOTIFY_ALL, own, subkey, Merge::Last, &self.to)?;
+            context.require_capacity(register, NOTIFY_ALL_MAX, full)?;
+            context.change(register, &self.to)?;
         }
         context.done();
         Ok(())
@@ -253,25 +248,18 @@ pub(crate) fn notify_all_by_default(
 ) -> Result<(), Refusal> {
     let (rooms, own) = (context.rooms(), RoomId::own(account));
     if rooms.is_visitor(account)
-        || rooms.feature(NOTIFY_ALL, own, room.bits()).is_some()
+        || rooms.has(registers::notify_all(account, room))
         || rooms.features(NOTIFY_ALL, own).count() >= NOTIFY_ALL_MAX
     {
         return Ok(());
     }
-    let register = FeatureKey::new(NOTIFY_ALL, own, room.bits());
-    context
-        .change_as(Author::without_session(account), register, Merge::Last, &Switch::On)
-        .map(drop)
-}
-
-fn is_on(value: &[u8]) -> bool {
-    postcard::from_bytes(value) == Ok(Switch::On)
+    context.write_own_of(account, registers::notify_all(account, room), &Switch::On)
 }
 
 /// Whether an account asked to be notified of every message in a room. That is the default for imported direct messages.
 pub(crate) fn notifies_all(rooms: &Rooms, account: AccountId, room: RoomId) -> bool {
-    let register = rooms.feature(NOTIFY_ALL, RoomId::own(account), room.bits());
-    register.map_or_else(|| is_marked(rooms, room), |(value, _)| is_on(value))
+    let chosen = rooms.get_or(registers::notify_all(account, room), Switch::Off);
+    chosen.map_or_else(|| is_marked(rooms, room), |switch| switch == Switch::On)
 }
 
 pub(crate) fn notify_all_rooms(rooms: &Rooms, account: AccountId) -> Option<NotifyAllRooms> {
@@ -283,15 +271,4 @@ pub(crate) fn notify_all_rooms(rooms: &Rooms, account: AccountId) -> Option<Noti
     Some(NotifyAllRooms::new(
         all.into_iter().filter(|it| notifies_all(rooms, account, *it)).collect(),
     ))
-}
-
-/// Sends the new list of rooms to the user's devices.
-pub(crate) fn notify_all_changed(context: &mut CommitContext<'_>) {
-    context.changed_push_settings();
-    context.changed_for_own_devices();
-}
-
-/// Considers the account for pushes from now on.
-pub(crate) fn subscription_changed(context: &mut CommitContext<'_>) {
-    context.add_push_subscriber();
 }

@@ -19,26 +19,21 @@ pub use chatty_protocol::features::account::reset::{
     MakeResetLink, PasswordReset, PasswordResets, ResetLink, ResetPassword, ResetTarget, link_to,
     split_link,
 };
-use serde::{Deserialize, Serialize};
 
-use super::devices::FEATURE_ID as DEVICE;
 use super::provider;
 use super::register::{check_device, device_text, password_text};
 use crate::bugs::bug;
-use crate::chat::accounts::{
-    ACCOUNT, DeviceAccess, NAME, PASSWORD, StoredDevice, device_name_exhausted,
-};
-use crate::chat::features::admin::owner;
+use crate::chat::accounts::{DeviceAccess, StoredDevice, device_name_exhausted};
 use crate::chat::features::admin::suspend::suspension;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
-use crate::chat::register_kinds::{RESET_CLAIM, RESET_LINK, RESET_RECORD, SECOND_FACTOR};
+use crate::chat::registers;
+use crate::chat::registers::values::StoredLink;
+use crate::chat::registers::{RESET_CLAIM, RESET_RECORD, Trailing};
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::logins::{CURRENT, StoredFactor};
+use crate::chat::rooms::typed::Written;
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::io::PasswordWork;
-use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::secret::Secret;
 use crate::types::time::Hlc;
@@ -47,9 +42,6 @@ use crate::types::translatable::Text;
 use crate::wire::session::{Item, Why};
 
 pub use list::{ListResetLinks, ResetLinkInfo, RevokeResetLink};
-
-/// The number under which links are stored: in the cluster's room, by account.
-pub(crate) const LINKS: u16 = RESET_LINK;
 
 /// How long a link works.
 const VALID_MS: u64 = 86_400_000;
@@ -64,21 +56,6 @@ const SECRET_CHARS_MAX: usize = 464;
 /// The key derivation contexts of a secret's stored hash, and of the id of one attempt to use it.
 const DIGESTS: &str = "chatty 1 password reset links";
 const ATTEMPTS: &str = "chatty 1 password reset attempts";
-
-/// A link as it is stored.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct StoredLink {
-    /// The keyed hash of the secret.
-    digest: u128,
-    name: String,
-    expires_ms: u64,
-    /// The password that it replaces, or `None` for a guest.
-    replaces: Option<Mid>,
-    /// The owner who made it, or `None` for an operator.
-    by: Option<AccountId>,
-    /// How many owners the cluster has had. Comparing this keeps the link dead if its maker becomes owner again.
-    owners: usize,
-}
 
 impl StoredLink {
     /// Prepares a link for an account, from 16 random bytes.
@@ -141,8 +118,7 @@ impl StoredLink {
     }
 
     fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
-        let (value, _) = rooms.feature(LINKS, RoomId::cluster(), account.bits())?;
-        postcard::from_bytes(value).ok()
+        rooms.get(registers::reset_link(account)).map(|(link, _)| link)
     }
 
     /// The response to the link's creator, with a link to each of `base_urls`.
@@ -176,10 +152,10 @@ impl StoredLink {
                 "This password reset link was already used, or the password has changed since it was made."
             )));
         }
-        let made_ms = rooms.written_ms(LINKS, RoomId::cluster(), account.bits());
+        let made_ms = rooms.written_ms(registers::reset_link(account));
         if self.is_revoked()
             || made_ms < rooms.credential_changes(account).factor.since.ms()
-            || rooms.predates_keys(LINKS, RoomId::cluster(), account.bits())
+            || rooms.predates_keys(registers::reset_link(account))
         {
             return Err(ended(text!(
                 "reset-link-revoked",
@@ -210,13 +186,12 @@ impl StoredLink {
 
 /// Checks the owner's login that is stored after a link. Links of operators and of 0.2.0 have none.
 fn is_maker_logged_out(rooms: &Rooms, account: AccountId) -> Option<bool> {
-    let (value, _) = rooms.feature(LINKS, RoomId::cluster(), account.bits())?;
-    let (link, login): (StoredLink, Option<LoginClaims>) = postcard::from_bytes(value).ok()?;
-    Some(rooms.accepts_token(link.by?, login.as_ref()).is_err())
+    let (link, login) = rooms.get(registers::reset_link(account))?;
+    Some(rooms.accepts_token(link.by?, login.or_default().as_ref()).is_err())
 }
 
 fn owners(rooms: &Rooms) -> usize {
-    rooms.features(owner::FEATURE_ID, RoomId::cluster()).count()
+    rooms.features(registers::OWNER, RoomId::cluster()).count()
 }
 
 fn digest(key: &TokenKey, secret: &Secret) -> u128 {
@@ -269,9 +244,9 @@ impl FeatureHandler for MakeResetLink {
             (context.token_key(), Some(context.account()), random_part(context));
         let link =
             StoredLink::new(context.rooms(), key, context.clock_ms(), self.account, by, &random)?;
-        let value = (&link, context.login());
-        context.change(LINKS, RoomId::cluster(), self.account.bits(), Merge::Last, &value)?;
-        answer_with_link(*self, context, link)
+        let value = (link, Trailing::of(context.login()));
+        context.change(registers::reset_link(self.account), &value)?;
+        answer_with_link(*self, context, value.0)
     }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
@@ -332,27 +307,25 @@ fn write_reset(
         rooms.has_second_factor(account).then(|| Mid::new(password.bits().rotate_left(1)));
     changes.password.id = password;
     changes.factor.id = removal.unwrap_or(changes.factor.id);
-    context.require_writable(RegisterKey::Feature(ACCOUNT, RoomId::own(account), PASSWORD))?;
-    context.write_own_of(account, RESET_RECORD, password.bits(), Merge::First, &link.by)?;
+    context.require_writable(registers::password(account).raw())?;
+    context.write_own_of(account, registers::reset_record(account, password), &link.by)?;
     if let Some(name) = name {
-        context.write_own_of(account, ACCOUNT, NAME, Merge::Last, &name)?;
+        context.write_own_of(account, registers::registered_name(account), &name.as_str())?;
     }
     let device = StoredDevice {
         name: request.device.clone(),
         password: changes.generation().id,
         access: DeviceAccess::Open,
     };
-    context.write_own_of(account, DEVICE, id.bits(), Merge::Last, &device)?;
-    context.write_own_of(account, ACCOUNT, PASSWORD, Merge::Last, &(password, hash))?;
+    context.write_own_of(
+        account,
+        registers::device(account, id),
+        &(device, Trailing::ABSENT, Trailing::ABSENT),
+    )?;
+    context.write_own_of(account, registers::password(account), &(password, hash))?;
     // After the password, so that the old one never works alone.
     if let Some(id) = removal {
-        context.write_own_of(
-            account,
-            SECOND_FACTOR,
-            CURRENT,
-            Merge::Last,
-            &(id, None::<StoredFactor>),
-        )?;
+        context.write_own_of(account, registers::second_factor(account), &(id, None))?;
     }
     Ok(())
 }
@@ -408,7 +381,11 @@ impl FeatureHandler for ResetPassword {
         }
         let (link, attempt) = (valid_link(self, context, account)?, attempt_id(self, context));
         let Some((claim, winner)) = claim(context.rooms(), account, &link) else {
-            context.write_own_of(account, RESET_CLAIM, link.digest, Merge::First, &attempt)?;
+            context.write_own_of(
+                account,
+                registers::reset_claim(account, link.digest),
+                &attempt,
+            )?;
             context.rerun_when_settled();
             return Ok(());
         };
@@ -441,18 +418,17 @@ impl FeatureHandler for ResetPassword {
 
 /// The earliest claim of a link: its event, and the attempt that wrote it.
 fn claim(rooms: &Rooms, account: AccountId, link: &StoredLink) -> Option<(EventId, Mid)> {
-    let room = RoomId::own(account);
-    let key = rooms.written_by(&RegisterKey::Feature(RESET_CLAIM, room, link.digest))?;
-    let (value, _) = rooms.feature(RESET_CLAIM, room, link.digest)?;
-    Some((key.event(), postcard::from_bytes(value).ok()?))
+    rooms
+        .written(registers::reset_claim(account, link.digest))
+        .map(|claim| (claim.key.event(), claim.value))
 }
 
 /// All resets of an account, newest first.
 fn history(rooms: &Rooms, account: AccountId) -> Vec<(Hlc, PasswordReset)> {
-    let room = RoomId::own(account);
-    let records = rooms.features(RESET_RECORD, room).filter_map(|(about, value, _)| {
-        let at = rooms.written_by(&RegisterKey::Feature(RESET_RECORD, room, about))?.hlc;
-        let by: Option<AccountId> = postcard::from_bytes(value).ok()?;
+    let records = rooms.subjects(RESET_RECORD, RoomId::own(account)).filter_map(|password| {
+        let Written { value: by, key, .. } =
+            rooms.written(registers::reset_record(account, Mid::new(password)))?;
+        let at = key.hlc;
         let by = by.map(|owner| rooms.nick(owner).unwrap_or_else(|| owner.to_string()));
         Some((at, PasswordReset::new(by, at.ms())))
     });

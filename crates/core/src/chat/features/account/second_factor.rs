@@ -5,15 +5,14 @@ use std::collections::BTreeMap;
 
 pub use chatty_protocol::features::account::second_factor::FactorSetup;
 use chatty_protocol::features::account::second_factor::{RECOVERY_CODES, totp};
-use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
 use crate::chat::features::{Refusal, RequestContext};
-use crate::chat::register_kinds::CODE_USE;
+use crate::chat::registers;
+use crate::chat::registers::values::CodeUse;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::logins::{CURRENT, StoredFactor};
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, Mid};
 use crate::types::secret::Secret;
@@ -33,17 +32,6 @@ fn recovery_hash(account: AccountId, code: &Secret) -> u128 {
     first_sixteen(&blake3::derive_key("chatty 1 recovery code hashes", &input).into())
 }
 
-/// The record of a used code. The last one-time code has the subkey [`CURRENT`], and recovery codes the following ones.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-struct CodeUse {
-    enrolment: Mid,
-    /// The time step of a one-time code. Codes up to it are used up.
-    step: u64,
-    /// The login that used it.
-    attempt: Mid,
-    at_ms: u64,
-}
-
 /// What a server remembers about codes. Only a correct password adds to it, so accounts bound its size.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct CodeGuard {
@@ -56,8 +44,8 @@ pub(crate) struct CodeGuard {
 pub(crate) fn recovery_codes_left(rooms: &Rooms, account: AccountId) -> u32 {
     let Some((enrolment, _)) = rooms.second_factor(account) else { return 0 };
     let is_unused = |n: u8| {
-        let stored = rooms.own_value::<CodeUse>(CODE_USE, account, n.into());
-        stored.is_none_or(|(_, it)| it.enrolment != enrolment)
+        let stored = rooms.get(registers::code_use(account, n.into()));
+        stored.is_none_or(|used| used.enrolment != enrolment)
     };
     (1..=RECOVERY_CODES).map(is_unused).map(u32::from).sum()
 }
@@ -149,7 +137,7 @@ impl Attempt {
         step: u64,
     ) -> Result<(), Refusal> {
         let (account, at_ms) = (self.account, context.clock_ms());
-        let stored = context.rooms().own_value(CODE_USE, account, subkey).map(|(_, it)| it);
+        let stored = context.rooms().get(registers::code_use(account, subkey));
         let own = context.chat.logins.codes.used.get(&(account, subkey)).copied();
         let mut records = stored.into_iter().chain(own).filter(|_| !bug!(CodeReused));
         if let Some(earlier) = records.find(|it| it.enrolment == enrolment && it.step >= step) {
@@ -159,7 +147,7 @@ impl Attempt {
             return if is_retry { Ok(()) } else { Err((Why::WrongCode, reason)) };
         }
         let record = CodeUse { enrolment, step, attempt: self.id, at_ms };
-        context.write_own_of(account, CODE_USE, subkey, Merge::Last, &record)?;
+        context.write_own_of(account, registers::code_use(account, subkey), &record)?;
         context.chat.logins.codes.used.insert((account, subkey), record);
         Ok(())
     }

@@ -8,33 +8,29 @@ pub use chatty_protocol::features::account::settings::{
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
-use crate::chat::register_kinds::SETTINGS;
+use crate::chat::registers;
+use crate::chat::registers::SETTINGS;
 use crate::chat::rooms::Rooms;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
-/// The feature number of its registers.
-pub(crate) const FEATURE_ID: u16 = SETTINGS;
-
 /// Reads an account's settings.
 pub(crate) fn settings_of(rooms: &Rooms, account: AccountId) -> Settings {
-    let made = |value: &[u8]| match postcard::from_bytes::<(Setting, Switch)>(value) {
-        Ok((setting, Switch::On)) => Some(setting),
-        _ => None,
-    };
-    let stored = rooms.features(FEATURE_ID, RoomId::own(account));
-    let mut settings: Vec<Setting> = stored.filter_map(|(_, value, _)| made(value)).collect();
+    let hashes = rooms.subjects(SETTINGS, RoomId::own(account));
+    let stored = hashes.filter_map(|hash| rooms.get(registers::setting(account, hash)));
+    let mut settings: Vec<Setting> =
+        stored.filter_map(|(setting, switch)| (switch == Switch::On).then_some(setting)).collect();
     settings.sort_unstable();
     Settings { settings }
 }
 
 /// Whether one user ignores another.
 pub(crate) fn ignores(rooms: &Rooms, account: AccountId, other: AccountId) -> bool {
-    let stored = rooms.feature(FEATURE_ID, RoomId::own(account), Setting::Ignored(other).subkey());
-    let to = stored.and_then(|(value, _)| postcard::from_bytes::<(Setting, Switch)>(value).ok());
-    to.is_some_and(|(_, to)| to == Switch::On)
+    matches!(
+        rooms.get(registers::setting(account, Setting::Ignored(other).subkey())),
+        Some((_, Switch::On))
+    )
 }
 
 fn check_setting(setting: &Setting) -> Result<(), Refusal> {
@@ -64,7 +60,7 @@ impl FeatureHandler for ChangeSetting {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_setting(&self.what)?;
-        let (room, about) = (RoomId::own(context.account()), self.what.subkey());
+        let register = registers::setting(context.account(), self.what.subkey());
         let Settings { settings } = settings_of(context.rooms(), context.account());
         let is_made = settings.contains(&self.what);
         let full = text!(
@@ -76,8 +72,8 @@ impl FeatureHandler for ChangeSetting {
             return Err((Why::Full, full));
         }
         if is_made != (self.to == Switch::On) || !context.is_caught_up() {
-            context.require_capacity(FEATURE_ID, room, about, SETTINGS_MAX, full)?;
-            context.change(FEATURE_ID, room, about, Merge::Last, &(&self.what, self.to))?;
+            context.require_capacity(register, SETTINGS_MAX, full)?;
+            context.change(register, &(self.what.clone(), self.to))?;
         }
         context.done();
         Ok(())
@@ -88,6 +84,5 @@ impl FeatureHandler for ChangeSetting {
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.changed_unread_settings();
     context.changed_push_settings();
-    context.changed_for_own_devices();
     context.changed_blocked_users();
 }

@@ -5,10 +5,10 @@ pub use chatty_protocol::features::admin::administrators::{AdministratorStatus, 
 use super::appoint::require_unsuspended;
 use super::owner::{not_owner, owner};
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
-use crate::chat::register_kinds::ADMINISTRATOR;
+use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::text;
-use crate::types::event::{Merge, Rank};
+use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
@@ -16,7 +16,7 @@ pub(crate) fn administrator_status(
     rooms: &Rooms,
     account: AccountId,
 ) -> Option<AdministratorStatus> {
-    let was_appointed = rooms.feature(ADMINISTRATOR, RoomId::cluster(), account.bits()).is_some();
+    let was_appointed = rooms.has(registers::administrator(account));
     (was_appointed || rooms.link(account).is_some())
         .then(|| AdministratorStatus::new(rooms.is_administrator(account)))
 }
@@ -79,13 +79,7 @@ impl FeatureHandler for SetAdministrator {
             return Err((Why::Conflict, reason));
         }
         if is_change || !context.is_caught_up() {
-            context.change(
-                ADMINISTRATOR,
-                RoomId::cluster(),
-                account.bits(),
-                Merge::Last,
-                &is_administrator,
-            )?;
+            context.change(registers::administrator(account), &is_administrator)?;
         }
         context.done();
         Ok(())

@@ -6,14 +6,12 @@ pub use chatty_protocol::features::admin::chat_name::{
 };
 
 use super::owner::{can_invite, cluster_role};
-use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
-use crate::chat::register_kinds::CHAT_NAME;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::text;
-use crate::types::event::{Merge, Rank};
-use crate::types::id::{AccountId, RoomId};
+use crate::types::event::Rank;
+use crate::types::id::AccountId;
 use crate::types::strings::invisible::{is_invisible, is_layout_control};
 use crate::types::translatable::Text;
 use crate::wire::session::{Item, Why};
@@ -30,8 +28,7 @@ pub(crate) fn chat_info(rooms: &Rooms, user: AccountId) -> ChatInfo {
 
 /// The chat's name, if it has one.
 pub(crate) fn name(rooms: &Rooms) -> Option<String> {
-    let (value, _) = rooms.feature(CHAT_NAME, RoomId::cluster(), 0)?;
-    postcard::from_bytes::<String>(value).ok().filter(|name| !name.is_empty())
+    rooms.get(registers::chat_name()).filter(|name| !name.is_empty()).map(str::to_owned)
 }
 
 /// The name as it is stored: on one line, with single spaces between its words.
@@ -67,7 +64,7 @@ impl FeatureHandler for SetChatName {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_administrator()?;
         let name = normalize(&self.name).map_err(|error| (Why::Invalid, error))?;
-        context.change(CHAT_NAME, RoomId::cluster(), 0, Merge::Last, &name)?;
+        context.change(registers::chat_name(), &name.as_str())?;
         context.done();
         Ok(())
     }
@@ -83,9 +80,4 @@ impl FeatureHandler for GetChatInfo {
         context.done();
         Ok(())
     }
-}
-
-/// Sends the new name to everyone who is connected.
-pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    context.changed_for_all_devices();
 }

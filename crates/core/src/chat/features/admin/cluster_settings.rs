@@ -6,24 +6,20 @@ pub use chatty_protocol::features::admin::cluster_settings::{
 };
 
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::features::account::login;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::node::setting_table::{
     ALL, AUDIT_DAYS, GUESTS, REQUIRE_SECOND_FACTOR, Setting, SettingValues,
 };
 use crate::store::Query;
-use crate::store::register::FeatureKey;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::setting_kind::Kind;
 use crate::wire::session::{Item, Why};
-
-pub(crate) use crate::chat::rooms::cluster_settings::register;
 
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.apply_settings();
@@ -176,8 +172,7 @@ impl FeatureHandler for SetClusterSetting {
             );
             return Ok(());
         }
-        let FeatureKey { feature, room, about } = register(setting);
-        context.change(feature, room, about, Merge::Last, &value)?;
+        context.change(registers::cluster_setting(setting), &value.as_deref())?;
         context.done();
         Ok(())
     }

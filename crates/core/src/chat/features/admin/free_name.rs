@@ -6,8 +6,9 @@
 
 pub use chatty_protocol::features::admin::free_name::FreeName;
 
-use crate::chat::accounts::{ACCOUNT, GuestUsage, LAST_USED};
+use crate::chat::accounts::GuestUsage;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::registers;
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::id::AccountId;
@@ -58,7 +59,12 @@ impl FeatureHandler for FreeName {
             // Stored in the guest's own room, as if they had given up the name. It overrides their
             // claim to it.
             let claim = RegisterKey::Nick(self.account);
-            context.store_for(self.account, ACCOUNT, LAST_USED, &GuestUsage::Freed, claim)?;
+            context.store_for(
+                self.account,
+                registers::guest_usage(self.account),
+                &GuestUsage::Freed,
+                claim,
+            )?;
         }
         context.done();
         Ok(())

@@ -13,12 +13,12 @@ use crate::chat::features::invite::Validator;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost, fixed_texts,
 };
-use crate::chat::register_kinds::ASSIGNMENT;
+use crate::chat::registers;
+use crate::chat::registers::ASSIGNMENT;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::profiles::ProfileField;
 use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::to_bytes;
 use crate::wire::session::{Item, Why};
@@ -116,8 +116,7 @@ impl FeatureHandler for AssignIdentity {
                 check_held_limit(rooms, account)?;
             }
         }
-        let about = self.identity.bits();
-        context.change(ASSIGNMENT, RoomId::cluster(), about, Merge::Last, &self.account)?;
+        context.change(registers::assignment(self.identity), &self.account)?;
         context.rerun_when_settled();
         Ok(())
     }
@@ -149,8 +148,7 @@ pub(crate) fn assigned(context: &mut CommitContext<'_>) {
         context.changed_everywhere(holder);
         context.people_watchers().profile_changed(holder);
     }
-    // The event does not say who held it before on this server.
-    context.changed_for_all_devices();
+
     if owner(context.rooms()) == Some(context.event.actor) {
         context.people_watchers().any_profile_changed();
     }

@@ -2,8 +2,8 @@
 
 pub use chatty_protocol::features::admin::offline::OfflinePolicy;
 
-use super::cluster_settings::register;
 use crate::chat::features::CommitContext;
+use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::node::setting_table::OFFLINE_DAYS;
 
@@ -17,7 +17,7 @@ pub(crate) fn offline_policy(rooms: &Rooms) -> Option<OfflinePolicy> {
 
 /// Sends the policy to everyone who is connected, if it is the setting that changed.
 pub(crate) fn setting_changed(context: &mut CommitContext<'_>) {
-    if context.change.about == register(OFFLINE_DAYS).about {
+    if context.change.about == registers::cluster_setting(OFFLINE_DAYS).key.about {
         context.changed_for_all_devices();
     }
 }

@@ -12,21 +12,18 @@ use crate::chat::access::is_restricted;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
-use crate::chat::register_kinds::OWNER;
+use crate::chat::registers;
+use crate::chat::registers::OWNER;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::{Grant, newest, owners};
-use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{Merge, Rank};
+use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret_link::{OwnerPass, SECRET_BYTES_MAX};
 use crate::wire::session::Why;
 
 pub(crate) use crate::chat::rooms::ownership::owned_since;
 pub use crate::chat::rooms::ownership::owner;
-
-/// The feature number of its registers.
-pub(crate) const FEATURE_ID: u16 = OWNER;
 
 /// The maximum number of owners that a cluster can ever have. All of them stay stored.
 const OWNERS_STORED_MAX: usize = 2000;
@@ -77,17 +74,11 @@ impl RequestContext<'_> {
         let before = newest(self.rooms()).map_or(0, |(_, grant)| grant.since_ms);
         let since_ms = self.clock_ms().max(before.saturating_add(1));
         let about = account.bits() ^ u128::from(since_ms);
-        self.change(
-            FEATURE_ID,
-            RoomId::cluster(),
-            about,
-            Merge::First,
-            &Grant { since_ms, account },
-        )
+        self.change(registers::ownership(about), &Grant { since_ms, account })
     }
 
     fn check_owner_limit(&self, max: usize) -> Result<(), Refusal> {
-        if self.rooms().features(FEATURE_ID, RoomId::cluster()).count() < max {
+        if self.rooms().features(OWNER, RoomId::cluster()).count() < max {
             return Ok(());
         }
         let reason =
@@ -127,7 +118,7 @@ impl FeatureHandler for ClaimOwnership {
         context.check_owner_limit(OWNERS_STORED_MAX)?;
         let about = context.token_key().sign(REDEEMED_HASH_CONTEXT, &bytes);
         let grant = Grant { since_ms: pass.made_ms, account: context.account() };
-        context.change(FEATURE_ID, RoomId::cluster(), about, Merge::First, &grant)?;
+        context.change(registers::ownership(about), &grant)?;
         Err(not_replicated_yet())
     }
 
@@ -176,7 +167,7 @@ fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         );
         return Err((Why::Forbidden, reason));
     }
-    if !context.is_settled(&RegisterKey::Feature(FEATURE_ID, RoomId::cluster(), about)) {
+    if !context.is_settled(&registers::ownership(about).raw()) {
         return Err(not_replicated_yet());
     }
     context.done();
@@ -194,7 +185,6 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     for account in owners(context.rooms()) {
         context.changed_everywhere(account);
     }
-    context.changed_for_all_devices();
     for room in context.open_rooms() {
         if is_restricted(context.rooms(), room) {
             let reason = fixed_texts::CLOSED_NOT_OWNER;

@@ -8,17 +8,13 @@ use crate::bugs::bug;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
-use crate::chat::register_kinds::SUSPENDED;
+use crate::chat::registers;
+use crate::chat::registers::{SUSPENDED, Trailing};
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::visitors::VisitorTrace;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::translatable::Text;
 use crate::wire::session::{TOPIC_BYTES_MAX, Why};
-
-/// The feature number of its registers.
-pub(crate) const FEATURE_ID: u16 = SUSPENDED;
 
 /// The maximum number of suspensions.
 const SUSPENDED_STORED_MAX: usize = 100_000;
@@ -26,8 +22,7 @@ const HOUR_MS: u64 = 3_600_000;
 
 /// The message for a currently suspended user, or `None` if not suspended. The owner never is.
 pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Text> {
-    let (value, _) = rooms.feature(FEATURE_ID, RoomId::cluster(), account.bits())?;
-    let (term, reason): (Term, String) = postcard::from_bytes(value).ok()?;
+    let (term, reason, _) = rooms.get(registers::suspension(account))?;
     let duration = match term {
         Term::Over => return None,
         Term::Until(until_ms) => Some(format_duration(until_ms.checked_sub(now_ms)?)?),
@@ -36,7 +31,7 @@ pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Opti
     if owner(rooms) == Some(account) || bug!(SuspendedStays) {
         return None;
     }
-    let reason = if reason.is_empty() { reason } else { format!(": {reason}") };
+    let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };
     Some(match duration {
         Some(duration) => text!(
             "account-suspended-for",
@@ -51,7 +46,7 @@ pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Opti
 /// The term of a user's current suspension.
 pub(super) fn active_term(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Term> {
     suspension(rooms, now_ms, account)?;
-    postcard::from_bytes(rooms.feature(FEATURE_ID, RoomId::cluster(), account.bits())?.0).ok()
+    rooms.get(registers::suspension(account)).map(|(term, ..)| term)
 }
 
 /// The message for a new visitor who was suspended in an earlier connection.
@@ -61,9 +56,9 @@ pub(crate) fn inherited(
     visitor: AccountId,
     nick: &str,
 ) -> Option<Text> {
-    let earlier = rooms.restricted_predecessors::<(Term, String)>(
-        FEATURE_ID,
-        RoomId::cluster(),
+    let earlier = rooms.restricted_predecessors(
+        registers::suspension,
+        |(.., trace)| trace.or_default(),
         visitor,
         nick,
     );
@@ -72,9 +67,9 @@ pub(crate) fn inherited(
 
 /// The visitors who are suspended, with their last names.
 pub(crate) fn visitors(rooms: &Rooms) -> impl Iterator<Item = (AccountId, String)> {
-    rooms.features(FEATURE_ID, RoomId::cluster()).filter_map(|(about, value, _)| {
-        let (.., trace): (Term, String, Option<VisitorTrace>) = postcard::from_bytes(value).ok()?;
-        Some((AccountId::new(about), trace?.nick))
+    rooms.subjects(SUSPENDED, RoomId::cluster()).map(AccountId::new).filter_map(|account| {
+        let (.., trace) = rooms.get(registers::suspension(account))?;
+        Some((account, trace.or_default()?.nick))
     })
 }
 
@@ -115,19 +110,16 @@ impl FeatureHandler for Suspend {
             context.done();
             return Ok(());
         }
-        let (room, about) = (RoomId::cluster(), self.account.bits());
+        let register = registers::suspension(self.account);
         let full = text!(
             "limit-suspensions",
             "the limit of {max} suspended accounts has been reached",
             max = SUSPENDED_STORED_MAX
         );
-        context.require_capacity(FEATURE_ID, room, about, SUSPENDED_STORED_MAX, full)?;
+        context.require_capacity(register, SUSPENDED_STORED_MAX, full)?;
         context.change(
-            FEATURE_ID,
-            room,
-            about,
-            Merge::Last,
-            &(self.term, &self.reason, context.visitor_trace(self.account)),
+            register,
+            &(self.term, self.reason.as_str(), Trailing::of(context.visitor_trace(self.account))),
         )?;
         context.done();
         Ok(())
@@ -147,8 +139,9 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::features::admin::owner::FEATURE_ID as OWNER;
+    use crate::chat::registers::OWNER;
     use crate::store::register::{Register, RegisterKey};
+    use crate::types::event::Merge;
     use crate::types::time::Key;
 
     #[test]
@@ -167,7 +160,7 @@ mod tests {
             suspension(&rooms, 9, ann).is_some()
         };
         let suspended = postcard::to_allocvec(&(Term::ForGood, "spam")).unwrap();
-        assert!(is_suspended_after(FEATURE_ID, ann.bits(), suspended));
+        assert!(is_suspended_after(SUSPENDED, ann.bits(), suspended));
         let owns = postcard::to_allocvec(&(5_u64, ann)).unwrap();
         assert!(!is_suspended_after(OWNER, 1, owns));
     }

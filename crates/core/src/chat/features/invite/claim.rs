@@ -9,19 +9,18 @@ pub use chatty_protocol::features::invite::claim::{
     ClaimIdentity, GetIdentityOffer, IdentityOffer,
 };
 
-use super::personal::Invitee;
 use super::validity::{StoredInvitation, Validator};
-use super::{InvitationAudience, id, unknown, used_up};
+use super::{id, unknown, used_up};
 use crate::chat::features::admin::identities::{
     ImportedIdentity, check_held_limit, imported_identity,
 };
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
-use crate::chat::register_kinds::{ASSIGNMENT, IDENTITY_CLAIM};
+use crate::chat::registers;
+use crate::chat::registers::values::InvitationAudience;
+use crate::chat::registers::values::Invitee;
 use crate::chat::rooms::Rooms;
-use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::Merge;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::AccountId;
 use crate::types::image::digest;
 use crate::types::secret::Secret;
 use crate::types::secret_link::SECRET_BYTES_MAX;
@@ -120,7 +119,7 @@ impl FeatureHandler for ClaimIdentity {
             return Ok(());
         }
         link.check(context)?;
-        let (account, cluster) = (context.account(), RoomId::cluster());
+        let account = context.account();
         check_held_limit(context.rooms(), account)?;
         if !context.has_quorum() {
             let reason = text!(
@@ -130,26 +129,18 @@ impl FeatureHandler for ClaimIdentity {
             return Err((Why::NotReady, reason));
         }
         let Invitee { identity, round, .. } = link.invitee;
-        let claim = digest(&to_bytes(&(identity, round)));
-        match context.rooms().feature(IDENTITY_CLAIM, cluster, claim).map(|(_, by)| by) {
-            None => context.change(IDENTITY_CLAIM, cluster, claim, Merge::First, &())?,
+        let claim = registers::identity_claim(digest(&to_bytes(&(identity, round))));
+        match context.rooms().author(claim) {
+            None => context.change(claim, &())?,
             Some(winner) if winner != account => return Err((Why::BadLink, used_up())),
             // A server that was cut off a moment ago still counts its links.
-            Some(_)
-                if !context.is_settled(&RegisterKey::Feature(IDENTITY_CLAIM, cluster, claim)) =>
-            {
+            Some(_) if !context.is_settled(&claim.raw()) => {
                 let reason =
                     text!("claim-pending", "the other servers have not confirmed this yet");
                 return Err((Why::Busy, reason));
             }
             Some(_) => {
-                context.change(
-                    ASSIGNMENT,
-                    cluster,
-                    identity.bits(),
-                    Merge::Last,
-                    &Some(account),
-                )?;
+                context.change(registers::assignment(identity), &Some(account))?;
             }
         }
         context.rerun_when_settled();

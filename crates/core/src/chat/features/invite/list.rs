@@ -8,13 +8,13 @@ pub use chatty_protocol::features::invite::list::{
     InvitationId, InvitationInfo, InvitationList, LISTED_MAX, ListInvitations,
 };
 
-use super::InvitationAudience;
 use super::validity::{StoredInvitation, Validator};
 use crate::chat::access;
 use crate::chat::access::Permission;
 use crate::chat::features::admin::owner::owner;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
-use crate::chat::register_kinds::INVITATION;
+use crate::chat::registers::INVITATION;
+use crate::chat::registers::values::InvitationAudience;
 use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::types::id::RoomId;
 use crate::wire::session::Item;

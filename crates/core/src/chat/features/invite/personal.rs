@@ -7,18 +7,18 @@ use chatty_protocol::features::invite::personal::PersonalInvitationFields;
 pub use chatty_protocol::features::invite::personal::{
     INVITEES_MAX, InviteIdentities, PersonalInvitation, PersonalInvitations,
 };
-use serde::{Deserialize, Serialize};
 
 use super::validity::{StoredInvitation, Validator};
-use super::{Invitation, InvitationAudience, InvitationId, Invite, id};
+use super::{InvitationId, Invite, id};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
-use crate::chat::register_kinds::PERSONAL_INVITATION;
+use crate::chat::registers;
+use crate::chat::registers::Trailing;
+use crate::chat::registers::values::Invitee;
+use crate::chat::registers::values::{Invitation, InvitationAudience};
 use crate::chat::rooms::Rooms;
 use crate::text;
-use crate::types::event::Merge;
-use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::id::AccountId;
 use crate::types::secret::Secret;
-use crate::types::time::Key;
 use crate::types::to_bytes;
 use crate::types::token::TokenKey;
 use crate::wire::session::{Item, Why};
@@ -27,19 +27,6 @@ use crate::wire::session::{Item, Why};
 const PER_IDENTITY_MAX: usize = 100;
 /// The key derivation context of the secrets.
 const SECRET_CONTEXT: &str = "chatty 1 personal invitations";
-
-/// What a personal invitation stores before the value of an ordinary one.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(crate) struct Invitee {
-    /// `Rooms` reads this first field for its index.
-    pub(crate) identity: AccountId,
-    /// The identity's last assignment at that time.
-    assignment: Option<Key>,
-    /// The change that created the invitation.
-    nonce: Mid,
-    /// How many invitations the identity had before. Those that were created concurrently share one claim.
-    pub(super) round: usize,
-}
 
 impl Invitee {
     fn secret(&self, key: &TokenKey) -> Secret {
@@ -87,8 +74,8 @@ fn create_invitation(
     }
     let lets_in = InvitationAudience::Anybody;
     let terms = Invitation { room: None, until_ms: request.until_ms, people: 1, lets_in };
-    let value = (invitee, terms, context.login());
-    context.change(PERSONAL_INVITATION, RoomId::cluster(), id, Merge::First, &value)?;
+    let value = (invitee, terms, Trailing::of(context.login()));
+    context.change(registers::personal_invitation(id), &value)?;
     Ok(true)
 }
 

@@ -2,10 +2,11 @@
 
 use serde::Serialize;
 
+use super::IdentityOffer;
 use super::validity::{StoredInvitation, Validator};
-use super::{IdentityOffer, InvitationAudience};
 use crate::chat::features::admin::{chat_name, owner};
 use crate::chat::features::invite::claim::identity_offer;
+use crate::chat::registers::values::InvitationAudience;
 use crate::chat::{Chat, access};
 use crate::config::Config;
 use crate::types::secret::Secret;

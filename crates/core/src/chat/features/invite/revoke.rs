@@ -9,9 +9,10 @@ use super::validity::{StoredInvitation, Validator, cutoff_register};
 use super::{id, unknown};
 use crate::chat::features::admin::owner::owner;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
-use crate::chat::register_kinds::{INVITATION, PERSONAL_INVITATION, REVOKED, REVOKED_BEFORE};
+use crate::chat::registers;
+use crate::chat::registers::{INVITATION, PERSONAL_INVITATION};
 use crate::text;
-use crate::types::event::{Merge, Rank};
+use crate::types::event::Rank;
 use crate::types::id::RoomId;
 use crate::types::secret::Secret;
 use crate::types::secret_link::SECRET_BYTES_MAX;
@@ -114,7 +115,7 @@ fn revoke(context: &mut RequestContext<'_>, stored: &StoredInvitation) -> Result
     if stored.is_revoked(context.rooms()) {
         return Ok(());
     }
-    context.change(REVOKED, RoomId::cluster(), stored.id, Merge::First, &())
+    context.change(registers::invitation_revocation(stored.id), &())
 }
 
 /// Whether an invitation is in the user's list only because they are an administrator.
@@ -146,5 +147,5 @@ fn scopes(context: &RequestContext<'_>) -> BTreeSet<u128> {
 }
 
 fn cut_off(context: &mut RequestContext<'_>, scope: u128) -> Result<(), Refusal> {
-    context.change(REVOKED_BEFORE, RoomId::cluster(), scope, Merge::Last, &())
+    context.change(registers::invitation_cutoff(scope), &())
 }

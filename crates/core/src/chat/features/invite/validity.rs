@@ -5,21 +5,19 @@
 //! write: it covers invitations of earlier releases, and every server reaches the same result in whatever order the
 //! events arrive. A change that may have been harmless, such as a moderator becoming the founder, also ends the link.
 
-use super::{Invitation, InvitationAudience, Invitee, used_up};
+use super::used_up;
 use crate::bugs::bug;
-use crate::chat::access;
 use crate::chat::access::Permission;
 use crate::chat::features::Refusal;
 use crate::chat::features::admin::owner::{can_invite, owned_since};
 use crate::chat::features::admin::suspend;
-use crate::chat::features::moderation::ban;
 use crate::chat::features::moderation::ban::StoredBan;
-use crate::chat::features::room::policy;
 use crate::chat::features::room::policy::{Door, RoomRules};
-use crate::chat::register_kinds::{
-    ADMINISTRATOR, INVITATION, PERSONAL_INVITATION, REVOKED, REVOKED_BEFORE,
-};
+use crate::chat::registers::INVITATION;
+use crate::chat::registers::values::{Invitation, InvitationAudience, Invitee};
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::typed::Written;
+use crate::chat::{access, registers};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::event::Rank;
@@ -43,19 +41,28 @@ pub(crate) struct StoredInvitation {
 
 impl StoredInvitation {
     pub(crate) fn find(rooms: &Rooms, id: u128) -> Option<Self> {
-        Self::read(rooms, INVITATION, id).or_else(|| Self::read(rooms, PERSONAL_INVITATION, id))
-    }
-
-    fn read(rooms: &Rooms, kind: u16, id: u128) -> Option<Self> {
-        let (value, creator) = rooms.feature(kind, RoomId::cluster(), id)?;
-        let (invitee, value) = match kind {
-            INVITATION => (None, value),
-            _ => postcard::take_from_bytes(value).ok().map(|(it, rest)| (Some(it), rest))?,
-        };
-        let (terms, trailer) = postcard::take_from_bytes(value).ok()?;
-        let login = postcard::from_bytes(trailer).unwrap_or_default();
-        let created = rooms.written_by(&RegisterKey::Feature(kind, RoomId::cluster(), id))?;
-        Some(Self { id, terms, creator, created, login, invitee })
+        if let Some(Written { value: (terms, login), by, key }) =
+            rooms.written(registers::invitation(id))
+        {
+            return Some(Self {
+                id,
+                terms,
+                creator: by,
+                created: key,
+                login: login.or_default(),
+                invitee: None,
+            });
+        }
+        let Written { value: (invitee, terms, login), by, key } =
+            rooms.written(registers::personal_invitation(id))?;
+        Some(Self {
+            id,
+            terms,
+            creator: by,
+            created: key,
+            login: login.or_default(),
+            invitee: Some(invitee),
+        })
     }
 
     /// Every invitation that was ever created, except personal ones.
@@ -79,10 +86,13 @@ impl StoredInvitation {
         let cutoff = |scope| rooms.winner(&cutoff_register(scope));
         let scopes = [RoomId::cluster().bits(), self.creator.bits()];
         let mut scopes = scopes.into_iter().chain(self.terms.room.map(RoomId::bits));
-        let kind = if self.invitee.is_some() { PERSONAL_INVITATION } else { INVITATION };
-        let is_revoked = rooms.feature(REVOKED, RoomId::cluster(), self.id).is_some()
+        let predates_keys = match self.invitee {
+            Some(_) => rooms.predates_keys(registers::personal_invitation(self.id)),
+            None => rooms.predates_keys(registers::invitation(self.id)),
+        };
+        let is_revoked = rooms.has(registers::invitation_revocation(self.id))
             || scopes.any(|scope| cutoff(scope) > Some(self.created))
-            || rooms.predates_keys(kind, RoomId::cluster(), self.id)
+            || predates_keys
             || (self.is_login_ended(rooms) && !bug!(InvitationOutlivesLogin));
         is_revoked && !bug!(RevocationIgnored)
     }
@@ -91,7 +101,7 @@ impl StoredInvitation {
 /// The register whose last write revokes all earlier invitations in a scope: the id of the cluster's room, of a
 /// creator, or of a room. It also covers invitations that the writing server had not received yet.
 pub(super) fn cutoff_register(scope: u128) -> RegisterKey {
-    RegisterKey::Feature(REVOKED_BEFORE, RoomId::cluster(), scope)
+    registers::invitation_cutoff(scope).raw()
 }
 
 /// Checks invitations against the state at one moment.
@@ -169,8 +179,7 @@ impl CreatorHistory<'_> {
 
     /// A server that had not heard of a suspension may have created the invitation while it was in force.
     fn was_never_suspended(&self) -> bool {
-        let register =
-            RegisterKey::Feature(suspend::FEATURE_ID, RoomId::cluster(), self.creator.bits());
+        let register = registers::suspension(self.creator).raw();
         let at_creation = suspend::suspension(self.rooms, self.created.hlc.ms(), self.creator);
         self.was_owner || self.is_unchanged(register) && at_creation.is_none()
     }
@@ -181,7 +190,7 @@ impl CreatorHistory<'_> {
     }
 
     fn stayed_administrator(&self) -> bool {
-        let register = RegisterKey::Feature(ADMINISTRATOR, RoomId::cluster(), self.creator.bits());
+        let register = registers::administrator(self.creator).raw();
         self.rooms.is_administrator(self.creator) && self.is_unchanged(register)
     }
 
@@ -191,22 +200,19 @@ impl CreatorHistory<'_> {
 
     fn stayed_moderator(&self, room: RoomId) -> bool {
         let Self { rooms, creator, created, was_owner } = *self;
-        let is_setting_unchanged =
-            |about| self.is_unchanged(RegisterKey::Feature(policy::FEATURE_ID, room, about));
-        let never_banned =
-            self.is_unchanged(RegisterKey::Feature(ban::FEATURE_ID, room, creator.bits()))
-                && StoredBan::of(rooms, room, creator)
-                    .is_none_or(|ban| ban.is_expired(created.hlc.ms()));
+        let is_policy_unchanged = self.is_unchanged(registers::join_policy(room).raw());
+        let never_banned = self.is_unchanged(registers::ban(room, creator).raw())
+            && StoredBan::of(rooms, room, creator)
+                .is_none_or(|ban| ban.is_expired(created.hlc.ms()));
         // Outside a private room, moderators and the owner have no permissions in it.
         let kept_access = self.is_unchanged(RegisterKey::Member(room, creator))
-            && (rooms.is_member(room, creator) || is_setting_unchanged(policy::JOIN_POLICY));
+            && (rooms.is_member(room, creator) || is_policy_unchanged);
         // Nobody can kick the founder, or kick the owner from a public room: they may come and go.
         let stayed_founder = rooms.founder(room) == Some(creator)
-            && is_setting_unchanged(policy::FOUNDER)
+            && self.is_unchanged(registers::founder(room).raw())
             && self.is_unchanged(RegisterKey::Role(room, creator))
             && rooms.founder_deletion(room) <= Some(created);
-        let stayed_public = RoomRules::of(rooms, room).door == Door::Open
-            && is_setting_unchanged(policy::JOIN_POLICY);
+        let stayed_public = RoomRules::of(rooms, room).door == Door::Open && is_policy_unchanged;
         never_banned
             && (stayed_founder
                 || was_owner && (stayed_public || kept_access)

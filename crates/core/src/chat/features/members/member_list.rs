@@ -7,9 +7,9 @@ pub use chatty_protocol::features::members::member_list::{
     MEMBERS_SENT_MAX, MembersUpdate, Person, State, WatchMembers,
 };
 
-use crate::chat::away_status::AwayStatuses;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::presence::Presence;
+use crate::chat::presence::away::AwayStatuses;
 use crate::chat::rooms::Rooms;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};

@@ -7,16 +7,12 @@ use crate::chat::access::Permission;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
-use crate::chat::register_kinds::INVITED;
+use crate::chat::registers;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
 pub(crate) use crate::chat::rooms::members::{is_admitted, was_admitted};
-
-/// The feature number of its registers, which are keyed by account.
-pub(crate) const FEATURE_ID: u16 = INVITED;
 
 impl FeatureHandler for AdmitUser {
     fn cost(&self) -> u64 {
@@ -87,8 +83,8 @@ pub(crate) fn write_admission(
         "this room has reached the limit of {max} invited users",
         max = ADMITTED_STORED_MAX
     );
-    context.require_capacity(FEATURE_ID, room, account.bits(), ADMITTED_STORED_MAX, full)?;
-    context.change(FEATURE_ID, room, account.bits(), Merge::Last, &())
+    context.require_capacity(registers::admission(room, account), ADMITTED_STORED_MAX, full)?;
+    context.change(registers::admission(room, account), &())
 }
 
 /// Notifies the user that they can join, if someone else admitted them.

@@ -13,17 +13,14 @@ use crate::chat::access::{Permission, removal_of};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
-use crate::chat::register_kinds::BANS;
+use crate::chat::registers;
+use crate::chat::registers::Trailing;
 use crate::store::register::{Membership, RegisterKey};
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
 
 pub(crate) use crate::chat::rooms::bans::StoredBan;
-
-/// The feature number of its registers, which are keyed by account.
-pub(crate) const FEATURE_ID: u16 = BANS;
 
 impl FeatureHandler for Ban {
     fn cost(&self) -> u64 {
@@ -105,15 +102,16 @@ fn write_ban(
         name,
         max = BANS_STORED_MAX
     );
-    context.require_capacity(FEATURE_ID, request.room, account.bits(), BANS_STORED_MAX, full)?;
+    context.require_capacity(registers::ban(request.room, account), BANS_STORED_MAX, full)?;
     let kick = kick_event(context, account, reason);
     let member = RegisterKey::Member(request.room, account);
     // Both are written, or neither.
     context.require_writable(member)?;
     // New accounts from the same address are also excluded for a while: see
-    // `chat/address_bans.rs`.
-    let ban = (Some((until_ms, reason)), context.new_address_ban(request.room, account));
-    context.change(FEATURE_ID, request.room, account.bits(), Merge::Last, &ban)?;
+    // `chat/sessions/auth/address_bans.rs`.
+    let ban =
+        (Some((until_ms, reason)), Trailing::of(context.new_address_ban(request.room, account)));
+    context.change(registers::ban(request.room, account), &ban)?;
     // Also kick a user who was admitted but has not joined, or they could join once the ban
     // expires.
     if context.is_in(request.room, account) || is_admitted(context.rooms(), request.room, account) {
@@ -147,8 +145,8 @@ pub(crate) fn lift_ban(
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    let lifted: Option<(u64, &str)> = None;
-    context.change(FEATURE_ID, room, account.bits(), Merge::Last, &lifted)
+    let lifted = (None, Trailing::ABSENT);
+    context.change(registers::ban(room, account), &lifted)
 }
 
 /// Removes the user, unless the ban has been lifted or has expired.
@@ -158,6 +156,4 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let (by, reason) =
         (context.change.nick.clone(), removal.map_or_else(String::new, |removal| removal.reason));
     context.evict(account, &ClosedWhy::Kicked { by, reason });
-    context.changed_for(account);
-    context.changed_for_subscribers();
 }

@@ -6,19 +6,14 @@ pub use chatty_protocol::features::moderation::quiet::{
 
 use crate::chat::access::{Permission, is_founder};
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
-};
-use crate::chat::register_kinds::QUIET;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::registers;
+use crate::chat::registers::Trailing;
 use crate::chat::rooms::members::read_only_predecessors;
 use crate::text;
-use crate::types::event::Merge;
 use crate::wire::session::{Item, Why};
 
 pub(crate) use crate::chat::rooms::members::is_quiet;
-
-/// The feature number of its registers, which are keyed by account.
-pub(crate) const FEATURE_ID: u16 = QUIET;
 
 impl FeatureHandler for GetReadOnly {
     fn cost(&self) -> u64 {
@@ -69,32 +64,25 @@ impl FeatureHandler for SetReadOnly {
                 max = QUIET_STORED_MAX
             );
             context.require_capacity(
-                FEATURE_ID,
-                self.room,
-                account.bits(),
+                registers::read_only(self.room, account),
                 QUIET_STORED_MAX,
                 full,
             )?;
             let trace = context.visitor_trace(account).filter(|_| self.to == Switch::On);
             context.change(
-                FEATURE_ID,
-                self.room,
-                account.bits(),
-                Merge::Last,
-                &(self.to, trace),
+                registers::read_only(self.room, account),
+                &(self.to, Trailing::of(trace)),
             )?;
             if self.to == Switch::Off {
                 for earlier in read_only_predecessors(context.rooms(), self.room, account) {
-                    context.change(FEATURE_ID, self.room, earlier.bits(), Merge::Last, &self.to)?;
+                    context.change(
+                        registers::read_only(self.room, earlier),
+                        &(self.to, Trailing::ABSENT),
+                    )?;
                 }
             }
         }
         context.done();
         Ok(())
     }
-}
-
-/// Tells the user whether they can post.
-pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    context.changed_for(context.subject());
 }

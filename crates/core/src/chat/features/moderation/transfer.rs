@@ -4,16 +4,16 @@ pub use chatty_protocol::features::moderation::transfer::TransferRoom;
 
 use super::roles::set_rank;
 use crate::chat::access::Permission;
-use crate::chat::features::room::policy;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::registers;
 use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{Merge, Rank};
+use crate::types::event::Rank;
 use crate::wire::session::Why;
 
 /// The register that holds the room's founder.
-const fn founder_register(request: &TransferRoom) -> RegisterKey {
-    RegisterKey::Feature(policy::FEATURE_ID, request.room, policy::FOUNDER)
+fn founder_register(request: &TransferRoom) -> RegisterKey {
+    registers::founder(request.room).raw()
 }
 
 impl FeatureHandler for TransferRoom {
@@ -47,13 +47,7 @@ impl FeatureHandler for TransferRoom {
             // The role makes the transfer visible, and keeps the user a moderator after a later
             // transfer. It is written first, because the server may crash in between.
             set_rank(context, self.room, account, Rank::Founder)?;
-            context.change(
-                policy::FEATURE_ID,
-                self.room,
-                policy::FOUNDER,
-                Merge::Last,
-                &account,
-            )?;
+            context.change(registers::founder(self.room), &account)?;
         }
         context.done();
         Ok(())

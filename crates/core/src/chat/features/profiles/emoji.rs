@@ -7,11 +7,12 @@ pub use chatty_protocol::features::profiles::emoji::{
 
 use crate::chat::features::admin::owner::owner;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
-use crate::chat::register_kinds::CUSTOM_EMOJI;
+use crate::chat::registers;
+use crate::chat::registers::CUSTOM_EMOJI;
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::typed::Written;
 use crate::text;
 use crate::types::annotation::{EMOJI_NAME_BYTES_MAX, is_emoji_name};
-use crate::types::event::Merge;
 use crate::types::id::RoomId;
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
 use crate::types::to_bytes;
@@ -27,8 +28,8 @@ pub(crate) fn subkey(name: &str) -> u128 {
 }
 
 pub(super) fn stored_emoji(rooms: &Rooms, subkey: u128) -> Option<CustomEmoji> {
-    let (header, creator) = rooms.feature(CUSTOM_EMOJI, RoomId::cluster(), subkey)?;
-    let (name, digest) = postcard::from_bytes(header).ok()?;
+    let Written { value: (name, digest), by: creator, .. } =
+        rooms.written(registers::emoji_header(subkey))?;
     Some(CustomEmoji::new(name, ImageId::new(ImageSubject::Emoji(subkey), digest), creator))
 }
 
@@ -103,7 +104,7 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
     if all.len() >= EMOJI_MAX {
         return Err((Why::Full, full(EMOJI_MAX)));
     }
-    context.require_capacity(CUSTOM_EMOJI, RoomId::cluster(), subkey, EMOJI_MAX, full(EMOJI_MAX))
+    context.require_capacity(registers::emoji(subkey), EMOJI_MAX, full(EMOJI_MAX))
 }
 
 impl FeatureHandler for AddEmoji {
@@ -125,7 +126,7 @@ impl FeatureHandler for AddEmoji {
         check_limits(context, subkey(&self.name))?;
         let header = to_bytes(&(&self.name, digest(&self.image)));
         let value = ImageChange { header: &header, image: &self.image };
-        context.change(CUSTOM_EMOJI, RoomId::cluster(), subkey(&self.name), Merge::Last, &value)?;
+        context.change(registers::emoji(subkey(&self.name)), &value)?;
         context.done();
         Ok(())
     }
@@ -150,7 +151,7 @@ impl FeatureHandler for RemoveEmoji {
             return Err((Why::Forbidden, reason));
         }
         let value = ImageChange::default();
-        context.change(CUSTOM_EMOJI, RoomId::cluster(), subkey(&self.name), Merge::Last, &value)?;
+        context.change(registers::emoji(subkey(&self.name)), &value)?;
         context.done();
         Ok(())
     }

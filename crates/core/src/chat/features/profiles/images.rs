@@ -3,15 +3,13 @@
 pub use chatty_protocol::features::profiles::images::{GetImageTicket, ImageTicket, SetPhoto};
 
 use super::visibility::Viewer;
-use crate::chat::Chat;
 use crate::chat::features::profiles::emoji::stored_emoji;
 use crate::chat::features::timeline::files::authorize_transfer;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
-use crate::chat::register_kinds::{CUSTOM_EMOJI, PHOTO};
 use crate::chat::rooms::Rooms;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::store::register::RegisterKey;
-use crate::types::event::{Identity, Merge};
+use crate::types::event::Identity;
 use crate::types::file_ticket::{Bearer, FileTicket};
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
@@ -25,8 +23,8 @@ const ALL_IMAGES: Identity =
 
 /// An account's current photo.
 pub(super) fn photo_of(rooms: &Rooms, account: AccountId) -> Option<ImageId> {
-    let (header, source) = rooms.profile_register(PHOTO, account, 0)?;
-    Some(ImageId::new(ImageSubject::Photo(source), postcard::from_bytes(header).ok()?))
+    let source = rooms.profile_source(account, registers::photo_header)?;
+    Some(ImageId::new(ImageSubject::Photo(source), rooms.get(registers::photo_header(source))?))
 }
 
 impl FeatureHandler for SetPhoto {
@@ -43,7 +41,7 @@ impl FeatureHandler for SetPhoto {
         image.map_or(Ok(()), check_image).map_err(|error| (Why::Invalid, error))?;
         let header = image.map(|image| to_bytes(&digest(image))).unwrap_or_default();
         let value = ImageChange { header: &header, image: image.unwrap_or_default() };
-        context.change(PHOTO, RoomId::own(context.account()), 0, Merge::Last, &value)?;
+        context.change(registers::photo(context.account()), &value)?;
         context.done();
         Ok(())
     }
@@ -102,8 +100,8 @@ pub(super) fn locate_for(
 /// The event that holds the current image of a subject.
 pub(crate) fn event_of(rooms: &Rooms, subject: ImageSubject) -> Option<EventId> {
     let register = match subject {
-        ImageSubject::Photo(account) => RegisterKey::Feature(PHOTO, RoomId::own(account), 0),
-        ImageSubject::Emoji(name) => RegisterKey::Feature(CUSTOM_EMOJI, RoomId::cluster(), name),
+        ImageSubject::Photo(account) => registers::photo(account).raw(),
+        ImageSubject::Emoji(name) => registers::emoji(name).raw(),
         _ => return None,
     };
     rooms.written_by(&register).map(|key| key.event())

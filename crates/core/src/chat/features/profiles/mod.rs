@@ -10,7 +10,7 @@ pub(crate) mod visibility;
 pub(crate) mod watchers;
 
 use super::CommitContext;
-use crate::chat::register_kinds::CUSTOM_EMOJI;
+use crate::chat::registers::CUSTOM_EMOJI;
 
 pub use crate::types::image::{
     IMAGE_BYTES_MAX, IMAGE_PIXELS_MAX, ImageId, ImageSubject, check_image,

@@ -7,10 +7,10 @@ pub use chatty_protocol::features::profiles::profile::{
 use super::images::photo_of;
 use super::update::resembles_label;
 use super::visibility::Viewer;
-use crate::chat::Chat;
 use crate::chat::features::admin::suspend::suspension;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::rooms::profiles::ProfileField;
+use crate::chat::{Chat, registers};
 use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::{Item, Why};
@@ -39,7 +39,7 @@ pub(crate) fn user_profile(chat: &Chat, now_ms: u64, account: AccountId) -> User
     if suspension(rooms, now_ms, account).is_some() {
         return profile;
     }
-    let status: UserStatus = rooms.profile_field(account, ProfileField::Status);
+    let status: UserStatus = rooms.profile_value(account, registers::status);
     profile.title = rooms.profile_field(account, ProfileField::Title);
     profile.time_zone = rooms.profile_field(account, ProfileField::TimeZone);
     profile.status = status.is_shown(now_ms).then_some(status);

@@ -8,13 +8,12 @@ use serde::{Deserialize, Serialize};
 
 use super::UserStatus;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
-use crate::chat::register_kinds::PROFILE;
+use crate::chat::registers;
+use crate::chat::registers::TypedKey;
 use crate::chat::rooms::profiles::{ProfileField, skeleton};
-use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::annotation::check_emoji;
-use crate::types::event::Merge;
-use crate::types::id::RoomId;
+use crate::types::id::AccountId;
 use crate::types::strings::invisible::is_invisible;
 use crate::types::strings::name::{composed, fold};
 use crate::types::translatable::Text;
@@ -103,7 +102,6 @@ pub(crate) fn imported_field(field: ProfileField, text: &str) -> Option<String> 
         ProfileField::Name => check_name(&text),
         ProfileField::Title => check_title(&text),
         ProfileField::TimeZone => check_time_zone(&text),
-        ProfileField::Status => return None,
     };
     checked.ok().map(|()| text)
 }
@@ -126,18 +124,17 @@ pub(crate) fn normalize(update: &UpdateProfile) -> Result<UpdateProfile, Text> {
 /// Writes a field, unless that changes nothing or an earlier attempt of this request has done it.
 fn write_field<T: Serialize + for<'a> Deserialize<'a> + Default + PartialEq>(
     context: &mut RequestContext<'_>,
-    field: ProfileField,
+    field: impl Fn(AccountId) -> TypedKey<T>,
     value: Option<T>,
 ) -> Result<(), Refusal> {
     let Some(value) = value else { return Ok(()) };
-    let (account, about) = (context.account(), field as u128);
-    let register = RegisterKey::Feature(PROFILE, RoomId::own(account), about);
-    let is_current = context.rooms().profile_field::<T>(account, field) == value;
-    let is_written = context.applied_change().is_some() && context.has_written(&register);
+    let register = field(context.account());
+    let is_current = context.rooms().profile_value(context.account(), field) == value;
+    let is_written = context.applied_change().is_some() && context.has_written(&register.raw());
     if is_written || (is_current && context.is_caught_up()) {
         return Ok(());
     }
-    context.change(PROFILE, RoomId::own(account), about, Merge::Last, &value)
+    context.change(register, &value)
 }
 
 impl FeatureHandler for UpdateProfile {
@@ -147,10 +144,11 @@ impl FeatureHandler for UpdateProfile {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let update = normalize(self).map_err(|error| (Why::Invalid, error))?;
-        write_field(context, ProfileField::Name, update.name)?;
-        write_field(context, ProfileField::Title, update.title)?;
-        write_field(context, ProfileField::TimeZone, update.time_zone)?;
-        write_field(context, ProfileField::Status, update.status)?;
+        let text = |field| move |user| registers::profile_text(user, field);
+        write_field(context, text(ProfileField::Name), update.name)?;
+        write_field(context, text(ProfileField::Title), update.title)?;
+        write_field(context, text(ProfileField::TimeZone), update.time_zone)?;
+        write_field(context, registers::status, update.status)?;
         context.done();
         Ok(())
     }

@@ -8,19 +8,19 @@ pub use chatty_protocol::features::room::add::{
 };
 
 use crate::bugs::bug;
-use crate::chat::access;
 use crate::chat::access::{Denied, Permission};
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::admin::suspend::suspension;
 use crate::chat::features::moderation::admit::check_admissible;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
-use crate::chat::register_kinds::{ADDED, INVITED};
+use crate::chat::registers::ADDED;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::messages::mentions::at_mentions;
 use crate::chat::sessions::request::write::Author;
-use crate::store::register::{FeatureKey, RegisterKey};
+use crate::chat::{access, registers};
+use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{Merge, TEXT_BYTES_MAX};
+use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::{Item, Why};
@@ -43,14 +43,9 @@ impl FeatureHandler for AddMember {
         // Only a moderator gets here, and their admission lifts it.
         if context.chat.is_address_banned(context.clock_ms(), room, account) {
             let by = Author::without_session(context.account());
-            context.change_as(
-                by,
-                FeatureKey::new(INVITED, room, account.bits()),
-                Merge::Last,
-                &(),
-            )?;
+            context.change_as(by, registers::admission(room, account), &())?;
         }
-        context.change(ADDED, room, account.bits(), Merge::Last, &())?;
+        context.change(registers::added(room, account), &())?;
         context.write_join(room, account)?;
         context.done();
         Ok(())
@@ -71,7 +66,7 @@ impl FeatureHandler for AddMember {
 }
 
 fn added_at(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<Key> {
-    rooms.winner(&RegisterKey::Feature(ADDED, room, account.bits()))
+    rooms.winner(&registers::added(room, account).raw())
 }
 
 /// Checks that the requester can add this user. The reasons that they may not know share one refusal.
@@ -129,7 +124,7 @@ fn check_addable(
 }
 
 pub(crate) fn added_by(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<AddedBy> {
-    let (_, by) = rooms.feature(ADDED, room, account.bits())?;
+    let by = rooms.author(registers::added(room, account))?;
     let (added, (joined, _)) = (added_at(rooms, room, account)?, rooms.membership(room, account)?);
     let is_current = joined.origin == added.origin && joined.seq.checked_sub(1) == Some(added.seq);
     Some(AddedBy::new(room, rooms.nick(by).filter(|_| is_current).map(|nick| (by, nick))))

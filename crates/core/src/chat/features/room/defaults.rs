@@ -9,13 +9,11 @@ pub use chatty_protocol::features::room::defaults::{
 
 use crate::chat::access::Permission;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
-use crate::chat::register_kinds::DEFAULT_ROOM;
+use crate::chat::registers::DEFAULT_ROOM;
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::rules::{is_archived, read};
-use crate::chat::{Chat, access};
-use crate::store::register::RegisterKey;
+use crate::chat::rooms::rules::is_archived;
+use crate::chat::{Chat, access, registers};
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::RoomId;
 use crate::wire::session::Why;
 
@@ -44,13 +42,7 @@ impl FeatureHandler for SetDefaultRoom {
             return Err((Why::Full, reason));
         }
         if is_change || !context.is_caught_up() {
-            context.change(
-                DEFAULT_ROOM,
-                RoomId::cluster(),
-                room.bits(),
-                Merge::Last,
-                &is_default,
-            )?;
+            context.change(registers::default_room(room), &is_default)?;
         }
         context.done();
         Ok(())
@@ -69,20 +61,17 @@ fn can_be_default(rooms: &Rooms, room: RoomId) -> bool {
 }
 
 fn is_chosen(rooms: &Rooms, room: RoomId) -> bool {
-    let stored = rooms.feature(DEFAULT_ROOM, RoomId::cluster(), room.bits());
-    stored.is_some_and(|(value, _)| read(value) == Some(true))
+    rooms.get(registers::default_room(room)) == Some(true)
 }
 
 /// The chosen rooms that still qualify, earliest choice first.
 fn in_effect(rooms: &Rooms) -> Vec<RoomId> {
     let mut chosen: Vec<RoomId> = rooms
-        .features(DEFAULT_ROOM, RoomId::cluster())
-        .map(|(about, ..)| RoomId::new(about))
+        .subjects(DEFAULT_ROOM, RoomId::cluster())
+        .map(RoomId::new)
         .filter(|room| is_chosen(rooms, *room) && can_be_default(rooms, *room))
         .collect();
-    chosen.sort_by_key(|room| {
-        rooms.winner(&RegisterKey::Feature(DEFAULT_ROOM, RoomId::cluster(), room.bits()))
-    });
+    chosen.sort_by_key(|room| rooms.winner(&registers::default_room(*room).raw()));
     chosen.truncate(DEFAULT_ROOMS_MAX);
     chosen
 }
@@ -93,8 +82,7 @@ pub(crate) fn join_as_newcomer(context: &mut RequestContext<'_>) -> bool {
     let (rooms, account) = (context.rooms(), context.account());
     let mut due = in_effect(rooms);
     due.retain(|room| {
-        rooms.written_ms(DEFAULT_ROOM, RoomId::cluster(), room.bits())
-            <= rooms.account_created_ms(account)
+        rooms.written_ms(registers::default_room(*room)) <= rooms.account_created_ms(account)
             && rooms.membership(*room, account).is_none()
             && context.authorize(*room, Permission::Join).is_ok()
             && access::check_entry(rooms, account, *room, "").is_ok()

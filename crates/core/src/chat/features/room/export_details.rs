@@ -14,7 +14,7 @@ use crate::chat::features::room::defaults::default_rooms;
 use crate::chat::features::room::group::group_members;
 use crate::chat::features::timeline::pins::pinned;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
-use crate::chat::register_kinds::PINS;
+use crate::chat::registers::PINS;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::imported_direct::is_direct;
 use crate::chat::rooms::rules::is_archived;

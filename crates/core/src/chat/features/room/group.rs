@@ -18,15 +18,14 @@ pub use chatty_protocol::features::room::group::{CreateGroup, GROUP_MAX, GroupMe
 use super::policy;
 use super::policy::{Door, RoomRules};
 use crate::bugs::bug;
-use crate::chat::access;
 use crate::chat::features::account::push::notify_all_by_default;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
-use crate::chat::register_kinds::GENERATED_NAME;
-use crate::chat::rooms::rules::read;
+use crate::chat::registers::GENERATED_NAME;
 use crate::chat::rooms::{Naming, Rooms, imported_direct};
+use crate::chat::{access, registers};
 use crate::text;
-use crate::types::event::{Merge, Rank};
+use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
 use crate::wire::session::{ROOM_CHARS_MAX, Why};
@@ -176,7 +175,7 @@ pub(crate) fn is_named_by_members(rooms: &Rooms, room: RoomId) -> bool {
 
 /// The first name of a group that was created without one.
 pub(crate) fn generated_name(rooms: &Rooms, room: RoomId) -> Option<String> {
-    read(rooms.feature(GENERATED_NAME, room, 0)?.0)
+    rooms.get(registers::generated_name(room)).map(str::to_owned)
 }
 
 /// A name for the `nth` group of these users. A room name has one text direction, so nicknames in
@@ -223,7 +222,7 @@ fn create(
     {
         // It is a direct message to several people.
         users.iter().try_for_each(|account| notify_all_by_default(context, *account, room))?;
-        context.change(GENERATED_NAME, room, 0, Merge::First, &name)?;
+        context.change(registers::generated_name(room), &name)?;
     }
     // The requester is first in the list and is added last. Writes replicate in order, so wherever
     // the requester is a member the group is complete.

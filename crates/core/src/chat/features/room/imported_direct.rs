@@ -58,7 +58,6 @@ pub(crate) fn readable_history(context: &RequestContext<'_>, direct: RoomId) -> 
 
 /// Tells the members of a room that it is a direct conversation, in which every message notifies them.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    context.changed_for_all();
     for member in Vec::from_iter(context.rooms().members(context.event.room)) {
         context.changed_for_devices_of(member);
     }

@@ -1,12 +1,12 @@
 //! Features for creating, finding, joining and configuring rooms.
 
 pub mod add;
-pub mod archive;
 pub mod defaults;
 pub mod directory;
 pub mod entry;
 pub mod export;
 pub mod export_details;
+pub mod flags;
 pub mod group;
 pub mod imported_direct;
 pub mod leave;
@@ -14,7 +14,12 @@ pub mod modes;
 pub mod naming;
 pub(crate) mod open;
 pub mod policy;
-pub mod room_mentions;
 pub(crate) mod set_retention;
 pub(crate) mod topic;
 pub mod webhooks;
+
+// The released paths of the flags.
+#[doc(hidden)]
+pub use flags as archive;
+#[doc(hidden)]
+pub use flags as room_mentions;

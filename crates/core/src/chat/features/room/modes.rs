@@ -11,16 +11,16 @@ use chatty_protocol::features::room::policy::{Door, Listing, RoomRules};
 
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
-use crate::chat::register_kinds::{BANS, ROOM_MASKS};
+use crate::chat::registers;
+use crate::chat::registers::BANS;
 use crate::chat::rooms::bans::StoredBan;
 use crate::chat::rooms::modes::Posting;
 use crate::chat::rooms::{Rooms, masks, modes};
-use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Item;
 
 pub(crate) use changes::ModesBefore;
-pub(crate) use set::{changed, resume_moderating, voice_changed};
+pub(crate) use set::{changed, resume_moderating};
 
 /// The maximum number of banned accounts, and of voiced members, that a response lists.
 const LISTED_USERS_MAX: usize = 500;
@@ -87,11 +87,8 @@ fn settings(rooms: &Rooms, room: RoomId) -> [RoomMode; 7] {
 
 /// A room's masks and banned accounts, oldest first.
 fn entries(rooms: &Rooms, now_ms: u64, room: RoomId) -> Vec<MaskEntry> {
-    let written_ms = |kind, subkey| {
-        rooms.written_by(&RegisterKey::Feature(kind, room, subkey)).map_or(0, |key| key.hlc.ms())
-    };
     let listed = masks::listed(rooms, room).map(|(subkey, stored)| {
-        let at_ms = written_ms(ROOM_MASKS, subkey);
+        let at_ms = rooms.written_ms(registers::room_mask(room, subkey));
         MaskEntry { list: stored.list, mask: stored.mask, by: stored.by, at_ms }
     });
     let banned = rooms.features(BANS, room).filter_map(|(subkey, _, by)| {
@@ -99,7 +96,7 @@ fn entries(rooms: &Rooms, now_ms: u64, room: RoomId) -> Vec<MaskEntry> {
         let mask = account_mask(rooms, account)?;
         let is_listed = is_banned(rooms, now_ms, room, account)
             && !masks::contains(rooms, room, MaskList::Bans, &mask);
-        let (by, at_ms) = (rooms.display_name(by), written_ms(BANS, subkey));
+        let (by, at_ms) = (rooms.display_name(by), rooms.written_ms(registers::ban(room, account)));
         is_listed.then_some(MaskEntry { list: MaskList::Bans, mask, by, at_ms })
     });
     let mut entries = Vec::from_iter(listed.chain(banned.take(LISTED_USERS_MAX)));

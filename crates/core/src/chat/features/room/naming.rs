@@ -14,23 +14,21 @@ pub use chatty_protocol::features::room::naming::{
     DELETED_REASON, DeleteRoom, FindRoom, MakeRoom, NAMES_MAX, RenameRoom,
 };
 
-use super::policy;
 use crate::bugs::bug;
 use crate::chat::access::Permission;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
+use crate::chat::registers;
+use crate::chat::registers::ROOM;
 use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{Merge, Rank, RoomCreate};
+use crate::types::event::{Rank, RoomCreate};
 use crate::types::id::RoomId;
 use crate::types::strings::name::{composed, fold};
 use crate::wire::session::{Why, validate_room};
 
-pub(crate) use crate::chat::rooms::rules::{DELETED, is_name, name_subkey};
-
-/// The feature number of its registers, shared with the room settings.
-pub(crate) const FEATURE_ID: u16 = policy::FEATURE_ID;
+pub(crate) use crate::chat::rooms::rules::{is_name, name_subkey};
 
 /// The room that currently has this name.
 fn room_named(context: &RequestContext<'_>, name: &str) -> Option<RoomId> {
@@ -74,10 +72,9 @@ impl FeatureHandler for RenameRoom {
         }
         if before != name || !context.is_caught_up() {
             let about = name_subkey(&name);
-            let names = context.rooms().features(FEATURE_ID, self.room);
+            let names = context.rooms().features(ROOM, self.room);
             let count = names.filter(|(about, ..)| is_name(*about)).count();
-            if count >= NAMES_MAX && context.rooms().feature(FEATURE_ID, self.room, about).is_none()
-            {
+            if count >= NAMES_MAX && !context.rooms().has(registers::room_name(self.room, about)) {
                 let reason = text!(
                     "limit-room-names",
                     "{name} has reached the limit of {max} names; reuse \
@@ -87,7 +84,7 @@ impl FeatureHandler for RenameRoom {
                 );
                 return Err((Why::Full, reason));
             }
-            context.change(FEATURE_ID, self.room, about, Merge::Last, &name)?;
+            context.change(registers::room_name(self.room, about), &name.as_str())?;
         }
         context.done();
         Ok(())
@@ -107,7 +104,7 @@ impl FeatureHandler for DeleteRoom {
         // Message IDs use the clock of any server, which may be this far ahead of ours.
         let ahead_ms = context.max_skew_ms().saturating_mul(2);
         let ms = context.clock_ms().saturating_add(ahead_ms);
-        context.change(FEATURE_ID, self.room, DELETED, Merge::First, &ms)?;
+        context.change(registers::room_deletion(self.room), &ms)?;
         context.set_cutoff(self.room, ms)?;
         context.done();
         Ok(())
@@ -220,6 +217,7 @@ fn close_if_deleted<What>(context: &mut CommitContext<'_, What>, by: String) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chat::rooms::rules::DELETED;
 
     #[test]
     fn name_subkeys_are_distinct_from_each_other_and_from_settings() {

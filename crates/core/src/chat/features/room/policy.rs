@@ -12,17 +12,15 @@ use crate::chat::features::room::naming;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, cost, fixed_texts,
 };
-use crate::chat::register_kinds::ROOM;
+use crate::chat::registers;
+use crate::chat::registers::{ROOM, Trailing, TypedKey};
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::rules::{LISTING, WRITERS, read};
+use crate::chat::rooms::rules::{LISTING, WRITERS};
 use crate::store::register::RegisterKey;
-use crate::types::event::{Merge, Rank};
+use crate::types::event::Rank;
 use crate::types::id::RoomId;
 
-pub(crate) use crate::chat::rooms::rules::{FOUNDER, JOIN_POLICY};
-
-/// The feature number of the registers about a room itself, which are keyed by setting.
-pub(crate) const FEATURE_ID: u16 = ROOM;
+pub(crate) use crate::chat::rooms::rules::JOIN_POLICY;
 
 pub(crate) fn room_details(rooms: &Rooms, room: RoomId, to_you: RoomRelation) -> RoomDetails {
     let name = rooms.name(room).unwrap_or_default().to_string();
@@ -39,14 +37,20 @@ impl FeatureHandler for SetRoom {
         context.authorize(self.room, Permission::SetRoom)?;
         // Write all settings or none.
         for about in [JOIN_POLICY, LISTING, WRITERS] {
-            context.require_writable(RegisterKey::Feature(FEATURE_ID, self.room, about))?;
+            context.require_writable(RegisterKey::Feature(ROOM, self.room, about))?;
         }
         if self.door == Some(Door::Invited) {
             keep_requester_in(context, self.room)?;
         }
-        set(context, self.room, JOIN_POLICY, self.door)?;
-        set(context, self.room, LISTING, self.listing)?;
-        set(context, self.room, WRITERS, self.writers)?;
+        set(context, registers::join_policy(self.room), self.door)?;
+        set(context, registers::listing(self.room), self.listing)?;
+        let current =
+            context.rooms().get(registers::writers(self.room)).map(|(writers, _)| writers);
+        if let Some(writers) =
+            self.writers.filter(|writers| current != Some(*writers) || !context.is_caught_up())
+        {
+            context.change(registers::writers(self.room), &(writers, Trailing::ABSENT))?;
+        }
         context.done();
         Ok(())
     }
@@ -55,7 +59,7 @@ impl FeatureHandler for SetRoom {
     /// are preserved.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let is_missing =
-            |about| !context.has_written(&RegisterKey::Feature(FEATURE_ID, self.room, about));
+            |about| !context.has_written(&RegisterKey::Feature(ROOM, self.room, about));
         let rest = Self {
             room: self.room,
             door: self.door.filter(|_| is_missing(JOIN_POLICY)),
@@ -86,17 +90,15 @@ pub(super) fn keep_requester_in(
 /// Writes one setting, unless it already has that value.
 pub(super) fn set<T: Serialize + DeserializeOwned + PartialEq>(
     context: &mut RequestContext<'_>,
-    room: RoomId,
-    about: u128,
+    register: TypedKey<T>,
     to: Option<T>,
 ) -> Result<(), Refusal> {
     let Some(to) = to else { return Ok(()) };
-    let current =
-        context.rooms().feature(FEATURE_ID, room, about).and_then(|(value, _)| read::<T>(value));
+    let current = context.rooms().get(register);
     if current.as_ref() == Some(&to) && context.is_caught_up() {
         return Ok(());
     }
-    context.change(FEATURE_ID, room, about, Merge::Last, &to)
+    context.change(register, &to)
 }
 
 /// Closes the room for subscribers who have lost access.
@@ -111,12 +113,11 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
             fixed_texts::CLOSED_NOW_PRIVATE,
         );
     }
-    context.changed_for_subscribers();
 }
 
 /// Makes a newly created room private.
 pub(crate) fn make_private(context: &mut RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
-    set(context, room, JOIN_POLICY, Some(Door::Invited))
+    set(context, registers::join_policy(room), Some(Door::Invited))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Sets a room's retention policy. [`crate::chat::retention`] erases older messages.
+//! Sets a room's retention policy. [`crate::chat::history::retention`] erases older messages.
 
 pub use chatty_protocol::features::room::set_retention::Keep;
 

@@ -28,10 +28,10 @@ use crate::chat::features::capacity::RECENT_MS;
 use crate::chat::features::{
     FeatureHandler, Refusal, RequestContext, Tell, TextField, cost, fixed_texts,
 };
-use crate::chat::register_kinds::{WEBHOOK, WEBHOOK_REVOKED};
+use crate::chat::registers;
+use crate::chat::registers::WEBHOOK;
 use crate::chat::rooms::Rooms;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::strings::name::fold;
@@ -81,7 +81,7 @@ impl FeatureHandler for CreateWebhook {
         check_capacity(context, self.room)?;
         let (_, account) = stored::new_secret(context);
         let value = (self.room, name);
-        context.change(WEBHOOK, RoomId::cluster(), account.bits(), Merge::First, &value)?;
+        context.change(registers::webhook(account), &value)?;
         // The URL must work on every server as soon as the user has it.
         context.rerun_when_settled();
         Ok(())
@@ -151,8 +151,7 @@ impl FeatureHandler for RevokeWebhook {
         match found {
             Some(webhook) if webhook.is_revoked(context.rooms()) => context.done(),
             Some(webhook) => {
-                let about = webhook.account.bits();
-                context.change(WEBHOOK_REVOKED, RoomId::cluster(), about, Merge::First, &())?;
+                context.change(registers::webhook_revocation(webhook.account), &())?;
                 context.rerun_when_settled();
             }
             None if context.is_caught_up() => {

@@ -7,8 +7,8 @@ pub use chatty_protocol::features::timeline::activity::{
     REPLIERS_NAMED, RoomActivity, ThreadSummaries, ThreadSummary, UnreadItem, WatchActivity,
 };
 
-use crate::chat::activity::{requests, watchers};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::notifications::activity::{requests, watchers};
 
 pub use crate::store::activity::{ActivityFilter, ActivityKind};
 

@@ -6,8 +6,8 @@ pub use chatty_protocol::features::timeline::flags::{
     CHANGES_MAX, FlagChange, MarkAllRead, MarkPosition, SetFlags,
 };
 
-use crate::chat::activity::requests;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::notifications::activity::requests;
 
 impl FeatureHandler for SetFlags {
     fn cost(&self) -> u64 {

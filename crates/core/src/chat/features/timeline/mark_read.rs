@@ -3,8 +3,8 @@
 
 pub use chatty_protocol::features::timeline::mark_read::Mark;
 
-use crate::chat::activity::watchers;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::notifications::activity::watchers;
 use crate::types::id::RoomId;
 use crate::types::time::Key;
 use crate::wire::session::{MARKS_MAX, Why};

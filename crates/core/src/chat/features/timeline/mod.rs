@@ -12,7 +12,6 @@ pub mod files;
 pub mod flags;
 pub mod pins;
 pub mod read_messages;
-pub(crate) mod read_state;
 pub mod replies;
 pub mod search;
 pub mod signals;

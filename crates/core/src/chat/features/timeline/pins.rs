@@ -5,23 +5,20 @@ pub use chatty_protocol::features::timeline::pins::{
 };
 
 use crate::chat::access::Permission;
-use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
-use crate::chat::register_kinds::PINS;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::registers;
+use crate::chat::registers::PINS;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::PAGE_BYTES_MAX;
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::chat::sessions::request::write::Author;
 use crate::store::is_before_cutoff;
-use crate::store::register::FeatureKey;
 use crate::text;
-use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity, Merge};
-use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity};
+use crate::types::id::{Mid, RoomId};
 use crate::wire::session::Why;
 
 const _: () = assert!(PINS_MAX * (BODY_BYTES_MAX + EVENT_OVERHEAD_BYTES) <= PAGE_BYTES_MAX);
-
-/// The feature number of its registers.
-pub(crate) const FEATURE_ID: u16 = PINS;
 
 /// Counts a room's pins.
 pub(crate) fn pin_count(rooms: &Rooms, room: RoomId) -> PinCount {
@@ -29,7 +26,7 @@ pub(crate) fn pin_count(rooms: &Rooms, room: RoomId) -> PinCount {
 }
 
 pub(crate) fn pinned_messages(rooms: &Rooms, room: RoomId) -> Option<PinnedMessages> {
-    rooms.features(FEATURE_ID, room).next()?;
+    rooms.features(PINS, room).next()?;
     Some(PinnedMessages::new(room, pinned(rooms, room).map(Into::into).collect()))
 }
 
@@ -58,8 +55,8 @@ impl FeatureHandler for Pin {
             return Err((Why::Full, full));
         }
         if is_up != (self.place == Place::Up) || !context.is_caught_up() {
-            let about = self.line.bits();
-            context.require_capacity(FEATURE_ID, self.room, about, PINS_MAX, full)?;
+            let register = registers::pin(self.room, self.line);
+            context.require_capacity(register, PINS_MAX, full)?;
             if self.place == Place::Up {
                 match context.find_message(message) {
                     MessageLookup::Found(_) => {}
@@ -70,7 +67,7 @@ impl FeatureHandler for Pin {
                 }
             }
             let value = (self.author, self.place);
-            context.change(FEATURE_ID, self.room, about, Merge::Last, &value)?;
+            context.change(register, &value)?;
         }
         context.done();
         Ok(())
@@ -86,13 +83,8 @@ pub(super) fn unpin_deleted(
         return Ok(());
     }
     let by = Author::without_session(context.account());
-    let register = FeatureKey::new(FEATURE_ID, message.room, message.mid.bits());
-    context.change_as(by, register, Merge::Last, &(message.account, Place::Down)).map(drop)
-}
-
-/// Sends the new pin count to the room's subscribers.
-pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    context.changed_for_subscribers();
+    let register = registers::pin(message.room, message.mid);
+    context.change_as(by, register, &(message.account, Place::Down)).map(drop)
 }
 
 impl FeatureHandler for ListPins {
@@ -107,7 +99,7 @@ impl FeatureHandler for ListPins {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.authorize(self.room, Permission::Read)?;
         // The scan includes unpinned entries.
-        let entries = context.rooms().features(FEATURE_ID, self.room).count();
+        let entries = context.rooms().features(PINS, self.room).count();
         if !context.pay_list(entries) {
             return Ok(());
         }
@@ -133,20 +125,13 @@ fn missing(name: &str, context: &RequestContext<'_>) -> Refusal {
 
 /// The pinned messages that are still retained.
 pub(crate) fn pinned(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Identity> + '_ {
-    rooms
-        .features(FEATURE_ID, room)
-        .filter_map(move |(mid, value, _)| pinned_message(rooms, room, mid, value))
+    rooms.subjects(PINS, room).filter_map(move |mid| pinned_message(rooms, room, Mid::new(mid)))
 }
 
 /// A register's message, if it is pinned and still retained.
-pub(crate) fn pinned_message(
-    rooms: &Rooms,
-    room: RoomId,
-    mid: u128,
-    value: &[u8],
-) -> Option<Identity> {
-    let (account, state): (AccountId, Place) = postcard::from_bytes(value).ok()?;
-    let message = Identity { room, account, mid: Mid::new(mid) };
+pub(crate) fn pinned_message(rooms: &Rooms, room: RoomId, mid: Mid) -> Option<Identity> {
+    let (account, state) = rooms.get(registers::pin(room, mid))?;
+    let message = Identity { room, account, mid };
     (state == Place::Up
         && !rooms.is_account_erased(account)
         && !is_before_cutoff(message.mid, rooms.cutoff_ms(room)))

@@ -14,8 +14,8 @@ use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use super::{Claim, ClaimState, NOW, room_suffix};
 use crate::bugs::bug;
-use crate::chat::register_kinds as kinds;
-use crate::chat::rooms::rules::{DELETED, name_subkey};
+use crate::chat::registers;
+use crate::chat::rooms::rules::name_subkey;
 use crate::chat::rooms::{Refusal, Rooms, bans};
 use crate::store::register::Membership;
 use crate::text;
@@ -46,8 +46,7 @@ impl Rooms {
             return Ok(());
         }
         // The cluster's owner deletes an abandoned room in order to get its name back.
-        let deleted =
-            |room| self.feature(kinds::ROOM, room, DELETED).is_some_and(|(_, by)| by == account);
+        let deleted = |room| self.author(registers::room_deletion(room)) == Some(account);
         let may_reuse = |claim: &Claim| self.is_insider(claim.room, account) || deleted(claim.room);
         let reason = match (private.iter().all(may_reuse), naming) {
             (true, Naming::Explicit) => return Ok(()),
@@ -107,7 +106,7 @@ impl Rooms {
             return None;
         }
         let taken = self.claim(found, &fold(name), NOW)?;
-        let renamed_by = self.feature(kinds::ROOM, found, name_subkey(name)).map(|(_, by)| by);
+        let renamed_by = self.author(registers::room_name(found, name_subkey(name)));
         let named_by = renamed_by.or_else(|| self.creator(found))?;
         let is_confusable = |private: &Claim| {
             let room = private.room;

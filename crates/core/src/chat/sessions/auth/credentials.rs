@@ -7,24 +7,24 @@
 use serde::Serialize;
 
 use super::throttle::LoginThrottle;
-use crate::chat::Chat;
-use crate::chat::accounts::{ACCOUNT, DeviceAccess, PASSWORD, StoredDevice, device_name_exhausted};
+use crate::chat::accounts::{DeviceAccess, StoredDevice, device_name_exhausted};
 use crate::chat::features::account::api_tokens::{self, ApiTokenId};
-use crate::chat::features::account::devices::FEATURE_ID as DEVICE;
 use crate::chat::features::account::provider;
-use crate::chat::features::account::reset::{self, logout_reason};
+use crate::chat::features::account::reset::logout_reason;
 use crate::chat::features::{Refusal, feature};
+use crate::chat::registers::{Trailing, TypedKey};
 use crate::chat::sessions::delivery::pending::PendingResponse;
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::{SESSION, refusal};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
 use crate::io::{PasswordDone, PasswordWork};
 use crate::node::Node;
-use crate::store::register::{FeatureKey, RegisterKey};
+use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{Event, Merge};
-use crate::types::id::{AccountId, DeviceId, Mid, ReadToken, RoomId, SessionId};
+use crate::types::event::Event;
+use crate::types::id::{AccountId, DeviceId, Mid, ReadToken, SessionId};
 use crate::types::password::normalize;
 use crate::types::time::{Now, Time};
 use crate::types::token::{AddressHash, LoginClaims};
@@ -98,7 +98,7 @@ impl RequestContext<'_> {
         }
         // Servers that predate resets do not normalise at login, and would reject the password as it was typed.
         if let PasswordWork::Hash(new) | PasswordWork::Change { new, .. } = &mut work
-            && self.node.check_feature(reset::LINKS).is_ok()
+            && self.node.check_feature(registers::RESET_LINK).is_ok()
         {
             *new = normalize(new);
         }
@@ -122,11 +122,14 @@ impl RequestContext<'_> {
             password: changes.generation().id,
             access: DeviceAccess::Open,
         };
-        self.store_own(DEVICE, id.bits(), &stored)?;
+        self.store_own(
+            registers::device(account, id),
+            &(stored, Trailing::ABSENT, Trailing::ABSENT),
+        )?;
         let seen = self.chat.sessions.seen(self.id).max(changes.generation().since);
         let by = Author { account, mid: Some(event), seen };
-        let register = FeatureKey::new(ACCOUNT, RoomId::own(account), PASSWORD);
-        changes.password.since = self.change_as(by, register, Merge::Last, &(event, hash))?.hlc;
+        changes.password.since =
+            self.change_as(by, registers::password(account), &(event, &hash))?.hlc;
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
             session.credentials.pending = Some((event, changes.generation().claims(id)));
         }
@@ -170,32 +173,27 @@ impl RequestContext<'_> {
     }
 
     /// Writes a register in the requester's own room, without the client's change ID.
-    pub(crate) fn store_own(
+    pub(crate) fn store_own<V: Serialize>(
         &mut self,
-        feature: u16,
-        about: u128,
-        value: &impl Serialize,
+        register: TypedKey<V>,
+        value: &V,
     ) -> Result<(), Refusal> {
         let (account, seen) = (self.account(), self.chat.sessions.seen(self.id));
-        let register = FeatureKey::new(feature, RoomId::own(account), about);
-        self.change_as(Author { account, mid: None, seen }, register, Merge::Last, value).map(drop)
+        self.change_as(Author { account, mid: None, seen }, register, value).map(drop)
     }
 
     /// Writes a register on behalf of another account, with the requester's change ID. The write is
     /// ordered after the value in `against`.
-    pub(crate) fn store_for(
+    pub(crate) fn store_for<V: Serialize>(
         &mut self,
         account: AccountId,
-        feature: u16,
-        about: u128,
-        value: &impl Serialize,
+        register: TypedKey<V>,
+        value: &V,
         against: RegisterKey,
     ) -> Result<(), Refusal> {
         let seen = self.chat.sessions.seen(self.id);
         let seen = self.chat.min_timestamp(self.node, self.now, seen, against)?;
-        let register = FeatureKey::new(feature, RoomId::own(account), about);
-        self.change_as(Author { account, mid: self.mid, seen }, register, Merge::Last, value)
-            .map(drop)
+        self.change_as(Author { account, mid: self.mid, seen }, register, value).map(drop)
     }
 }
 

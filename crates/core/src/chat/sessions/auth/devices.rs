@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 
-use crate::chat::Chat;
 use crate::chat::accounts::{
     DEVICES_MAX, DeviceAccess, DeviceOrigin, StoredDevice, device_name_exhausted,
 };
@@ -10,14 +9,15 @@ use crate::chat::features::account::approval::Approvals;
 use crate::chat::features::account::login::LoggedIn;
 use crate::chat::features::account::second_factor::CodeGuard;
 use crate::chat::features::{Refusal, Tell as _};
-use crate::chat::register_kinds::{DEVICE, SECOND_FACTOR};
+use crate::chat::registers::{SECOND_FACTOR, Trailing, TypedKey};
 use crate::chat::rooms::logins::Generation;
 use crate::chat::sessions::connect::tokens::seal;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::write::Author;
-use crate::store::register::{FeatureKey, RegisterKey};
+use crate::chat::{Chat, registers};
+use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{Body, Merge, Nick};
+use crate::types::event::{Body, Nick};
 use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::Hlc;
@@ -71,7 +71,7 @@ impl RequestContext<'_> {
         login: LoginClaims,
         id: DeviceId,
         name: String,
-        origin: &DeviceOrigin,
+        origin: DeviceOrigin,
     ) -> Result<(), Refusal> {
         self.require_device_capacity(self.account(), id)?;
         if origin.approvers.len() > APPROVERS_MAX {
@@ -80,7 +80,11 @@ impl RequestContext<'_> {
             return Err((Why::Full, reason));
         }
         let device = StoredDevice { name, password: login.password, access: DeviceAccess::Open };
-        self.change(DEVICE, RoomId::own(self.account()), id.bits(), Merge::Last, &(device, origin))
+        let DeviceOrigin { sources, approvers } = origin;
+        self.change(
+            registers::device(self.account(), id),
+            &(device, Trailing::of(sources), Trailing::of(approvers)),
+        )
     }
 
     fn require_device_capacity(&self, account: AccountId, id: DeviceId) -> Result<(), Refusal> {
@@ -89,7 +93,7 @@ impl RequestContext<'_> {
             "your account has reached the limit of {max} devices; log one out",
             max = DEVICES_MAX
         );
-        self.require_capacity(DEVICE, RoomId::own(account), id.bits(), DEVICES_MAX, full)
+        self.require_capacity(registers::device(account, id), DEVICES_MAX, full)
     }
 
     /// Responds with a token for the device of this name, once that is stored here.
@@ -105,7 +109,11 @@ impl RequestContext<'_> {
             StoredDevice { name: name.into(), password: generation.id, access: DeviceAccess::Open };
         if self.rooms().active_device(account, id).is_none_or(|(_, device)| device != stored) {
             self.require_device_capacity(account, id)?;
-            self.write_own_of(account, DEVICE, id.bits(), Merge::Last, &stored)?;
+            self.write_own_of(
+                account,
+                registers::device(account, id),
+                &(stored, Trailing::ABSENT, Trailing::ABSENT),
+            )?;
         }
         self.answer_logged_in(account, generation.claims(id));
         Ok(())
@@ -118,16 +126,16 @@ impl RequestContext<'_> {
     }
 
     /// Writes a second factor or a link to the provider, after the account's other credentials.
-    pub(crate) fn change_credential(
+    pub(crate) fn change_credential<V: Serialize>(
         &mut self,
         account: AccountId,
-        register: FeatureKey,
+        register: TypedKey<V>,
         id: Mid,
-        value: &impl Serialize,
+        value: &V,
     ) -> Result<Generation, Refusal> {
         let seen = self.rooms().generation(account).unwrap_or_default().since;
         let author = Author { account, mid: None, seen };
-        let key = self.change_as(author, register, Merge::Last, &(id, value))?;
+        let key = self.change_as(author, register, value)?;
         Ok(Generation { id, since: key.hlc })
     }
 

@@ -12,12 +12,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::chat::Chat;
-use crate::chat::accounts::{ACCOUNT, GuestUsage, LAST_USED};
+use crate::chat::accounts::GuestUsage;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::store::register::FeatureKey;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::{Hlc, Now};
 
@@ -94,9 +92,9 @@ impl Chat {
         // servers.
         if node.uses_changes() {
             let by = Author::without_session(account);
-            let register = FeatureKey::new(ACCOUNT, RoomId::own(account), LAST_USED);
+            let register = registers::guest_usage(account);
             // A failed write is retried another time.
-            let _ = self.write_change(node, now, by, register, Merge::Last, &used);
+            let _ = self.write_change(node, now, by, register, &used);
         }
     }
 }

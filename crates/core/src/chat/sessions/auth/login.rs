@@ -15,7 +15,7 @@ use crate::chat::features::account::login::with_code::complete_login;
 use crate::chat::features::account::login::{LoggedIn, LoginWithCode};
 use crate::chat::features::account::register::check_device;
 use crate::chat::features::{self, Tell as _};
-use crate::chat::login_cache::PasswordProof;
+use crate::chat::sessions::auth::login_cache::PasswordProof;
 use crate::chat::sessions::connect::tokens::seal;
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
@@ -241,7 +241,7 @@ impl Chat {
             raw_request: &Request::Feature(raw_request.clone()),
             lookup: MessageLookup::Unknown,
         };
-        complete_login(&login, &mut context, account)
+        complete_login(login, &mut context, account)
             .map_err(|(code, reason)| refusal(*request, code, reason))?;
         self.record_login(now, account, Some(proof), from);
         Ok(())

@@ -2,7 +2,7 @@
 //!
 //! A claim is written immediately. The request waits until all linked servers have responded
 //! (`node/settle.rs`), and is then executed again. If two users claimed a name concurrently, both
-//! servers have both claims by then, and `chat/nicknames.rs` gives both the same result. The loser
+//! servers have both claims by then, and `chat/accounts/nicknames.rs` gives both the same result. The loser
 //! is refused and their account reverts to its former name, so they never get the refused name
 //! later.
 
@@ -10,13 +10,12 @@ use std::collections::BTreeMap;
 
 use super::credentials::PasswordCheck;
 use crate::bugs::bug;
-use crate::chat::Chat;
-use crate::chat::accounts::{ACCOUNT, NAME};
 use crate::chat::features::Refusal;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::uncommitted::Uncommitted;
 use crate::chat::sessions::request::write::RegisterWrite;
 use crate::chat::sessions::{Session, Sessions};
+use crate::chat::{Chat, registers};
 use crate::io::PasswordDone;
 use crate::node::Node;
 use crate::store::register::RegisterKey;
@@ -160,7 +159,7 @@ impl RequestContext<'_> {
         // The user may hold it only with a suffix.
         self.require_free_nick(name)?;
         if self.rooms().registered_name(account) != Some(name) || !self.is_caught_up() {
-            self.store_own(ACCOUNT, NAME, &name)?;
+            self.store_own(registers::registered_name(self.account()), &name)?;
         }
         Ok(ClaimStatus::Settled)
     }

@@ -3,16 +3,16 @@
 
 use serde::Serialize;
 
-use crate::chat::Chat;
 use crate::chat::features::Refusal;
-use crate::chat::features::account::reset::{LINKS, ResetLink, StoredLink};
+use crate::chat::features::account::reset::ResetLink;
+use crate::chat::registers::values::StoredLink;
+use crate::chat::registers::{Trailing, TypedKey};
 use crate::chat::sessions::Phase;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::store::register::FeatureKey;
-use crate::types::event::Merge;
-use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::id::{AccountId, EventId, Mid};
 use crate::types::time::Now;
 use crate::types::vector::Vector;
 use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Why};
@@ -48,16 +48,13 @@ impl RequestContext<'_> {
     }
 
     /// Writes a register in an account's own room, as that account.
-    pub(crate) fn write_own_of(
+    pub(crate) fn write_own_of<V: Serialize>(
         &mut self,
         account: AccountId,
-        feature: u16,
-        about: u128,
-        merge: Merge,
-        value: &impl Serialize,
+        register: TypedKey<V>,
+        value: &V,
     ) -> Result<(), Refusal> {
-        let register = FeatureKey::new(feature, RoomId::own(account), about);
-        self.change_as(Author::without_session(account), register, merge, value).map(drop)
+        self.change_as(Author::without_session(account), register, value).map(drop)
     }
 
     /// Whether this server has everything that the linked servers wrote before they heard of an event. If not, it asks
@@ -108,7 +105,13 @@ pub(crate) fn operator_link(
     let (key, now_ms) = (&node.config.token_key, node.clock.client_time_ms(now));
     let random = key.sign(OPERATOR_LINKS, &seed).to_be_bytes();
     let stored = StoredLink::new(&chat.rooms, key, now_ms, account, None, &random)?;
-    let register = FeatureKey::new(LINKS, RoomId::cluster(), account.bits());
-    chat.write_change(node, now, Author::without_session(account), register, Merge::Last, &stored)?;
-    Ok(stored.reveal(account, &random, &link_bases(chat)))
+    let value = (stored, Trailing::ABSENT);
+    chat.write_change(
+        node,
+        now,
+        Author::without_session(account),
+        registers::reset_link(account),
+        &value,
+    )?;
+    Ok(value.0.reveal(account, &random, &link_bases(chat)))
 }

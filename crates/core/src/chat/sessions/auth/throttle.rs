@@ -12,7 +12,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use crate::chat::login_cache::PasswordProof;
+use crate::chat::sessions::auth::login_cache::PasswordProof;
 use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::types::id::AccountId;
 use crate::types::time::Time;

@@ -10,21 +10,19 @@
 //! would count later. The use is not refunded either, or a client could create unlimited accounts
 //! with a single-use link by disconnecting each time.
 
-use crate::chat::Chat;
-use crate::chat::address_bans::is_identifying;
-use crate::chat::features::invite::{
-    self, Invitation, InvitationAudience, UseInvitation, Validator,
-};
+use crate::chat::features::invite;
+use crate::chat::features::invite::{UseInvitation, Validator};
 use crate::chat::features::{Feature as _, Refusal, admin::owner, admin::suspend};
+use crate::chat::registers::values::{Invitation, InvitationAudience};
+use crate::chat::sessions::auth::address_bans::is_identifying;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
 use crate::io::{ClientSource, GuestPolicy};
 use crate::node::Node;
 use crate::node::setting_table::GUESTS;
-use crate::store::register::FeatureKey;
 use crate::text;
-use crate::types::event::Merge;
-use crate::types::id::{AccountId, RoomId, SessionId};
+use crate::types::id::{AccountId, SessionId};
 use crate::types::secret::Secret;
 use crate::types::secret_link::OwnerPass;
 use crate::types::time::Now;
@@ -151,9 +149,8 @@ impl Chat {
         self.check_newcomer(node, now, shown).map_err(session_refusal)?;
         let PresentedLink::Invitation(shown) = shown else { return Ok(()) };
         let by = Author { account, mid: None, seen: self.sessions.seen(id) };
-        let register =
-            FeatureKey::new(invite::USES, RoomId::cluster(), invite::use_key(shown, account));
-        let written = self.write_change(node, now, by, register, Merge::First, &());
+        let written =
+            self.write_change(node, now, by, registers::invitation_use(shown, account), &());
         self.sessions.await_own(id, written.map_err(session_refusal)?);
         self.invitations.record(shown, account);
         Ok(())

@@ -20,8 +20,9 @@ use std::time::Duration;
 
 use crate::chat::Chat;
 use crate::chat::features::Tell;
+use crate::chat::features::account::settings::Setting;
 use crate::chat::features::room::group::is_named_by_members;
-use crate::chat::history_cache::Reader;
+use crate::chat::history::cache::Reader;
 use crate::chat::rooms::masks;
 use crate::chat::sessions::Sessions;
 use crate::chat::sessions::request::context::RequestContext;
@@ -353,8 +354,13 @@ impl Chat {
     }
 
     /// Handles a changed setting, which may alter the account's unread counts.
-    pub(crate) fn follow_settings(&mut self, now: Now, account: AccountId, setting: &[u8]) {
-        self.tails.learn_highlight(setting);
+    pub(crate) fn follow_settings(
+        &mut self,
+        now: Now,
+        account: AccountId,
+        setting: Option<&Setting>,
+    ) {
+        setting.into_iter().for_each(|setting| self.tails.learn_highlight(setting));
         if !self.sessions.followers_of(account).is_empty() {
             let followers = &mut self.sessions.followers;
             followers.settings_changed.insert(account);

@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 
 use super::fanout::AddressedEntry;
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::features::timeline::annotations::MessagesStale;
 use crate::chat::features::{Numbered as _, Tell as _};
-use crate::chat::register_kinds::ERASED_ACCOUNT;
+use crate::chat::registers::ERASED_ACCOUNT;
 use crate::chat::sessions::Sessions;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::store::search::Found;
@@ -172,6 +172,6 @@ impl Chat {
     }
 }
 
-const fn erasure_of(account: AccountId) -> RegisterKey {
-    RegisterKey::Feature(ERASED_ACCOUNT, RoomId::cluster(), account.bits())
+fn erasure_of(account: AccountId) -> RegisterKey {
+    registers::account_erasure(account).raw()
 }

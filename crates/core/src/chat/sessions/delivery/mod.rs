@@ -1,5 +1,7 @@
 //! Delivery to clients: fan-out, subscriptions, send queues and backpressure.
 
+pub(crate) mod checkpoints;
+pub(crate) mod withheld;
 pub(crate) mod causality;
 pub(crate) mod change_dedup;
 pub(crate) mod fanout;

@@ -9,21 +9,21 @@ use chatty_protocol::features::room::policy::{Listing, RoomRules};
 
 use super::GatewayContext;
 use super::users::user;
-use crate::chat::Chat;
 use crate::chat::accounts::NAME;
 use crate::chat::features::members::activity::{RoomEntered, UserChange, UserChanged};
 use crate::chat::features::members::lookup::{Privileges, User};
-use crate::chat::register_kinds::{ACCOUNT, ASSIGNMENT, IMPORTED_ROOM, ROOM};
+use crate::chat::registers::{ACCOUNT, ASSIGNMENT, IMPORTED_ROOM, ROOM};
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::imported_direct::{is_direct, is_dormant, resumed};
+use crate::chat::rooms::imported_direct::{is_direct, is_dormant};
 use crate::chat::rooms::modes::privileges;
 use crate::chat::rooms::rules::FOUNDER;
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
 use crate::store::Entry;
 use crate::store::deleted_accounts::deleted_by;
 use crate::store::register::{Register, RegisterKey, write_of};
-use crate::types::event::{Change, Join, Leave, Merge, Msg, Nick, RoomCreate};
+use crate::types::event::{Change, Join, Leave, Msg, Nick, RoomCreate};
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::strings::name::fold;
 
@@ -82,8 +82,8 @@ impl GatewayContext<'_> {
         };
         Some(match (register, &value) {
             (_, Register::Nick { nick, .. }) => names(Some(nick)),
-            (RegisterKey::Feature(ACCOUNT, _, about), Register::Feature { value, .. }) => {
-                names(postcard::from_bytes(value).ok().filter(|_| about == NAME))
+            (RegisterKey::Feature(ACCOUNT, _, about), Register::Feature { value, by, .. }) => {
+                names(registers::registered_name(*by).decode(value).filter(|_| about == NAME))
             }
             (RegisterKey::Feature(ROOM | IMPORTED_ROOM, _, about), _) => {
                 Before::Setting(about, rooms.name(event.room).map(str::to_owned))
@@ -166,8 +166,7 @@ impl GatewayContext<'_> {
                         self.node,
                         self.now,
                         by,
-                        resumed(room),
-                        Merge::First,
+                        registers::direct_resumed(room),
                         &true,
                     );
                 }

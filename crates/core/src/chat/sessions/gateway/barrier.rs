@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::notices::Notice;
 use super::{GATEWAYS_FROM, GatewayContext, Progress};
-use crate::chat::ephemeral;
+use crate::chat::servers::ephemeral;
 use crate::node::settle::WAIT_MAX;
 use crate::types::id::{AccountId, Origin, SessionId};
 use crate::types::time::Time;

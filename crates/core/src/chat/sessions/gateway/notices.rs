@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use super::GatewayContext;
 use crate::bugs::bug;
-use crate::chat::ephemeral;
 use crate::chat::rooms::visitors::Visitor;
+use crate::chat::servers::ephemeral;
 use crate::types::id::{AccountId, EventId, LinkId, Origin, RoomId, Slot};
 use crate::types::time::Time;
 use crate::types::to_bytes;

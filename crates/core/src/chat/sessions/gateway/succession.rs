@@ -4,11 +4,8 @@
 //! one and writes an ordinary transfer. A room that is empty passes to the next user who joins it.
 
 use super::GatewayContext;
-use crate::chat::register_kinds::ROOM;
-use crate::chat::rooms::rules::FOUNDER;
+use crate::chat::registers;
 use crate::chat::sessions::request::write::Author;
-use crate::store::register::FeatureKey;
-use crate::types::event::Merge;
 use crate::types::id::RoomId;
 
 impl GatewayContext<'_> {
@@ -19,14 +16,9 @@ impl GatewayContext<'_> {
             return;
         }
         let Some(successor) = self.chat.rooms.successor(room) else { return };
-        let (by, register) =
-            (Author::without_session(successor), FeatureKey::new(ROOM, room, FOUNDER));
+        let (by, register) = (Author::without_session(successor), registers::founder(room));
         // After a failure, the next join tries again.
-        if self
-            .chat
-            .write_change(self.node, self.now, by, register, Merge::Last, &successor)
-            .is_ok()
-        {
+        if self.chat.write_change(self.node, self.now, by, register, &successor).is_ok() {
             self.chat.gateways.transferring.insert(room);
         }
     }

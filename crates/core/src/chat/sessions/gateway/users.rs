@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::GatewayContext;
-use crate::chat::account_cache::AccountCache;
+use crate::chat::accounts::cache::AccountCache;
 use crate::chat::features::members::activity::UserChange;
 use crate::chat::features::members::lookup::{User, UserCounts};
 use crate::chat::features::members::profile::Profile;

@@ -1,17 +1,16 @@
 //! Writes annotations for the features that edit, delete and react to messages.
 
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::Refusal;
-use crate::chat::register_kinds::{ANNOTATION, ANNOTATIONS_USED};
+use crate::chat::registers::ANNOTATION;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::store::register::FeatureKey;
 use crate::text;
 use crate::types::annotation::{Annotation, AnnotationKind};
-use crate::types::event::{Identity, Merge};
+use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::Now;
 use crate::wire::session::Why;
@@ -19,7 +18,7 @@ use crate::wire::session::Why;
 impl Chat {
     /// Whether any message has been edited, deleted, reacted to or replied to.
     pub(crate) fn uses_annotations(&self) -> bool {
-        self.rooms.feature(ANNOTATIONS_USED, RoomId::cluster(), 0).is_some()
+        self.rooms.has(registers::annotations_used())
     }
 
     /// Prepares to write an annotation, a reply or a file. None is a register, so the first one writes
@@ -33,9 +32,9 @@ impl Chat {
         if self.uses_annotations() {
             return Ok(());
         }
-        let marker = FeatureKey::new(ANNOTATIONS_USED, RoomId::cluster(), 0);
+
         let by = Author::without_session(account);
-        self.write_change(node, now, by, marker, Merge::First, &()).map(drop)
+        self.write_change(node, now, by, registers::annotations_used(), &()).map(drop)
     }
 }
 

@@ -6,11 +6,12 @@
 use chatty_protocol::types::attention::AttentionFields;
 
 use super::mentions::{at_mentions, mentions};
+use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::Refusal;
-use crate::chat::features::room::room_mentions::room_mention_rule;
-use crate::chat::register_kinds::ACTIVITY_USED;
-use crate::chat::{Chat, activity};
+use crate::chat::notifications::activity;
+use crate::chat::registers;
+use crate::chat::registers::ACTIVITY_USED;
 use crate::node::Node;
 use crate::text;
 use crate::types::attention::{Attention, RoomMention};
@@ -86,7 +87,7 @@ impl Draft<'_> {
     }
 
     fn can_mention_room(self, chat: &Chat, now_ms: u64) -> bool {
-        room_mention_rule(&chat.rooms, self.room).is_none_or(|rule| !rule.is_restricted)
+        chat.rooms.get(registers::room_mentions_restricted(self.room)) != Some(true)
             || chat.check_access(now_ms, self.author, self.room, Permission::SetRoom).is_ok()
     }
 

@@ -1,6 +1,6 @@
 //! Marks the entries that a client has displayed, so that the user's other devices need not show
 //! them as new. Direct messages are marked here immediately; rooms are marked in
-//! `chat/read_markers.rs`.
+//! `chat/history/read_markers.rs`.
 
 use std::collections::BTreeSet;
 

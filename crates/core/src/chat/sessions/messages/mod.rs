@@ -1,5 +1,6 @@
 //! Sending messages: deduplication, mentions and acknowledgements.
 
+pub(crate) mod salts;
 pub(crate) mod acks;
 mod annotate;
 mod attention;

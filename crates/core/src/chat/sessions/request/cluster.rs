@@ -2,7 +2,7 @@
 //! change is final.
 
 use super::context::RequestContext;
-use crate::chat::invitation_uses::InvitationUses;
+use crate::chat::features::invite::uses::InvitationUses;
 use crate::io::{Peer, Standing};
 use crate::store::register::RegisterKey;
 use crate::types::id::Slot;

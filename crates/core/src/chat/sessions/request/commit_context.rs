@@ -8,14 +8,15 @@ use serde::de::DeserializeOwned;
 
 use super::refuse::{SESSION, refusal};
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::features::account::approval::Approvals;
 use crate::chat::features::account::second_factor;
 use crate::chat::features::admin::cluster_settings;
 use crate::chat::features::profiles::watchers::PeopleWatchers;
 use crate::chat::features::{self, Refusal};
+use crate::chat::registers::Audience;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::gateway::{GatewayContext, replay};
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::Entry;
 use crate::types::event::{Change, Event};
@@ -245,6 +246,17 @@ impl CommitContext<'_> {
         AccountId::new(self.change.about)
     }
 
+    /// Marks the state as changed for some of the clients.
+    pub(crate) fn notify(&mut self, audience: Audience) {
+        match audience {
+            Audience::Members => self.changed_for_all(),
+            Audience::Subscribers => self.changed_for_subscribers(),
+            Audience::Subject => self.changed_for(self.subject()),
+            Audience::Author => self.changed_for_own_devices(),
+            Audience::Everyone => self.changed_for_all_devices(),
+        }
+    }
+
     /// Announces that the author has invited the subject to the room.
     pub(crate) fn announce_invitation(&mut self) {
         let (now_ms, invited) = (self.clock_ms(), self.subject());
@@ -275,6 +287,8 @@ impl CommitContext<'_> {
 
     /// Applies a changed setting to the author's unread counts.
     pub(crate) fn changed_unread_settings(&mut self) {
-        self.chat.follow_settings(self.now, self.event.actor, &self.change.value);
+        let (user, change) = (self.event.actor, &self.change);
+        let value = registers::setting(user, change.about).decode(&change.value);
+        self.chat.follow_settings(self.now, user, value.as_ref().map(|(setting, _)| setting));
     }
 }

@@ -8,23 +8,23 @@ use serde::Serialize;
 
 use super::disk_reads::ReadPurpose;
 use super::uncommitted::UncommittedKick;
-use crate::chat::Chat;
 use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal};
 use crate::chat::features::{Open, Refusal};
+use crate::chat::history::retention::write_cutoff;
 use crate::chat::presence::Presence;
-use crate::chat::register_kinds::INVITED;
-use crate::chat::retention::write_cutoff;
+use crate::chat::registers::TypedKey;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::bans::AddressBan;
 use crate::chat::sessions::PAGE_BYTES_MAX;
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::chat::sessions::delivery::pending::PendingResponse;
 use crate::chat::sessions::request::write::{Author, RegisterWrite};
+use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::store::register::{FeatureKey, RegisterKey};
+use crate::store::register::RegisterKey;
 use crate::store::{Query, Selection};
 use crate::text;
-use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick, Merge};
+use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick};
 use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Slot};
 use crate::types::time::{Hlc, Key, Now};
 use crate::types::vector::Vector;
@@ -236,32 +236,28 @@ impl RequestContext<'_> {
     }
 
     /// Writes a feature's register in a room.
-    pub(crate) fn change(
+    pub(crate) fn change<V: Serialize>(
         &mut self,
-        feature: u16,
-        room: RoomId,
-        about: u128,
-        merge: Merge,
-        value: &impl Serialize,
+        register: TypedKey<V>,
+        value: &V,
     ) -> Result<(), Refusal> {
-        self.check_not_superseded(&RegisterKey::Feature(feature, room, about))?;
+        self.check_not_superseded(&register.raw())?;
         let by = Author {
             account: self.account(),
             mid: self.mid,
             seen: self.chat.sessions.seen(self.id),
         };
-        self.change_as(by, FeatureKey::new(feature, room, about), merge, value).map(drop)
+        self.change_as(by, register, value).map(drop)
     }
 
     /// Writes a feature's register on behalf of any account.
-    pub(crate) fn change_as(
+    pub(crate) fn change_as<V: Serialize>(
         &mut self,
         by: Author,
-        register: FeatureKey,
-        merge: Merge,
-        value: &impl Serialize,
+        register: TypedKey<V>,
+        value: &V,
     ) -> Result<Key, Refusal> {
-        let key = self.chat.write_change(self.node, self.now, by, register, merge, value)?;
+        let key = self.chat.write_change(self.node, self.now, by, register, value)?;
         self.chat.sessions.await_own(self.id, key);
         Ok(key)
     }
@@ -302,8 +298,7 @@ impl RequestContext<'_> {
         }
         let by =
             Author { account: self.account(), mid: None, seen: self.chat.sessions.seen(self.id) };
-        self.change_as(by, FeatureKey::new(INVITED, room, account.bits()), Merge::Last, &())
-            .map(drop)
+        self.change_as(by, registers::admission(room, account), &()).map(drop)
     }
 
     /// Writes a join on a user's behalf.

@@ -17,7 +17,6 @@ use crate::chat::features::room::imported_direct::readable_history;
 use crate::chat::features::room::webhooks;
 use crate::chat::features::timeline::search::{HITS_MAX, Search, SearchHit};
 use crate::chat::features::{Refusal, Tell as _};
-use crate::chat::register_kinds::ERASED_ACCOUNT;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::node::Node;
 use crate::store::search::{Found, SearchQuery};
@@ -187,8 +186,9 @@ impl PendingSearch {
     /// The hit for a message, unless it was deleted, expired or stopped matching during the read.
     fn hit(&self, chat: &Chat, entry: Line) -> Option<SearchHit> {
         let event = &entry.event;
-        let erasure = chat.rooms.feature(ERASED_ACCOUNT, RoomId::cluster(), event.actor.bits());
-        if erasure.is_some() || !is_retained(event, chat.rooms.cutoff_ms(event.room)) {
+        if chat.rooms.is_account_erased(event.actor)
+            || !is_retained(event, chat.rooms.cutoff_ms(event.room))
+        {
             return None;
         }
         let matches = self.query.pattern.find(event.text()?)?;

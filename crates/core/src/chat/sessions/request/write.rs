@@ -7,10 +7,11 @@ use super::refuse::{BUSY_MS, RequestRejection, busy, refusal};
 use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::chat::features::admin::audit::{describe_change, describe_event};
+use crate::chat::registers::TypedKey;
 use crate::node::{Node, Unwritable};
-use crate::store::register::{FeatureKey, RegisterKey};
+use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{Change, EncodedBody, Identity, Merge};
+use crate::types::event::{Change, EncodedBody, Identity};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::Why;
@@ -95,23 +96,31 @@ impl Chat {
     /// Writes a feature's register as this account, with the client's change ID if there is one,
     /// ordered after what was seen. All feature changes go through here, and none before all
     /// servers support the feature.
-    pub(crate) fn write_change(
+    pub(crate) fn write_change<V: Serialize>(
         &mut self,
         node: &mut Node,
         now: Now,
         author: Author,
-        register: FeatureKey,
-        merge: Merge,
-        value: &impl Serialize,
+        register: TypedKey<V>,
+        value: &V,
+    ) -> Result<Key, Refusal> {
+        self.append_change(node, now, author, register.room(), register.change(value))
+    }
+
+    fn append_change(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        author: Author,
+        room: RoomId,
+        change: Change,
     ) -> Result<Key, Refusal> {
         let Author { account, mid, seen } = author;
-        let FeatureKey { feature, room, about } = register;
         let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
         Self::check_writable(node, RequestId(0))?;
-        let register = RegisterKey::Feature(feature, room, about);
+        let register = RegisterKey::Feature(change.feature, room, change.about);
         let seen = self.min_timestamp(node, now, seen, register)?;
-        let value = crate::types::to_bytes(value);
-        let change = Change { nick: self.nick_of(account), feature, about, merge, value };
+        let change = Change { nick: self.nick_of(account), ..change };
         if let Some(record) = describe_change(&self.rooms, account, room, &change) {
             record.write(&self.rooms, node, now, mid, seen);
         }

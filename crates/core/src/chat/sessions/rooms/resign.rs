@@ -3,14 +3,12 @@
 use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::features::Refusal;
-use crate::chat::register_kinds::ROOM;
-use crate::chat::rooms::rules::FOUNDER;
 use crate::chat::sessions::request::write::{Author, RegisterWrite};
+use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::store::register::{FeatureKey, RegisterKey};
-use crate::types::event::{Body, Merge, Rank, Role};
+use crate::store::register::RegisterKey;
+use crate::types::event::{Body, Rank, Role};
 use crate::types::id::{RoomId, SessionId};
 use crate::types::time::Now;
 
@@ -40,8 +38,8 @@ pub(super) fn before_leave(
         && let Some(heir) = chat.rooms.next_founder(room)
     {
         set_role(chat, node, heir, Rank::Founder)?;
-        let (by, founder) = (Author::without_session(leaver), FeatureKey::new(ROOM, room, FOUNDER));
-        chat.write_change(node, now, by, founder, Merge::Last, &heir)?;
+        let (by, founder) = (Author::without_session(leaver), registers::founder(room));
+        chat.write_change(node, now, by, founder, &heir)?;
     }
     set_role(chat, node, leaver, Rank::Member)
 }

@@ -4,6 +4,8 @@ use chatty_derive::{Fields, request, update};
 use serde::{Deserialize, Serialize};
 
 /// Asks for the [`LoginStatus`].
+///
+/// - Response: `LoginStatus` (100), then `Done`.
 #[request(151, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetLoginStatus {}

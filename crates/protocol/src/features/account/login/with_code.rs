@@ -13,6 +13,8 @@ use crate::types::secret::Secret;
 use crate::wire::session::Asked;
 
 /// Like [`Login`], with a code. A retry must use the same change ID.
+///
+/// - Response: `LoggedIn`, or the reason `code-required`, `wrong-code` or `second-factor-required`.
 #[request(150, Changes)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]

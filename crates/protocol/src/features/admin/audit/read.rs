@@ -13,6 +13,8 @@ use crate::types::translatable::Text;
 pub const ENTRIES_PER_PAGE: usize = 50;
 
 /// Requests an [`AuditPage`]. Only the owner and administrators can.
+///
+/// - Response: `AuditPage` (107), then `Done`.
 #[request(162, Reads)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -8,6 +8,8 @@ use crate::types::secret::Secret;
 
 /// Posts a message as a webhook. It is sent before the attach, and answered by `Sent` once the
 /// message is replicated, or stored if that takes too long. A duplicate may be answered by `Done`.
+///
+/// - Response: `Sent`. An empty text only checks the secret, and gets `Done`. So may a duplicate.
 // Messages are deduplicated by their identity, not as changes.
 #[request(67, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
@@ -41,6 +43,8 @@ impl RetryIds {
 
 /// Like [`PostWebhook`], for a message that is [urgent](crate::types::message::Extras::is_urgent). Beyond the limit on
 /// urgent messages, it is posted as an ordinary one.
+///
+/// - Response: `Sent`. An empty text only checks the secret, and gets `Done`. So may a duplicate.
 #[request(129, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use chatty_protocol::features::account::favourites::Favourites;
 use chatty_protocol::features::admin::offline::OfflinePolicy;
 use chatty_protocol::features::members::member_list::{MembersUpdate, Person, State};
-use chatty_protocol::features::room::archive::ArchiveStatus;
+use chatty_protocol::features::room::flags::ArchiveStatus;
 use chatty_protocol::features::room::group::GroupMembers;
 use chatty_protocol::features::timeline::annotations::{
     DeleteMessage, EditMessage, MessagesStale, React,

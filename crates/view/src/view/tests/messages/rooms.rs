@@ -7,9 +7,9 @@ use chatty_protocol::features::moderation::admit::AdmitUser;
 use chatty_protocol::features::room::add::{
     AddMember, AddedBy, FindMentionedOutsiders, MentionedOutsiders,
 };
-use chatty_protocol::features::room::archive::{ArchiveStatus, SetArchived};
 use chatty_protocol::features::room::defaults::DefaultRooms;
 use chatty_protocol::features::room::directory::DirectoryMarks;
+use chatty_protocol::features::room::flags::{ArchiveStatus, SetArchived};
 use chatty_protocol::features::room::group::GroupMembers;
 use chatty_protocol::features::timeline::file_list::{FileList, ListFiles};
 use chatty_protocol::features::timeline::files::GetFileTickets;

@@ -6,14 +6,12 @@ pub use chatty_protocol::features::account::login::status::{GetLoginStatus, Logi
 use crate::chat::features::account::provider::{expiry, has_former_issuer};
 use crate::chat::features::account::second_factor;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost};
-use crate::chat::register_kinds::SECOND_FACTOR;
+use crate::chat::registers;
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::cluster_settings::register;
-use crate::chat::rooms::logins::CURRENT;
 use crate::node::setting_table::{
     REQUIRE_SECOND_FACTOR, SSO_ADMIN_GROUP, SSO_DAYS, SSO_ISSUER, SSO_NAME,
 };
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::AccountId;
 use crate::wire::session::Item;
 
 fn login_status(rooms: &Rooms, account: AccountId) -> LoginStatus {
@@ -42,7 +40,7 @@ fn login_status(rooms: &Rooms, account: AccountId) -> LoginStatus {
 pub(crate) fn login_status_if_in_use(rooms: &Rooms, account: AccountId) -> Option<LoginStatus> {
     let is_in_use = rooms.was_ever_set(SSO_ISSUER)
         || rooms.was_ever_set(REQUIRE_SECOND_FACTOR)
-        || rooms.feature(SECOND_FACTOR, RoomId::own(account), CURRENT).is_some();
+        || rooms.has(registers::second_factor(account));
     is_in_use.then(|| login_status(rooms, account))
 }
 
@@ -62,7 +60,7 @@ impl FeatureHandler for GetLoginStatus {
 /// Applies a changed cluster setting, if it is about logins.
 pub(crate) fn setting_changed(context: &mut CommitContext<'_>) {
     let about = context.change.about;
-    let is_changed = |setting| register(setting).about == about;
+    let is_changed = |setting| registers::cluster_setting(setting).key.about == about;
     if is_changed(REQUIRE_SECOND_FACTOR) {
         context.end_sessions_without_factor();
     }

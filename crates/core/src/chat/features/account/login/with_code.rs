@@ -9,11 +9,10 @@ use crate::chat::features::account::provider::{Proof, accounts};
 use crate::chat::features::account::second_factor::{Attempt, RETRY_MS};
 use crate::chat::features::account::{provider, second_factor};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
-use crate::chat::register_kinds::SECOND_FACTOR;
-use crate::chat::rooms::logins::{CURRENT, CredentialChanges, StoredFactor};
-use crate::store::register::FeatureKey;
+use crate::chat::registers;
+use crate::chat::rooms::logins::{CredentialChanges, StoredFactor};
 use crate::text;
-use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::id::{AccountId, Mid};
 use crate::types::to_bytes;
 use crate::wire::session::Why;
 
@@ -87,8 +86,8 @@ fn apply_login_change(
         _ if rooms.lacks_required_factor(account) => return Err(second_factor::required()),
         _ => return attempt.check_code(context, &login.code).map(|()| current),
     };
-    let register = FeatureKey::new(SECOND_FACTOR, RoomId::own(account), CURRENT);
-    let factor = context.change_credential(account, register, attempt.id, &factor)?;
+    let register = registers::second_factor(account);
+    let factor = context.change_credential(account, register, attempt.id, &(attempt.id, factor))?;
     Ok(CredentialChanges { factor, ..current })
 }
 

@@ -5,26 +5,20 @@
 
 use super::{Proof, ProviderIdentity, hash};
 use crate::bugs::bug;
-use crate::chat::accounts::{ACCOUNT, NAME};
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::admin::suspend;
-use crate::chat::features::admin::suspend::Term;
 use crate::chat::features::profiles::imported_field;
 use crate::chat::features::{Refusal, RequestContext};
-use crate::chat::register_kinds::{
-    BANS, LINKED_ACCOUNT, PROFILE, PROVIDER_LINK, PROVIDER_STATE, QUIET, SUSPENDED,
-};
+use crate::chat::registers;
+use crate::chat::registers::{BANS, QUIET, Trailing};
 use crate::chat::rooms::bans::StoredBan;
-use crate::chat::rooms::logins::{
-    CONFIRMED, CURRENT, Confirmation, Generation, LAPSED, Lapse, Subject,
-};
+use crate::chat::rooms::logins::{Confirmation, Generation, Lapse, Subject};
 use crate::chat::rooms::profiles::ProfileField;
+use crate::chat::rooms::typed::Written;
 use crate::chat::rooms::{Rooms, members};
-use crate::chat::sessions::request::write::Author;
 use crate::node::setting_table::SSO_ADMIN_GROUP;
-use crate::store::register::FeatureKey;
+use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::strings::invisible::is_invisible;
 use crate::wire::session::{NICK_CHARS_MAX, Why};
@@ -48,8 +42,7 @@ impl Resolution {
         let (mut position, mut predecessors) = (0_u64, Vec::new());
         loop {
             let derived = AccountId::of_provider(hash(&(subject.id, position)));
-            let linked = rooms.feature(LINKED_ACCOUNT, RoomId::cluster(), derived.bits());
-            let account = linked.map_or(derived, |(_, by)| by);
+            let account = rooms.author(registers::linked_account(derived)).unwrap_or(derived);
             predecessors.push(derived);
             if !rooms.is_account_deleted(account)
                 && rooms.link(account).is_none_or(|it| it == Some(subject))
@@ -117,22 +110,21 @@ pub(crate) fn link(
 ) -> Result<Generation, Refusal> {
     let mut id = Mid::default();
     if account != found.derived {
-        let register = FeatureKey::new(LINKED_ACCOUNT, RoomId::cluster(), found.derived.bits());
-        context.change_as(Author::without_session(account), register, Merge::First, &())?;
+        context.write_own_of(account, registers::linked_account(found.derived), &())?;
         id = Mid::new(hash(proof));
         if context.rooms().link(found.derived).is_some() {
             // No login leads to it any more, so the provider could not end its sessions.
             let lapse = Lapse { confirmed_by_ms: u64::MAX, extended_to_ms: u64::MAX };
-            context.write_own_of(found.derived, PROVIDER_STATE, LAPSED, Merge::Last, &lapse)?;
+            context.write_own_of(found.derived, registers::lapse(found.derived), &lapse)?;
         }
     }
     // The link comes last, so that the next login completes what a crash interrupts.
     context.give_name(account, nick_candidates(&proof.identity))?;
     confirm(context, found, account, proof)?;
-    let register = FeatureKey::new(PROVIDER_LINK, RoomId::own(account), CURRENT);
+    let register = registers::provider_link(account);
     let rooms = context.rooms();
     let keeps_password = rooms.owner == Some(account) && rooms.password(account).is_some();
-    context.change_credential(account, register, id, &(Some(found.subject), keeps_password))
+    context.change_credential(account, register, id, &(id, Some(found.subject), keeps_password))
 }
 
 /// Records a login at the provider.
@@ -156,13 +148,13 @@ pub(super) fn confirm(
     ] {
         let current: String = context.rooms().profile_field(account, field);
         if current == replaceable && current != *value && !value.is_empty() {
-            context.write_own_of(account, PROFILE, field as u128, Merge::Last, value)?;
+            context.write_own_of(account, registers::profile_text(account, field), value)?;
         }
     }
     let admin_group =
         context.rooms().cluster_setting(SSO_ADMIN_GROUP).filter(|_| identity.is_admin);
     let confirmation = Confirmation { at_ms: *issued_ms, admin_group, full_name };
-    context.write_own_of(account, PROVIDER_STATE, CONFIRMED, Merge::Last, &confirmation)
+    context.write_own_of(account, registers::confirmation(account), &confirmation)
 }
 
 /// Copies the bans, read-only marks and suspension of an earlier account, unless a later decision has replaced them.
@@ -172,31 +164,36 @@ fn inherit_restrictions(
     account: AccountId,
 ) -> Result<(), Refusal> {
     let now_ms = context.clock_ms();
-    for feature in [SUSPENDED, BANS, QUIET] {
-        let rooms = context.rooms();
-        let inherited = rooms.features_everywhere(feature).filter(|(room, about, ..)| {
-            *about == earlier.bits()
-                && rooms.written_ms(feature, *room, account.bits())
-                    < rooms.written_ms(feature, *room, *about)
-        });
-        for (room, value, by) in
-            Vec::from_iter(inherited.map(|(room, _, value, by)| (room, value.to_vec(), by)))
+    let (rooms, suspension) = (context.rooms(), registers::suspension(earlier));
+    if suspend::suspension(rooms, now_ms, earlier).is_some()
+        && rooms.written_ms(registers::suspension(account)) < rooms.written_ms(suspension)
+        && let Some(Written { value: (term, reason, _), by, .. }) = rooms.written(suspension)
+    {
+        let reason = reason.to_owned();
+        context.write_own_of(
+            by,
+            registers::suspension(account),
+            &(term, reason.as_str(), Trailing::ABSENT),
+        )?;
+    }
+    for (room, by) in newer_restrictions(context.rooms(), BANS, earlier, account) {
+        if let Some(ban) =
+            StoredBan::of(context.rooms(), room, earlier).filter(|ban| !ban.is_expired(now_ms))
         {
-            let (rooms, by) = (context.rooms(), Author::without_session(by));
-            let register = FeatureKey::new(feature, room, account.bits());
-            if feature == SUSPENDED
-                && suspend::suspension(rooms, now_ms, earlier).is_some()
-                && let Ok(suspension) = postcard::from_bytes::<(Term, String)>(&value)
-            {
-                context.change_as(by, register, Merge::Last, &suspension)?;
-            } else if feature == BANS
-                && let Some(ban) = StoredBan::of(rooms, room, earlier)
-                && !ban.is_expired(now_ms)
-            {
-                context.change_as(by, register, Merge::Last, &Some((ban.until_ms, ban.reason)))?;
-            } else if feature == QUIET && members::is_quiet(rooms, room, earlier) {
-                context.change_as(by, register, Merge::Last, &Switch::On)?;
-            }
+            context.write_own_of(
+                by,
+                registers::ban(room, account),
+                &(Some((ban.until_ms, ban.reason.as_str())), Trailing::ABSENT),
+            )?;
+        }
+    }
+    for (room, by) in newer_restrictions(context.rooms(), QUIET, earlier, account) {
+        if members::is_quiet(context.rooms(), room, earlier) {
+            context.write_own_of(
+                by,
+                registers::read_only(room, account),
+                &(Switch::On, Trailing::ABSENT),
+            )?;
         }
     }
     Ok(())
@@ -236,8 +233,27 @@ impl RequestContext<'_> {
         if own.as_ref() != Some(&name) || self.rooms().is_freed(account) {
             self.write_nick_of(account, &name)?;
         }
-        self.write_own_of(account, ACCOUNT, NAME, Merge::Last, &name)
+        self.write_own_of(account, registers::registered_name(account), &name.as_str())
     }
+}
+
+/// The rooms in which a register of this kind is newer for `earlier` than for `account`, each with its author.
+fn newer_restrictions(
+    rooms: &Rooms,
+    kind: u16,
+    earlier: AccountId,
+    account: AccountId,
+) -> Vec<(RoomId, AccountId)> {
+    let written_ms = |room, user: AccountId| {
+        rooms
+            .written_by(&RegisterKey::Feature(kind, room, user.bits()))
+            .map_or(0, |key| key.hlc.ms())
+    };
+    let about_earlier =
+        rooms.features_everywhere(kind).filter(|(_, about, ..)| *about == earlier.bits());
+    let newer =
+        about_earlier.filter(|(room, ..)| written_ms(*room, account) < written_ms(*room, earlier));
+    newer.map(|(room, _, _, by)| (room, by)).collect()
 }
 
 #[cfg(test)]

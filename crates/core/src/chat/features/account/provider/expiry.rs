@@ -10,18 +10,16 @@ use serde::Serialize;
 
 use super::ProviderIdentity;
 use super::accounts::Resolution;
-use crate::chat::Chat;
 use crate::chat::features::{CommitContext, Refusal};
-use crate::chat::register_kinds::{PROVIDER_LINK, PROVIDER_STATE};
+use crate::chat::registers::{PROVIDER_LINK, TypedKey};
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::logins::{EXTENDED, LAPSED, Lapse};
+use crate::chat::rooms::logins::Lapse;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::node::setting_table::SSO_DAYS;
-use crate::store::register::FeatureKey;
 use crate::text;
-use crate::types::event::Merge;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::AccountId;
 use crate::types::time::Now;
 use crate::wire::session::{ServerState, Why};
 
@@ -88,9 +86,16 @@ pub(crate) fn on_checked(chat: &mut Chat, node: &mut Node, now: Now, is_reachabl
     };
     for account in Vec::from_iter(accounts.into_iter().filter(is_due).take(BATCH_MAX)) {
         if is_reachable {
-            write(chat, node, now, account, LAPSED, &lapse);
+            write(chat, node, now, account, registers::lapse(account), &lapse);
         } else {
-            write(chat, node, now, account, EXTENDED, &(now_ms + EXTENSION_MS));
+            write(
+                chat,
+                node,
+                now,
+                account,
+                registers::extension(account),
+                &(now_ms + EXTENSION_MS),
+            );
         }
     }
 }
@@ -105,30 +110,22 @@ pub(crate) fn on_denied(chat: &mut Chat, node: &mut Node, now: Now, identity: &P
             node,
             now,
             account,
-            LAPSED,
+            registers::lapse(account),
             &Lapse { confirmed_by_ms, extended_to_ms: u64::MAX },
         );
     }
 }
 
-fn write(
+fn write<V: Serialize>(
     chat: &mut Chat,
     node: &mut Node,
     now: Now,
     account: AccountId,
-    subkey: u128,
-    value: &impl Serialize,
+    register: TypedKey<V>,
+    value: &V,
 ) {
-    let register = FeatureKey::new(PROVIDER_STATE, RoomId::own(account), subkey);
     // After a failure, a later check writes what is due.
-    let _ = chat.write_change(
-        node,
-        now,
-        Author::without_session(account),
-        register,
-        Merge::Last,
-        value,
-    );
+    let _ = chat.write_change(node, now, Author::without_session(account), register, value);
 }
 
 /// Ends the sessions of a paused account.
@@ -137,7 +134,6 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     if let Some(refusal) = refusal(context.rooms(), account) {
         context.end_sessions(account, refusal);
     }
-    context.changed_for_own_devices();
     // It may have become an administrator, or ceased to be one.
     context.changed_everywhere(account);
 }

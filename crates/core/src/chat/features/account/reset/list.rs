@@ -5,10 +5,12 @@ pub use chatty_protocol::features::account::reset::list::{
     ListResetLinks, ResetLinkInfo, RevokeResetLink,
 };
 
-use super::{LINKS, REVOKED, StoredLink};
+use super::REVOKED;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::registers;
+use crate::chat::registers::values::StoredLink;
+use crate::chat::registers::{RESET_LINK, Trailing};
 use crate::text;
-use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{Item, Why};
 
@@ -26,10 +28,7 @@ impl FeatureHandler for ListResetLinks {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_owner()?;
-        let accounts = context
-            .rooms()
-            .features(LINKS, RoomId::cluster())
-            .map(|(about, ..)| AccountId::new(about));
+        let accounts = context.rooms().subjects(RESET_LINK, RoomId::cluster()).map(AccountId::new);
         let mut links = Vec::from_iter(accounts.filter_map(|account| {
             let link = StoredLink::of(context.rooms(), account)?;
             link.check(context.rooms(), context.clock_ms(), account).ok()?;
@@ -63,11 +62,8 @@ impl FeatureHandler for RevokeResetLink {
             text!("no-such-reset-link", "That user has no reset link. Check the list."),
         ))?;
         context.change(
-            LINKS,
-            RoomId::cluster(),
-            self.0.bits(),
-            Merge::Last,
-            &StoredLink { expires_ms: REVOKED, ..link },
+            registers::reset_link(self.0),
+            &(StoredLink { expires_ms: REVOKED, ..link }, Trailing::ABSENT),
         )?;
         context.done();
         Ok(())

@@ -6,26 +6,21 @@ use chatty_protocol::features::room::modes::MaskList;
 use chatty_protocol::features::room::policy::{Door, Listing, Writers};
 
 use super::{AuditAction as Action, Draft};
-use crate::chat::accounts::{DeviceAccess, StoredDevice};
+use crate::chat::accounts::DeviceAccess;
 use crate::chat::features::account::api_tokens::ApiTokenId;
 use crate::chat::features::account::app_passwords::APP_PASSWORD_PREFIX;
-use crate::chat::features::account::reset::StoredLink;
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::admin::suspend::Term;
-use crate::chat::features::invite::{
-    Invitation, InvitationId, Invitee, StoredInvitation, invitation_of_use,
-};
-use crate::chat::register_kinds as kinds;
-use crate::chat::rooms::keys::replacement_register;
-use crate::chat::rooms::logins::{CONFIRMED, Confirmation, StoredFactor, Subject};
-use crate::chat::rooms::masks::StoredMask;
-use crate::chat::rooms::modes::ModeRegister;
-use crate::chat::rooms::ownership::{Grant, owner};
-use crate::chat::rooms::rules::read;
-use crate::chat::rooms::{Rooms, cluster_settings, rules};
+use crate::chat::features::invite::{InvitationId, StoredInvitation, invitation_of_use};
+use crate::chat::features::room::flags;
+use crate::chat::registers as kinds;
+use crate::chat::registers::values::Invitation;
+use crate::chat::rooms::logins::CONFIRMED;
+use crate::chat::rooms::ownership::owner;
+use crate::chat::rooms::{Rooms, rules};
 use crate::node::setting_table;
 use crate::types::event::{Body, Change, Kick, Merge, Rank, Retention};
-use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
+use crate::types::id::{AccountId, DeviceId, RoomId};
 use crate::types::setting_kind::Kind;
 
 const DAY_MS: u64 = 86_400_000;
@@ -44,7 +39,9 @@ pub(crate) fn describe_event(
     let draft = |action: Action| Draft::new(action, actor);
     Some(match Body::decode(kind, body)? {
         // A ban and a transfer have their own records.
-        Body::Kick(_) if matches!(read::<(Kick, bool)>(body), Some((_, true))) => return None,
+        Body::Kick(_) if matches!(postcard::from_bytes::<(Kick, bool)>(body), Ok((_, true))) => {
+            return None;
+        }
         Body::Role(role) if role.role == Rank::Founder => return None,
         Body::Kick(kick) => {
             draft(Action::UserKicked).target(kick.account).room(room).detail(&kick.reason)
@@ -97,52 +94,59 @@ fn describe_in_room(
     let draft = |action: Action| Draft::new(action, actor);
     let access = |detail: &str| draft(Action::RoomAccessChanged).detail(detail);
     Some(match (change.feature, change.about) {
-        (kinds::BANS, _) => match read::<Option<(u64, String)>>(value)? {
+        (kinds::BANS, _) => match kinds::ban(room, subject).decode(value)?.0 {
             Some((until_ms, reason)) => {
-                draft(Action::UserBanned).target(subject).until(until_ms).detail(&reason)
+                draft(Action::UserBanned).target(subject).until(until_ms).detail(reason)
             }
             None => draft(Action::BanLifted).target(subject),
         },
         (kinds::QUIET, _) => draft(either(
-            read::<Switch>(value)? == Switch::On,
+            kinds::read_only(room, subject).decode(value)?.0 == Switch::On,
             Action::ReadOnlySet,
             Action::ReadOnlyLifted,
         ))
         .target(subject),
         (kinds::ROOM_MASKS, _) => {
-            let stored =
-                read::<StoredMask>(value).filter(|stored| stored.list == MaskList::Bans)?;
+            let stored = kinds::room_mask(room, change.about)
+                .decode(value)
+                .filter(|stored| stored.list == MaskList::Bans)?;
             draft(either(stored.is_listed, Action::BanMaskAdded, Action::BanMaskRemoved))
                 .detail(&stored.mask)
         }
-        (kinds::ARCHIVED, _) => {
-            draft(either(read(value)?, Action::RoomArchived, Action::RoomUnarchived))
-        }
+
         (kinds::ROOM, rules::FOUNDER) => {
-            let founder: AccountId = read(value)?;
+            let founder = kinds::founder(room).decode(value)?;
             let is_inherited = founder == actor && rooms.successor(room) == Some(founder);
             (!is_inherited).then(|| draft(Action::RoomTransferred).target(founder))?
         }
         (kinds::ROOM, rules::DELETED) => draft(Action::RoomDeleted),
         (kinds::ROOM, rules::JOIN_POLICY) => {
-            access(if read::<Door>(value)? == Door::Open { "public" } else { "private" })
+            access(if kinds::join_policy(room).decode(value)? == Door::Open {
+                "public"
+            } else {
+                "private"
+            })
         }
         (kinds::ROOM, rules::LISTING) => {
-            access(if read::<Listing>(value)? == Listing::Listed { "listed" } else { "hidden" })
+            access(if kinds::listing(room).decode(value)? == Listing::Listed {
+                "listed"
+            } else {
+                "hidden"
+            })
         }
-        (kinds::ROOM, rules::WRITERS) => access(match read(value)? {
+        (kinds::ROOM, rules::WRITERS) => access(match kinds::writers(room).decode(value)?.0 {
             Writers::All => "writers = all",
             Writers::Members => "writers = members",
             Writers::Registered => "writers = registered",
             Writers::Ops => "writers = moderators",
         }),
         (kinds::ROOM, about) if rules::is_name(about) => {
-            draft(Action::RoomRenamed).detail(&read::<String>(value)?)
+            draft(Action::RoomRenamed).detail(kinds::room_name(room, about).decode(value)?)
         }
-        (kinds::ROOM_MODES, about) if about == ModeRegister::Key as u128 => {
-            access(if read::<Option<String>>(value)?.is_some() { "key" } else { "no key" })
+        (kinds::ROOM_MODES, about) if about == kinds::room_key(room).key.about => {
+            access(if kinds::room_key(room).decode(value)?.is_some() { "key" } else { "no key" })
         }
-        _ => return None,
+        _ => draft(flags::audit_action(room, change)?),
     })
 }
 
@@ -156,23 +160,25 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
         Some(draft(action).target(creator).room(room).detail(&InvitationId::of(id).to_string()))
     };
     Some(match change.feature {
-        kinds::OWNER => match read::<Grant>(value)?.account {
+        kinds::OWNER => match kinds::ownership(about).decode(value)?.account {
             owner if owner == actor => draft(Action::OwnershipClaimed),
             owner => draft(Action::OwnershipTransferred).target(owner),
         },
-        kinds::ADMINISTRATOR => {
-            draft(either(read(value)?, Action::AdministratorAdded, Action::AdministratorRemoved))
-                .target(subject)
-        }
-        kinds::SUSPENDED => match read::<(Term, String)>(value)? {
-            (Term::Over, _) => draft(Action::SuspensionLifted),
-            (Term::Until(until_ms), reason) => {
-                draft(Action::UserSuspended).until(until_ms).detail(&reason)
+        kinds::ADMINISTRATOR => draft(either(
+            kinds::administrator(subject).decode(value)?,
+            Action::AdministratorAdded,
+            Action::AdministratorRemoved,
+        ))
+        .target(subject),
+        kinds::SUSPENDED => match kinds::suspension(subject).decode(value)? {
+            (Term::Over, ..) => draft(Action::SuspensionLifted),
+            (Term::Until(until_ms), reason, _) => {
+                draft(Action::UserSuspended).until(until_ms).detail(reason)
             }
-            (Term::ForGood, reason) => draft(Action::UserSuspended).detail(&reason),
+            (Term::ForGood, reason, _) => draft(Action::UserSuspended).detail(reason),
         }
         .target(subject),
-        kinds::RESET_LINK => match read::<StoredLink>(value)? {
+        kinds::RESET_LINK => match kinds::reset_link(subject).decode(value)?.0 {
             link if link.is_revoked() => draft(Action::ResetLinkRevoked),
             // The operator's link is written as its user.
             _ if actor == subject => Draft::by_operator(Action::ResetLinkCreated),
@@ -182,13 +188,13 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
         kinds::DELETED_ACCOUNT => draft(Action::AccountDeleted).target(subject),
         kinds::ERASED_ACCOUNT => draft(Action::AccountErased).target(subject),
         kinds::INVITATION => {
-            let Invitation { room, until_ms, .. } = read(value)?;
+            let Invitation { room, until_ms, .. } = kinds::invitation(about).decode(value)?.0;
             let action =
                 either(room.is_some(), Action::RoomInvitationCreated, Action::InvitationCreated);
             draft(action).room(room).until(until_ms).detail(&InvitationId::of(about).to_string())
         }
         kinds::PERSONAL_INVITATION => {
-            let (invitee, terms) = read::<(Invitee, Invitation)>(value)?;
+            let (invitee, terms, _) = kinds::personal_invitation(about).decode(value)?;
             draft(Action::PersonalInvitationCreated)
                 .target(invitee.identity)
                 .until(terms.until_ms)
@@ -197,25 +203,24 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
         kinds::USED => about_invitation(Action::InvitationUsed, invitation_of_use(about, actor))?
             .occurrence(about),
         kinds::REVOKED => about_invitation(Action::InvitationRevoked, about)?,
-        kinds::REVOKED_BEFORE if about == replacement_register().about => {
-            draft(Action::KeysReplaced).occurrence(read::<u64>(value)?.into())
+        kinds::REVOKED_BEFORE if about == kinds::key_replacement().key.about => {
+            draft(Action::KeysReplaced).occurrence(kinds::key_replacement().decode(value)?.into())
         }
         // The same request also writes one for each room that it covers.
         kinds::REVOKED_BEFORE if subject == actor || about == RoomId::cluster().bits() => {
             draft(Action::AllInvitationsRevoked)
         }
-        kinds::WEBHOOK => {
-            draft(Action::WebhookCreated).target(subject).room(read::<RoomId>(value)?)
-        }
-        kinds::WEBHOOK_REVOKED => {
-            let (webhook, _) = rooms.feature(kinds::WEBHOOK, RoomId::cluster(), about)?;
-            draft(Action::WebhookRevoked).target(subject).room(read::<RoomId>(webhook)?)
-        }
+        kinds::WEBHOOK => draft(Action::WebhookCreated)
+            .target(subject)
+            .room(kinds::webhook(subject).decode(value)?.0),
+        kinds::WEBHOOK_REVOKED => draft(Action::WebhookRevoked)
+            .target(subject)
+            .room(rooms.get(kinds::webhook(subject))?.0),
         kinds::CLUSTER_SETTING => {
             let setting = setting_table::ALL
                 .iter()
-                .find(|it| cluster_settings::register(**it).about == about)?;
-            match (read::<Option<String>>(value)?, setting.kind) {
+                .find(|it| kinds::cluster_setting(**it).key.about == about)?;
+            match (kinds::cluster_setting(*setting).decode(value)?, setting.kind) {
                 (None, _) => draft(Action::SettingReset).detail(setting.key),
                 (Some(value), Kind::Switch | Kind::Number(..) | Kind::Size(_)) => {
                     draft(Action::SettingChanged).detail(&format!("{} = {value}", setting.key))
@@ -224,12 +229,14 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
                 (Some(_), _) => draft(Action::SettingChanged).detail(setting.key),
             }
         }
-        kinds::CHAT_NAME => draft(Action::ChatRenamed).detail(&read::<String>(value)?),
-        kinds::DEFAULT_ROOM => {
-            draft(either(read(value)?, Action::DefaultRoomAdded, Action::DefaultRoomRemoved))
-                .room(RoomId::new(about))
-        }
-        kinds::ASSIGNMENT => match read::<Option<AccountId>>(value)? {
+        kinds::CHAT_NAME => draft(Action::ChatRenamed).detail(kinds::chat_name().decode(value)?),
+        kinds::DEFAULT_ROOM => draft(either(
+            kinds::default_room(RoomId::new(about)).decode(value)?,
+            Action::DefaultRoomAdded,
+            Action::DefaultRoomRemoved,
+        ))
+        .room(RoomId::new(about)),
+        kinds::ASSIGNMENT => match kinds::assignment(subject).decode(value)? {
             Some(_) if owner(rooms) != Some(actor) => {
                 draft(Action::IdentityClaimed).target(subject)
             }
@@ -250,21 +257,22 @@ fn describe_credential(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
             draft(either(change.merge == Merge::First, Action::TokenRevoked, Action::TokenCreated))
                 .detail(&ApiTokenId::of_subkey(change.about).to_string())
         }
-        kinds::DEVICE => draft(device_action(&change.value)?).occurrence(change.about),
-        kinds::SECOND_FACTOR => match read::<(Mid, Option<StoredFactor>)>(&change.value)? {
+        kinds::DEVICE => draft(device_action(actor, change)?).occurrence(change.about),
+        kinds::SECOND_FACTOR => match kinds::second_factor(actor).decode(&change.value)? {
             (id, Some(_)) => draft(Action::SecondFactorAdded).occurrence(id.bits()),
             (id, None) if rooms.has_second_factor(actor) => {
                 draft(Action::SecondFactorRemoved).occurrence(id.bits())
             }
             _ => return None,
         },
-        kinds::PROVIDER_LINK => match read::<(Mid, Option<Subject>)>(&change.value)? {
-            (id, Some(_)) => draft(Action::ProviderLinked).occurrence(id.bits()),
+        kinds::PROVIDER_LINK => match kinds::provider_link(actor).decode(&change.value)? {
+            (id, Some(_), _) => draft(Action::ProviderLinked).occurrence(id.bits()),
             // The owner's request is written as its user.
-            (_, None) => Draft::new(Action::ProviderUnlinked, owner(rooms)?).target(actor),
+            (_, None, _) => Draft::new(Action::ProviderUnlinked, owner(rooms)?).target(actor),
         },
         kinds::PROVIDER_STATE if change.about == CONFIRMED => {
-            let (old, new) = (rooms.confirmation(actor), read::<Confirmation>(&change.value)?);
+            let (old, new) =
+                (rooms.confirmation(actor), kinds::confirmation(actor).decode(&change.value)?);
             let action = either(
                 new.admin_group.is_some(),
                 Action::AdministratorGroupJoined,
@@ -278,12 +286,13 @@ fn describe_credential(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
 }
 
 /// What a write to a device's register does, unless it is an ordinary login.
-fn device_action(value: &[u8]) -> Option<Action> {
-    let (device, sources) = postcard::take_from_bytes::<StoredDevice>(value).ok()?;
+fn device_action(user: AccountId, change: &Change) -> Option<Action> {
+    let (device, sources, _) =
+        kinds::device(user, DeviceId::new(change.about)).decode(&change.value)?;
     let is_app_password = device.name.starts_with(APP_PASSWORD_PREFIX);
     Some(if device.access == DeviceAccess::TakenBack {
         either(is_app_password, Action::AppPasswordRevoked, Action::DeviceRevoked)
-    } else if !read::<Vec<DeviceId>>(sources)?.is_empty() {
+    } else if !sources.0?.is_empty() {
         either(is_app_password, Action::AppPasswordCreated, Action::CertificateAdded)
     } else {
         Action::DeviceApproved

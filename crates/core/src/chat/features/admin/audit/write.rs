@@ -5,7 +5,8 @@
 use super::AuditAction;
 use crate::chat::access::is_public;
 use crate::chat::features::RequestContext;
-use crate::chat::register_kinds::{AUDIT, AUDIT_USED, CLUSTER_SETTING};
+use crate::chat::registers;
+use crate::chat::registers::{AUDIT, CLUSTER_SETTING};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::owner;
 use crate::io::Severity;
@@ -104,18 +105,17 @@ impl Draft {
                 format!("the audit log lacks a {code}, because this server can't write"),
             );
         }
-        let change = |feature: u16, about: u128, value: Vec<u8>| Change {
+        let marker = started_ms(rooms).is_none().then(|| registers::audit_used().change(&()));
+        let id = self.id(node, now, change_id);
+        let value = to_bytes(&self.into_record(rooms));
+        let record = Change {
             nick: String::new(),
-            feature,
-            about,
+            feature: AUDIT,
+            about: id.bits(),
             merge: Merge::First,
             value,
         };
-        let marker = started_ms(rooms).is_none().then(|| change(AUDIT_USED, 0, Vec::new()));
-        let id = self.id(node, now, change_id);
-        for change in
-            marker.into_iter().chain([change(AUDIT, id.bits(), to_bytes(&self.into_record(rooms)))])
-        {
+        for change in marker.into_iter().chain([record]) {
             if let Err(error) =
                 node.append_change(now, seen, (RoomId::cluster(), NOBODY, EVENT_MID), &change)
             {
@@ -172,7 +172,7 @@ impl Draft {
 
 /// When the first record was written.
 fn started_ms(rooms: &Rooms) -> Option<u64> {
-    Some(rooms.written_ms(AUDIT_USED, RoomId::cluster(), 0)).filter(|ms| *ms > 0)
+    Some(rooms.written_ms(registers::audit_used())).filter(|ms| *ms > 0)
 }
 
 /// For how many days records are kept, unless for ever.

@@ -6,14 +6,12 @@
 use std::collections::BTreeSet;
 
 use super::{MaskList, ModeChanged, RoomMode, account_mask, banned_account, settings};
-use crate::chat::Chat;
-use crate::chat::register_kinds::{
+use crate::chat::registers::{
     BANS, DELETED_ACCOUNT, ERASED_ACCOUNT, QUIET, ROOM, ROOM_MASKS, ROOM_MODES, VOICED,
 };
-use crate::chat::rooms::masks::StoredMask;
 use crate::chat::rooms::modes::Posting;
-use crate::chat::rooms::rules::read;
 use crate::chat::rooms::{Rooms, masks, modes};
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::types::event::{Change, Event, Kick, Leave, Role, RoomCreate};
 use crate::types::id::{AccountId, RoomId};
@@ -101,7 +99,9 @@ fn entry(rooms: &Rooms, now_ms: u64, room: RoomId, change: &Change) -> Option<Ro
             return Some(RoomMode::Voice(rooms.display_name(account), is_voiced));
         }
         BANS => (MaskList::Bans, account_mask(rooms, account)?),
-        ROOM_MASKS => read(&change.value).map(|stored: StoredMask| (stored.list, stored.mask))?,
+        ROOM_MASKS => registers::room_mask(room, change.about)
+            .decode(&change.value)
+            .map(|stored| (stored.list, stored.mask))?,
         _ => return None,
     };
     let is_listed = masks::contains(rooms, room, list, &mask)

@@ -1,7 +1,6 @@
 //! Changing one of a room's modes.
 
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules};
-use serde::Serialize;
 
 use super::{
     HIDDEN_KEY, KEY_BYTES_MAX, MASK_BYTES_MAX, MASKS_MAX, MaskList, RoomMode, SetRoomMode,
@@ -15,14 +14,13 @@ use crate::chat::features::room::policy;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
-use crate::chat::register_kinds::{ROOM, ROOM_MASKS, ROOM_MODES, VOICED};
+use crate::chat::registers;
+use crate::chat::registers::{ROOM_MASKS, ROOM_MODES, Trailing};
 use crate::chat::rooms::masks::StoredMask;
-use crate::chat::rooms::modes::{ModeRegister, Posting};
-use crate::chat::rooms::rules::{JOIN_POLICY, LISTING, WRITERS};
+use crate::chat::rooms::modes::Posting;
 use crate::chat::rooms::{masks, modes};
-use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{Merge, Rank};
+use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
@@ -67,9 +65,9 @@ impl FeatureHandler for SetRoomMode {
     /// Completes the two writes of a server that crashed between them.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let last_write = |room| match &self.mode {
-            RoomMode::Private(_) => Some(RegisterKey::Feature(ROOM, room, JOIN_POLICY)),
+            RoomMode::Private(_) => Some(registers::join_policy(room).raw()),
             RoomMode::Mask(list, mask, false) => {
-                Some(RegisterKey::Feature(ROOM_MASKS, room, masks::subkey(*list, &complete(mask))))
+                Some(registers::room_mask(room, masks::subkey(*list, &complete(mask))).raw())
             }
             _ => None,
         };
@@ -91,21 +89,21 @@ fn write_mode(
     let posting = Posting::of(context.rooms(), room);
     match &request.mode {
         RoomMode::Private(on) => {
-            context.require_writable(RegisterKey::Feature(ROOM, room, JOIN_POLICY))?;
+            context.require_writable(registers::join_policy(room).raw())?;
             // The default listing follows the join policy, so the current one is stored first.
             let listing = RoomRules::of(context.rooms(), room).listing;
-            if context.rooms().feature(ROOM, room, LISTING).is_none() {
-                policy::set(context, room, LISTING, Some(listing))?;
+            if !context.rooms().has(registers::listing(room)) {
+                policy::set(context, registers::listing(room), Some(listing))?;
             }
             if *on {
                 policy::keep_requester_in(context, room)?;
             }
             let join_policy = if *on { Door::Invited } else { Door::Open };
-            policy::set(context, room, JOIN_POLICY, Some(join_policy))
+            policy::set(context, registers::join_policy(room), Some(join_policy))
         }
         RoomMode::Hidden(on) => {
             let listing = if *on { Listing::Hidden } else { Listing::Listed };
-            policy::set(context, room, LISTING, Some(listing))
+            policy::set(context, registers::listing(room), Some(listing))
         }
         RoomMode::Moderated(on) => {
             set_posting(context, room, Posting { moderated: *on, ..posting })
@@ -113,7 +111,7 @@ fn write_mode(
         RoomMode::MembersOnly(on) => {
             set_posting(context, room, Posting { members_only: Some(*on), ..posting })
         }
-        RoomMode::TopicLocked(on) => store(context, room, ModeRegister::TopicLocked, on),
+        RoomMode::TopicLocked(on) => context.change(registers::topic_locked(room), on),
         RoomMode::Key(Some(key)) if key == HIDDEN_KEY || !is_word(key) => {
             let reason = text!(
                 "room-key-invalid",
@@ -121,11 +119,11 @@ fn write_mode(
             );
             Err((Why::Invalid, reason))
         }
-        RoomMode::Key(key) => store(context, room, ModeRegister::Key, key),
+        RoomMode::Key(key) => context.change(registers::room_key(room), key),
         RoomMode::Limit(Some(0)) => {
             Err((Why::Invalid, text!("member-limit-zero", "the member limit must be at least 1")))
         }
-        RoomMode::Limit(limit) => store(context, room, ModeRegister::Limit, limit),
+        RoomMode::Limit(limit) => context.change(registers::member_limit(room), limit),
         RoomMode::Moderator(nick, on) => {
             let account = member_named(context, room, nick)?;
             set_moderator(context, room, account, *on)
@@ -151,15 +149,6 @@ fn complete(mask: &str) -> String {
     format!("{nick}!{user}@{host}")
 }
 
-fn store(
-    context: &mut RequestContext<'_>,
-    room: RoomId,
-    register: ModeRegister,
-    value: &impl Serialize,
-) -> Result<(), Refusal> {
-    context.change(ROOM_MODES, room, register as u128, Merge::Last, value)
-}
-
 fn set_posting(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -170,7 +159,7 @@ fn set_posting(
     }
     // Older servers know this register, but would enforce only the strictest restriction.
     context.node.check_feature(ROOM_MODES).map_err(|error| (Why::Forbidden, error))?;
-    context.change(ROOM, room, WRITERS, Merge::Last, &(posting.writers(), posting))
+    context.change(registers::writers(room), &(posting.writers(), Trailing::of(posting)))
 }
 
 fn member_named(
@@ -211,7 +200,7 @@ fn set_moderator(
             text!("founder-role-own", "only the founder can give up their own role"),
         ));
     }
-    store(context, room, ModeRegister::SteppedDown, &(!on).then_some(account))
+    context.change(registers::stepped_down(room), &(!on).then_some(account))
 }
 
 /// Makes a founder who has stepped down a moderator again.
@@ -219,7 +208,7 @@ pub(crate) fn resume_moderating(
     context: &mut RequestContext<'_>,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    store(context, room, ModeRegister::SteppedDown, &None::<AccountId>)
+    context.change(registers::stepped_down(room), &None)
 }
 
 fn set_voice(
@@ -236,8 +225,8 @@ fn set_voice(
         "this room has reached the limit of {max} voiced users",
         max = STORED_MAX
     );
-    context.require_capacity(VOICED, room, account.bits(), STORED_MAX, full)?;
-    context.change(VOICED, room, account.bits(), Merge::Last, &on)
+    context.require_capacity(registers::voiced(room, account), STORED_MAX, full)?;
+    context.change(registers::voiced(room, account), &on)
 }
 
 fn add_mask(
@@ -304,9 +293,9 @@ fn store_mask(
         "this room has reached the limit of {max} different masks",
         max = STORED_MAX
     );
-    context.require_capacity(ROOM_MASKS, room, subkey, STORED_MAX, full)?;
+    context.require_capacity(registers::room_mask(room, subkey), STORED_MAX, full)?;
     let stored = StoredMask { list, mask, is_listed, by: context.nick() };
-    context.change(ROOM_MASKS, room, subkey, Merge::Last, &stored)
+    context.change(registers::room_mask(room, subkey), &stored)
 }
 
 /// Tells members whether they can post, and closes the room for outsiders who have lost access.
@@ -315,11 +304,5 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
         ROOM_MASKS => fixed_texts::CLOSED_BY_MASK,
         _ => fixed_texts::CLOSED_NEEDS_KEY,
     };
-    context.changed_for_all();
     context.evict_unauthorized(context.event.room, context.change.nick.clone(), reason);
-}
-
-/// Tells the user whether they can post.
-pub(crate) fn voice_changed(context: &mut CommitContext<'_>) {
-    context.changed_for(context.subject());
 }

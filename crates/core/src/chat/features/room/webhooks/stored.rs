@@ -4,13 +4,13 @@
 //! write wins and the revocation is a register of its own, so no order of arrival undoes it.
 
 use crate::bugs::bug;
-use crate::chat::access;
 use crate::chat::features::admin::suspend;
 use crate::chat::features::{Refusal, RequestContext};
-use crate::chat::register_kinds::{WEBHOOK, WEBHOOK_REVOKED};
+use crate::chat::registers::WEBHOOK;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::rules::is_archived;
-use crate::store::register::RegisterKey;
+use crate::chat::rooms::typed::Written;
+use crate::chat::{access, registers};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::token::TokenKey;
@@ -50,21 +50,17 @@ pub(crate) struct StoredWebhook {
 }
 
 impl StoredWebhook {
-    fn decode(about: u128, value: &[u8], creator: AccountId) -> Option<Self> {
-        let ((room, name), _) = postcard::take_from_bytes(value).ok()?;
-        Some(Self { account: AccountId::new(about), room, name, creator })
-    }
-
     pub(super) fn find(rooms: &Rooms, account: AccountId) -> Option<Self> {
-        let (value, creator) = rooms.feature(WEBHOOK, RoomId::cluster(), account.bits())?;
-        Self::decode(account.bits(), value, creator)
+        let Written { value: (room, name), by: creator, .. } =
+            rooms.written(registers::webhook(account))?;
+        Some(Self { account, room, name: name.into(), creator })
     }
 
     /// Every webhook that was ever created.
     pub(super) fn all(rooms: &Rooms) -> impl Iterator<Item = Self> + '_ {
         rooms
-            .features(WEBHOOK, RoomId::cluster())
-            .filter_map(|(about, value, creator)| Self::decode(about, value, creator))
+            .subjects(WEBHOOK, RoomId::cluster())
+            .filter_map(|id| Self::find(rooms, AccountId::new(id)))
     }
 
     /// A room's webhooks that are not revoked.
@@ -124,13 +120,12 @@ impl StoredWebhook {
     }
 
     pub(super) fn created_ms(&self, rooms: &Rooms) -> u64 {
-        let register = RegisterKey::Feature(WEBHOOK, RoomId::cluster(), self.account.bits());
-        rooms.written_by(&register).map_or(0, |key| key.hlc.ms())
+        rooms.written_ms(registers::webhook(self.account))
     }
 
     pub(super) fn is_revoked(&self, rooms: &Rooms) -> bool {
-        rooms.feature(WEBHOOK_REVOKED, RoomId::cluster(), self.account.bits()).is_some()
-            || rooms.predates_keys(WEBHOOK, RoomId::cluster(), self.account.bits())
+        rooms.has(registers::webhook_revocation(self.account))
+            || rooms.predates_keys(registers::webhook(self.account))
             || rooms.is_account_deleted(self.account)
     }
 

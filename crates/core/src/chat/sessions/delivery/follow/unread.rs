@@ -7,10 +7,11 @@
 
 use std::sync::Arc;
 
+use crate::chat::Chat;
 use crate::chat::features::account::settings::settings_of;
 use crate::chat::features::timeline::conversations::{Conversation, ConversationKind, ReadUpto};
-use crate::chat::history_cache::{Reader, Unread};
-use crate::chat::{Chat, activity};
+use crate::chat::history::cache::{Reader, Unread};
+use crate::chat::notifications::activity;
 use crate::store::register::Membership;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Key, Now};

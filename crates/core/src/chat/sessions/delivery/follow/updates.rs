@@ -9,7 +9,7 @@ use crate::chat::features::conversation_updates;
 use crate::chat::features::timeline::conversations::{
     Conversation, ConversationKind, ConversationsUpdate,
 };
-use crate::chat::history_cache::Reader;
+use crate::chat::history::cache::Reader;
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::Now;

@@ -3,7 +3,8 @@
 use super::owner::{owned, pass, submit};
 use crate::chat::features::admin::appoint::Appoint;
 use crate::chat::features::admin::free_name::FreeName;
-use crate::chat::features::admin::owner::{ClaimOwnership, FEATURE_ID};
+use crate::chat::features::admin::owner::ClaimOwnership;
+use crate::chat::registers::OWNER;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
@@ -50,7 +51,7 @@ fn hands_over_after(owners: u64) -> String {
         let (key, merge) = (Key { seq: n, ..Key::MIN }, Merge::First);
         let value = postcard::to_allocvec(&(n, by)).unwrap();
         (
-            RegisterKey::Feature(FEATURE_ID, CLUSTER, n.into()),
+            RegisterKey::Feature(OWNER, CLUSTER, n.into()),
             Register::Feature { key, merge, value, by },
         )
     };

@@ -20,9 +20,9 @@ use crate::chat::features::timeline::conversations::{ConversationsUpdate, Follow
 use crate::chat::features::timeline::search::{Search, SearchResults};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Kick, Open, Topic, Who};
-use crate::chat::room_import::ImportedRoomKind::{Direct, Private, Public};
-use crate::chat::room_import::RoomOutcome::{Created, Exists, Skipped};
-use crate::chat::room_import::{
+use crate::chat::import::rooms::ImportedRoomKind::{Direct, Private, Public};
+use crate::chat::import::rooms::RoomOutcome::{Created, Exists, Skipped};
+use crate::chat::import::rooms::{
     ImportError, ImportPreview, ImportedRoom, ImportedRoomKind, ImportedUser, RoomOutcome,
 };
 use crate::chat::sessions::tests::transcript::show;

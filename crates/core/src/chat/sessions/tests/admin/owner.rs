@@ -11,7 +11,8 @@ use crate::chat::features::room::naming::DeleteRoom;
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::conversations::{ConversationKind, FollowAccount};
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Close, Feature, Role, admin::owner};
+use crate::chat::features::{Close, Feature, Role};
+use crate::chat::registers;
 use crate::chat::sessions::tests::room::access::room_update;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
@@ -94,7 +95,7 @@ fn new_link_recovers_cluster_after_any_number_of_transfers() {
     let handed_over = |n: u64| {
         let (key, merge) = (Key { seq: n + 1, ..Key::MIN }, Merge::First);
         let value = postcard::to_allocvec(&(n, eve)).unwrap();
-        let name = RegisterKey::Feature(owner::FEATURE_ID, RoomId::cluster(), n.into());
+        let name = RegisterKey::Feature(registers::OWNER, RoomId::cluster(), n.into());
         (name, Register::Feature { key, merge, value, by: eve })
     };
     let loaded =

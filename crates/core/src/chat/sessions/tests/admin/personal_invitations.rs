@@ -10,7 +10,7 @@ use crate::chat::features::invite::{
     UseInvitation,
 };
 use crate::chat::features::profiles::{GetProfiles, ProfileList, UpdateProfile};
-use crate::chat::room_import::{ImportedRoom, ImportedRoomKind, ImportedUser};
+use crate::chat::import::rooms::{ImportedRoom, ImportedRoomKind, ImportedUser};
 use crate::chat::sessions::tests::world::{guest, numbered_request};
 use crate::io::{ClientSource, GuestPolicy, Input};
 use crate::kit::with;

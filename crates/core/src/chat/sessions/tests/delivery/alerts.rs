@@ -14,8 +14,8 @@ use crate::chat::features::timeline::activity::WatchActivity;
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
 use crate::chat::features::timeline::flags::{FlagChange, MarkPosition, SetFlags};
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::push::FIRST_DELAY;
-use crate::chat::push::reminders::{INTERVAL_MS, LAST_ROUND, LATE_MAX_MS};
+use crate::chat::notifications::push::FIRST_DELAY;
+use crate::chat::notifications::push::reminders::{INTERVAL_MS, LAST_ROUND, LATE_MAX_MS};
 use crate::chat::sessions::tests::messaging::attention::{
     Team, User, acknowledge, in_thread, join, plain, tea, urgent,
 };

@@ -9,7 +9,7 @@ use crate::chat::features::timeline::conversations::{
     Conversation, ConversationKind, ConversationsUpdate, FollowAccount, ReadUpto,
 };
 use crate::chat::features::{Close, Kick, Mark, Nick, Tell};
-use crate::chat::read_markers::READ_EVENT;
+use crate::chat::history::read_markers::READ_EVENT;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;

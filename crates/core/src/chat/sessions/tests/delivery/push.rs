@@ -11,8 +11,8 @@ use crate::chat::features::account::push::{
 };
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{Feature, Tell as _, account_updates};
-use crate::chat::push::{ACCOUNT_TASKS_MAX, FIRST_DELAY, IN_FLIGHT_MAX};
-use crate::chat::register_kinds::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
+use crate::chat::notifications::push::{ACCOUNT_TASKS_MAX, FIRST_DELAY, IN_FLIGHT_MAX};
+use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;

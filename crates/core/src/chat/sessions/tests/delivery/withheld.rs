@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::chat::accounts;
+use crate::chat::features::admin::suspend;
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::conversations::FollowAccount;
-use crate::chat::features::{History, Open, admin::suspend, moderation::admit, moderation::ban};
+use crate::chat::features::{History, Open};
 use crate::chat::sessions::tests::world::*;
+use crate::chat::{accounts, registers};
 use crate::config::Limits;
 use crate::io::Input;
 use crate::types::event::{Besides, Body, CHAIN_START, Change, Direct, Event, Join, Merge, Msg};
@@ -71,16 +72,16 @@ impl RemoteWriter {
 
     pub(crate) fn bans(&mut self, account: AccountId) -> Frame {
         let value = postcard::to_allocvec(&Some((0_u64, "spam"))).unwrap();
-        self.changes(ban::FEATURE_ID, tea(), account, value)
+        self.changes(registers::BANS, tea(), account, value)
     }
 
     pub(crate) fn suspends(&mut self, account: AccountId) -> Frame {
         let value = postcard::to_allocvec(&(suspend::Term::ForGood, "spam")).unwrap();
-        self.changes(suspend::FEATURE_ID, RoomId::cluster(), account, value)
+        self.changes(registers::SUSPENDED, RoomId::cluster(), account, value)
     }
 
     fn lets_in(&mut self, account: AccountId) -> Frame {
-        self.changes(admit::FEATURE_ID, tea(), account, Vec::new())
+        self.changes(registers::INVITED, tea(), account, Vec::new())
     }
 
     pub(crate) fn message(&mut self, text: &str, access: Vec<EventId>) -> Frame {

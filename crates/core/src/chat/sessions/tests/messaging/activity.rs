@@ -14,7 +14,7 @@ use crate::chat::features::timeline::flags::{
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::urgent::SendMessage;
 use crate::chat::features::{Feature, Mark, Tell};
-use crate::chat::retention::{erase_now, write_cutoff};
+use crate::chat::history::retention::{erase_now, write_cutoff};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::kit;

@@ -9,13 +9,13 @@ use crate::chat::features::account::notifications::{
     stored_preferences,
 };
 use crate::chat::features::moderation::quiet::SetReadOnly;
-use crate::chat::features::room::room_mentions::{RoomMentionRule, SetRoomMentions};
+use crate::chat::features::room::flags::{RoomMentionRule, SetRoomMentions};
 use crate::chat::features::timeline::annotations::{EMOJI_PER_USER_MAX, React};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::timeline::urgent::{GetMissingSites, MissingSites, SendMessage};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Feature, Tell, room_updates};
-use crate::chat::register_kinds::ACTIVITY_USED;
+use crate::chat::registers::ACTIVITY_USED;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::rate_limit::URGENT_BURST;
 use crate::chat::sessions::tests::admin::owner::{once, submit};

@@ -1,11 +1,11 @@
 //! A room's read state over years, with a server restart every week.
 
-use crate::chat::Chat;
-use crate::chat::features::timeline::read_state::{self, ReadState};
+use crate::chat::rooms::read_state::ReadState;
 use crate::chat::sessions::tests::delivery::fanout::deliver_from_s2;
 use crate::chat::sessions::tests::delivery::follow::{follow, last, later, mark};
 use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
 use crate::chat::sessions::tests::world::*;
+use crate::chat::{Chat, registers};
 use crate::config::Limits;
 use crate::io::Input;
 use crate::kit;
@@ -125,7 +125,7 @@ fn legacy_marks_are_used_until_older_servers_cannot_return() {
     let (lobby, bob) = (RoomId::public("lobby"), users[1].account);
     let stored = |world: &World| {
         let registers = &world.disk.as_ref().unwrap().registers;
-        let changed = RegisterKey::Feature(read_state::FEATURE_ID, lobby, bob.bits());
+        let changed = RegisterKey::Feature(registers::READ, lobby, bob.bits());
         [RegisterKey::Mark(lobby, bob), changed].map(|name| registers.contains_key(&name))
     };
     reads(&mut world, &users, 1);
@@ -158,7 +158,7 @@ fn written_at_once(ms: u64) -> [usize; 3] {
     let marker_change = |log| {
         let mut read = ReadState::default();
         read.add(Key { hlc: Hlc::at_ms(WALL_MS), origin: Origin::new(log), seq: 7 });
-        read.to_change(bob)
+        registers::read_state(RoomId::new(0), bob).change(&read)
     };
     let (about, now) = ((tea, bob, Mid::new(1)), world.now);
     world.replica.append_change(now, Hlc::default(), about, &marker_change(8)).unwrap();

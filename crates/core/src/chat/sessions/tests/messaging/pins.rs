@@ -2,7 +2,8 @@
 
 use crate::chat::features::Role;
 use crate::chat::features::capacity::{ENDED_MAX, RECENT_MS};
-use crate::chat::features::timeline::pins::{FEATURE_ID, ListPins, PINS_MAX, Pin, Place};
+use crate::chat::features::timeline::pins::{ListPins, PINS_MAX, Pin, Place};
+use crate::chat::registers::PINS;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::store::register::{Register, RegisterKey};
@@ -92,9 +93,9 @@ fn pin_with_wrong_author_can_be_unpinned() {
     // As written by an older server, which does not look up the message.
     let value = postcard::to_allocvec(&(AccountId::new(77), Place::Up)).unwrap();
     let up = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: author };
-    world.replica.chat.rooms.write_for_tests(RegisterKey::Feature(FEATURE_ID, room, mid), up);
+    world.replica.chat.rooms.write_for_tests(RegisterKey::Feature(PINS, room, mid), up);
     assert_eq!(answer(&world.exchange(ann, pin(author, 1, Place::Down))), Some("#4 done"));
-    let (value, _) = world.replica.rooms().feature(FEATURE_ID, room, mid).unwrap();
+    let (value, _) = world.replica.rooms().feature(PINS, room, mid).unwrap();
     let down: (AccountId, Place) = postcard::from_bytes(value).unwrap();
     assert_eq!(down, (author, Place::Down));
 }
@@ -167,7 +168,7 @@ fn removed_pins_count_only_in_great_numbers_and_for_a_while() {
         let key = Key { hlc: Hlc::at_ms(WALL_MS - age_ms), ..Key::MIN };
         let down = Register::Feature { key, merge: Merge::Last, value, by: author };
         for message in 0..count {
-            let name = RegisterKey::Feature(FEATURE_ID, RoomId::public(LOBBY), message as u128);
+            let name = RegisterKey::Feature(PINS, RoomId::public(LOBBY), message as u128);
             world.replica.chat.rooms.write_for_tests(name, down.clone());
         }
         let received = world.exchange(ann, pin(author, 1, Place::Up));

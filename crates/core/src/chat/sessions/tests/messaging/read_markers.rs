@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::chat::features::Mark;
 use crate::chat::features::timeline::conversations::FollowAccount;
-use crate::chat::features::timeline::read_state::ReadState;
-use crate::chat::read_markers;
+use crate::chat::history::read_markers;
+use crate::chat::rooms::read_state::ReadState;
 use crate::chat::sessions::tests::delivery::follow::{follow, later, lobby, with_disk_of};
 use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
 use crate::chat::sessions::tests::world::*;

@@ -5,7 +5,7 @@ use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
 use crate::chat::features::timeline::search::{Search, SearchResults};
 use crate::chat::features::{Feature, Kick, Tell as _};
-use crate::chat::register_kinds::ERASED_ACCOUNT;
+use crate::chat::registers;
 use crate::chat::sessions::request::write::Author;
 use crate::chat::sessions::tests::delivery::withheld::{RemoteWriter, closed};
 use crate::chat::sessions::tests::world::*;
@@ -13,8 +13,7 @@ use crate::config::Limits;
 use crate::io::Input;
 use crate::kit::with;
 use crate::store::Rows;
-use crate::store::register::FeatureKey;
-use crate::types::event::{Identity, Merge};
+use crate::types::event::Identity;
 use crate::types::id::{AccountId, LinkId, Mid, RequestId, RoomId, SessionId};
 use crate::wire::session::{Attach, CLIENT_MINOR, Code, Item, Mode, Target};
 
@@ -173,9 +172,9 @@ const REMOVALS: [fn(&mut World, User, Identity); 5] = [
     },
     |world, ann, _| {
         let crate::replica::Replica { node, chat } = &mut world.replica;
-        let register = FeatureKey::new(ERASED_ACCOUNT, RoomId::cluster(), ann.account.bits());
+        let register = registers::account_erasure(ann.account);
         let by = Author::without_session(ann.account);
-        chat.write_change(node, world.now, by, register, Merge::First, &()).unwrap();
+        chat.write_change(node, world.now, by, register, &()).unwrap();
         world.run_until_idle();
     },
 ];

@@ -9,7 +9,8 @@ use crate::chat::features::room::naming::RenameRoom;
 use crate::chat::features::room::policy::{Door, RoomDetails, SetRoom};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Close, Kick, Role, Tell, moderation::admit};
+use crate::chat::features::{Close, Kick, Role, Tell};
+use crate::chat::registers;
 use crate::chat::sessions::tests::admin::owner::{DAY_MS, once, owned, submit};
 use crate::chat::sessions::tests::connect::newcomers::{attach_where_guests_are_refused, newcomer};
 use crate::chat::sessions::tests::world::*;
@@ -350,7 +351,7 @@ fn owner_can_invite_beyond_room_invitation_limit() {
 fn admissions_per_room_are_bounded() {
     let (mut world, (ann, by), (_, bob)) = owned();
     world.open(ann, "den", Mode::Join);
-    fill(&mut world, admit::FEATURE_ID, den(), by, &[], 100_000);
+    fill(&mut world, registers::INVITED, den(), by, &[], 100_000);
     let response = submit(&mut world, ann, &AdmitUser { room: den(), whom: UserRef::Account(bob) });
     assert_eq!(response, "Forbidden: this room has reached the limit of 100000 invited users");
 }

@@ -58,19 +58,19 @@ use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
 use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::profiles;
 use crate::chat::features::room::add::{AddMember, FindMentionedOutsiders};
-use crate::chat::features::room::archive::SetArchived;
 use crate::chat::features::room::defaults::SetDefaultRoom;
 use crate::chat::features::room::directory::ListAllRooms;
 use crate::chat::features::room::entry::{InviteUser, JoinRoom, ListInvitedRooms};
 use crate::chat::features::room::export::NextExportStep;
 use crate::chat::features::room::export_details::GetExportDetails;
+use crate::chat::features::room::flags::SetArchived;
+use crate::chat::features::room::flags::{RoomMentionRule, SetRoomMentions};
 use crate::chat::features::room::group::CreateGroup;
 use crate::chat::features::room::imported_direct::ReadDirectHistory;
 use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::modes::{GetRoomModes, RoomMode, SetRoomMode};
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
-use crate::chat::features::room::room_mentions::{RoomMentionRule, SetRoomMentions};
 use crate::chat::features::room::webhooks::{
     CreateWebhook, ListWebhooks, PostUrgentWebhook, PostWebhook, RevokeWebhook,
 };

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use crate::chat::features::room::group::CreateGroup;
-use crate::chat::features::room::naming::{
-    DELETED, DeleteRoom, FEATURE_ID, FindRoom, MakeRoom, RenameRoom,
-};
+use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Close, Feature, History, ListRooms, Mark, Open, Topic, Who};
+use crate::chat::registers::ROOM;
+use crate::chat::rooms::rules::DELETED;
 use crate::chat::sessions::rooms::legacy_ids::RoomAddressing;
 use crate::chat::sessions::tests::delivery::follow::follow;
 use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
@@ -178,7 +178,7 @@ fn deletion_arriving_before_creation_closes_room() {
     let (bob, _) = world.guest("bob");
     world.open(bob, "tea", Mode::Watch);
     let (nick, value) = ("ann".into(), postcard::to_allocvec(&WALL_MS).unwrap());
-    let end = Change { nick, feature: FEATURE_ID, about: DELETED, merge: Merge::First, value };
+    let end = Change { nick, feature: ROOM, about: DELETED, merge: Merge::First, value };
     let beginning = Body::RoomCreate(RoomCreate { name: "tea".into() });
     let end = RemoteWriter::new(2).writes((Change::KIND, end.encode()));
     let beginning = RemoteWriter::new(3).writes((beginning.kind(), beginning.encode()));

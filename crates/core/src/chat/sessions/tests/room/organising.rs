@@ -11,8 +11,8 @@ use crate::chat::features::moderation::quiet::SetReadOnly;
 use crate::chat::features::room::add::{
     AddMember, AddedBy, FindMentionedOutsiders, MentionedOutsiders,
 };
-use crate::chat::features::room::archive::{ArchiveStatus, SetArchived};
 use crate::chat::features::room::directory::{DirectoryMarks, ListAllRooms};
+use crate::chat::features::room::flags::{ArchiveStatus, SetArchived};
 use crate::chat::features::room::group::{CreateGroup, GroupMembers};
 use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::modes::{RoomMode, SetRoomMode};

@@ -1,6 +1,5 @@
 //! How a server uses state from other servers, and what it remembers of users who disconnected.
 
-use crate::chat::address_bans;
 use crate::chat::features::Close;
 use crate::chat::features::account::devices::Whose;
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
@@ -8,6 +7,7 @@ use crate::chat::features::members::away::SetAway;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::modes::{RoomMode, SetRoomMode};
 use crate::chat::features::user_ref::UserRef;
+use crate::chat::sessions::auth::address_bans;
 use crate::chat::sessions::tests::admin::owner::{owned, submit};
 use crate::chat::sessions::tests::connect::accounts::{
     PASSWORD, attach_logged_in, devices, log_in, register, registered,

@@ -8,7 +8,7 @@ use crate::chat::features::account::positions::{
 use crate::chat::features::members::profile::Profile;
 use crate::chat::features::timeline::signals::{SendSignal, Signal, SignalReceived};
 use crate::chat::features::{Kick, Mark};
-use crate::chat::register_kinds::{DEVICE_CURSOR, READ_TIME};
+use crate::chat::registers::{DEVICE_CURSOR, READ_TIME};
 use crate::chat::sessions::tests::world::guest;
 use crate::kit::WALL_MS;
 use crate::store::register::RegisterKey;

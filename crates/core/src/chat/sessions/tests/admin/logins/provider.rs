@@ -86,7 +86,7 @@ fn account_follows_the_subject_and_gets_its_profile() {
         who.full_name = name.into();
         assert_eq!(cluster.choose(2, &who, AccountChoice::Existing).unwrap().account, user.account);
         let rooms = cluster.converged();
-        assert_eq!(rooms.profile_field::<String>(user.account, ProfileField::Name), shown);
+        assert_eq!(rooms.profile_field(user.account, ProfileField::Name), shown);
         assert_eq!(rooms.nick(user.account).unwrap(), "olga2");
         assert!(!rooms.is_provider_admin(user.account));
     }

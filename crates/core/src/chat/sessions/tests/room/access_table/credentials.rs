@@ -23,7 +23,7 @@ use crate::chat::features::room::webhooks::{
     CreateWebhook, CreatedWebhook, ListWebhooks, PostWebhook, WebhookList,
 };
 use crate::chat::features::timeline::files::FileTickets;
-use crate::chat::room_import::ImportedUser;
+use crate::chat::import::rooms::ImportedUser;
 use crate::chat::sessions::tests::connect::accounts::devices;
 use crate::types::file_ticket::FileTicket;
 use crate::types::id::{AccountId, Slot};

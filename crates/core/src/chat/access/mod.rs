@@ -1,0 +1,440 @@
+//! Room access control: one permission table, shown in `docs/reference/permissions.md`, and one function that
+//! checks it.
+//!
+//! What a user can do depends on their [`AccessLevel`] and the room's join policy. Posting also
+//! depends on the room's write policy, and its modes restrict more: see `access/modes.rs`. Only the server that receives a request checks it. The
+//! others apply the result unchecked: with different knowledge they could decide differently and
+//! diverge permanently.
+//!
+//! State that features store about a user, such as a ban, is also read here, so that all access
+//! decisions are in one place.
+//!
+//! A user outside a hidden room gets the same answer as if the room did not exist. Only by trying
+//! to create a room of that name do they learn that the name is taken, and nothing more: see
+//! `access/denied.rs`.
+
+mod denied;
+mod modes;
+
+use chatty_protocol::features::room::modes::MaskList;
+use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
+
+use crate::bugs::bug;
+use crate::chat::rooms::Refusal;
+use crate::chat::rooms::Rooms;
+use crate::chat::rooms::bans::StoredBan;
+use crate::chat::rooms::masks;
+use crate::chat::rooms::members;
+use crate::chat::rooms::modes::{Posting, has_stepped_down, is_voiced, key, restricts_readers};
+use crate::chat::rooms::ownership::owner;
+use crate::chat::rooms::rules::is_archived;
+use crate::store::register::Membership;
+use crate::types::event::Rank;
+use crate::types::id::{AccountId, RoomId};
+pub use chatty_protocol::features::room::flags::archived_reason;
+pub(crate) use denied::{
+    BanRemaining, Denied, Removal, no_such_room, no_such_room_id, room_not_replicated,
+};
+pub(crate) use modes::{check_entry, is_banned_by_mask};
+
+/// A user's relationship to a room, from least to most privileged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum AccessLevel {
+    /// Banned, and cannot rejoin yet.
+    Banned,
+    /// Kicked, and has not rejoined.
+    Kicked,
+    /// Has no relationship to the room.
+    Outside,
+    /// Admitted, but has not joined yet.
+    Admitted,
+    /// Has joined the room.
+    Member,
+    /// Moderates the room.
+    Op,
+    /// Owns the room or the cluster.
+    Founder,
+}
+
+impl AccessLevel {
+    /// Describes the users at this level or above.
+    const fn description(self) -> &'static str {
+        match self {
+            Self::Banned => "anyone",
+            Self::Kicked => "anyone who is not banned",
+            Self::Outside => "anyone who was not removed",
+            Self::Admitted => "invited users",
+            Self::Member => "members",
+            Self::Op => "moderators",
+            Self::Founder => "the founder",
+        }
+    }
+}
+
+macro_rules! permissions {
+    ($($(#[$doc:meta])+ $permission:ident = $description:literal: $public:ident, $private:ident;)+) => {
+        /// An action on a room that is subject to access control.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+        pub enum Permission {
+            $($(#[$doc])+ $permission,)+
+        }
+
+        impl Permission {
+            /// The lowest access level that grants this permission.
+            const fn least(self, door: Door) -> AccessLevel {
+                match (self, door) {
+                    $(
+                        (Self::$permission, Door::Open) => AccessLevel::$public,
+                        (Self::$permission, Door::Invited) => AccessLevel::$private,
+                    )+
+                }
+            }
+        }
+
+        /// Each permission's description and required level, for a public and for a private room.
+        const TABLE: &[(&str, AccessLevel, AccessLevel)] =
+            &[$(($description, AccessLevel::$public, AccessLevel::$private),)+];
+    };
+}
+
+permissions! {
+    /// Learn that the room exists.
+    Find = "see that it exists": Banned, Admitted;
+    /// Read its history, topic, pins and member list.
+    Read = "read the history, topic, pins and member list": Banned, Member;
+    /// Become a member.
+    Join = "join": Kicked, Admitted;
+    /// Open it and receive its events.
+    Watch = "receive live updates": Outside, Member;
+    /// Download its files.
+    Download = "download files": Outside, Member;
+    /// Post in it.
+    Say = "post": Outside, Member;
+    /// React to its messages.
+    React = "react to messages": Outside, Member;
+    /// Delete other users' messages.
+    DeleteMessages = "delete anyone's messages": Op, Op;
+    /// Set its topic.
+    SetTopic = "set the topic": Outside, Member;
+    /// Pin messages.
+    Pin = "pin messages": Op, Op;
+    /// Kick a user.
+    Kick = "kick a user": Op, Op;
+    /// Ban a user.
+    Ban = "ban a user": Op, Op;
+    /// Make a user read-only.
+    Quiet = "make a user read-only": Op, Op;
+    /// Admit a user.
+    LetIn = "invite a user, also past a key or limit": Op, Op;
+    /// Make a user a member.
+    AddMember = "add people": Member, Op;
+    /// Change the room's settings.
+    SetRoom = "change who can join, find and post in it": Op, Op;
+    /// Rename it.
+    Rename = "rename it": Op, Op;
+    /// Archive or unarchive it.
+    Archive = "archive and unarchive it": Op, Op;
+    /// Grant or revoke the moderator role.
+    Appoint = "add or remove moderators": Op, Op;
+    /// Set the retention policy.
+    Keep = "set message retention": Op, Op;
+    /// Create, list and revoke its webhooks.
+    ManageWebhooks = "manage webhooks": Op, Op;
+    /// Transfer ownership of the room.
+    HandOver = "transfer it": Founder, Founder;
+    /// Delete it.
+    Delete = "delete it": Founder, Founder;
+}
+
+impl Permission {
+    /// Whether it adds something that the room's readers see.
+    const fn is_posting(self) -> bool {
+        matches!(self, Self::Say | Self::React | Self::SetTopic)
+    }
+}
+
+/// The tables of `docs/reference/permissions.md`.
+pub fn tables() -> String {
+    let permissions = TABLE.iter().map(|(description, open, invited)| {
+        format!("| {description} | {} | {} |", open.description(), invited.description())
+    });
+    let writers = [
+        ("all", "everyone who can post according to the table above"),
+        ("members", "members"),
+        ("registered", "registered users and moderators"),
+        ("ops", "moderators and voiced members"),
+    ];
+    let writers = writers.map(|(writers, who)| format!("| `{writers}` | {who} |"));
+    let head = ["| who can … | in a public room | in a private room |", "|---|---|---|"];
+    let next = ["", "| `--writers` | who can post |", "|---|---|"];
+    let lines = head.into_iter().map(String::from).chain(permissions);
+    lines.chain(next.map(String::from)).chain(writers).collect::<Vec<_>>().join("\n")
+}
+
+/// Checks that a user has a permission in an existing room.
+///
+/// # Errors
+/// The reason for the denial.
+pub fn authorize(
+    rooms: &Rooms,
+    now_ms: u64,
+    by: AccountId,
+    room: RoomId,
+    permission: Permission,
+) -> Result<(), Refusal> {
+    rooms.name(room).ok_or_else(no_such_room_id)?;
+    check_permission(rooms, now_ms, by, room, None, permission)
+        .map_err(|denied| denied.to_refusal_by_id(rooms, room, permission))
+}
+
+/// Checks that a user has a permission in a room. `uncommitted` is a removal of that user that is not on
+/// disk yet.
+pub(crate) fn check_permission(
+    rooms: &Rooms,
+    now_ms: u64,
+    by: AccountId,
+    room: RoomId,
+    uncommitted: Option<Removal>,
+    permission: Permission,
+) -> Result<(), Denied> {
+    let rules = RoomRules::of(rooms, room);
+    let removal = match uncommitted {
+        Some(removal) if removal.ban.is_some() => Some(removal),
+        uncommitted => removal_of(rooms, now_ms, by, room).or(uncommitted),
+    };
+    // Computed lazily: it takes several lookups, and most requests do not need it.
+    let level = || access_level(rooms, by, room, rules.door, removal.as_ref());
+    let required = permission.least(rules.door);
+    let is_anybodys = removal.is_none() && required <= AccessLevel::Outside;
+    if !is_anybodys && level() < required && !bug!(AccessUnasked) {
+        let allowed = match permission {
+            // A banned user may later become the room's founder, and must then be able to lift the
+            // ban. Nor can a room's moderators keep an administrator out.
+            Permission::Ban => is_founder(rooms, room, by) || administers(rooms, room, by),
+            // An abandoned room would otherwise hold its name forever. The cluster's owner sees it
+            // in their room list.
+            Permission::Delete => owner(rooms) == Some(by) && rooms.members(room).next().is_none(),
+            _ => false,
+        };
+        if allowed {
+            return Ok(());
+        }
+        return Err(denial_reason(rooms, by, room, rules, level(), required, removal));
+    }
+    // Administrators can't change retention, or get a role that can and that would outlast theirs.
+    if matches!(permission, Permission::Keep | Permission::Appoint)
+        && level() == AccessLevel::Op
+        && rooms.rank(room, by) < Rank::Op
+    {
+        return Err(Denied::BelowLevel(required));
+    }
+    // A founder who has stepped down can only appoint moderators, including themselves.
+    let is_moderating = required == AccessLevel::Op && permission != Permission::Appoint;
+    if is_moderating && has_stepped_down(rooms, room, by) {
+        return Err(Denied::SteppedDown);
+    }
+    let level = || if has_stepped_down(rooms, room, by) { AccessLevel::Member } else { level() };
+    modes::check(rooms, by, room, permission, level)?;
+    let is_writing =
+        permission.is_posting() || matches!(permission, Permission::Pin | Permission::AddMember);
+    if is_writing && is_archived(rooms, room) && !bug!(ArchivedWrites) {
+        return Err(Denied::Archived);
+    }
+    if permission == Permission::AddMember && is_silenced(rooms, room, by) {
+        return Err(Denied::Quiet);
+    }
+    if !permission.is_posting() {
+        return Ok(());
+    }
+    // The user may have become the founder since.
+    let is_quiet = members::is_quiet(rooms, room, by) && !is_founder(rooms, room, by);
+    if is_quiet && !bug!(QuietWrites) {
+        return Err(Denied::Quiet);
+    }
+    let writes = match rules.writers {
+        // Users who can't post in an announcement room can still react.
+        _ if permission == Permission::React => true,
+        Writers::All => true,
+        Writers::Members => level() >= AccessLevel::Member,
+        Writers::Registered
+            if level() < AccessLevel::Member
+                && Posting::of(rooms, room).members_only == Some(true) =>
+        {
+            return Err(Denied::Writers(Writers::Members));
+        }
+        Writers::Registered => level() >= AccessLevel::Op || rooms.has_registered(by),
+        Writers::Ops => {
+            level() >= AccessLevel::Op || (rooms.is_member(room, by) && is_voiced(rooms, room, by))
+        }
+    };
+    if writes { Ok(()) } else { Err(Denied::Writers(rules.writers)) }
+}
+
+/// Whether moderators have barred this user in particular from posting in a room, short of removing
+/// them.
+pub(crate) fn is_silenced(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    let is_masked = masks::is_banned(rooms, room, account)
+        && rooms.rank(room, account) < Rank::Op
+        && !is_voiced(rooms, room, account);
+    (is_masked || members::is_quiet(rooms, room, account)) && !is_founder(rooms, room, account)
+}
+
+/// The ban or kick in force against a user, according to this server's disk.
+pub(crate) fn removal_of(
+    rooms: &Rooms,
+    now_ms: u64,
+    account: AccountId,
+    room: RoomId,
+) -> Option<Removal> {
+    if let Some(ban) = StoredBan::of(rooms, room, account).filter(|ban| !ban.is_expired(now_ms)) {
+        let left = match ban.until_ms {
+            0 => BanRemaining::Permanent,
+            until_ms => BanRemaining::Ms(until_ms.saturating_sub(now_ms)),
+        };
+        let by = rooms.nick(ban.by).unwrap_or_else(|| "a moderator".into());
+        return Some(Removal { by, reason: ban.reason, ban: Some(left) });
+    }
+    match rooms.membership(room, account) {
+        Some((_, Membership::Kicked { by, reason })) => {
+            Some(Removal { by: by.clone(), reason: reason.clone(), ban: None })
+        }
+        _ => None,
+    }
+}
+
+/// Whether a user owns a room: its founder, or the cluster's owner, as a member if it is private.
+/// They cannot be kicked or made read-only.
+pub(crate) fn is_founder(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    let join_policy = RoomRules::of(rooms, room).door;
+    access_level(rooms, account, room, join_policy, None) == AccessLevel::Founder
+}
+
+/// Whether a user moderates a room as an administrator.
+fn administers(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    rooms.is_administrator(account) && is_public(rooms, room)
+}
+
+/// The rank that corresponds to a member's effective permissions in a room.
+pub(crate) fn rank(rooms: &Rooms, room: RoomId, member: AccountId, join_policy: Door) -> Rank {
+    match access_level(rooms, member, room, join_policy, None) {
+        AccessLevel::Founder => Rank::Founder,
+        AccessLevel::Op => Rank::Op,
+        _ => Rank::Member,
+    }
+}
+
+/// Whether a user was admitted to a room, or matches one of its invitation masks.
+fn is_invited(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    members::is_admitted(rooms, room, account)
+        || masks::is_matched(rooms, room, MaskList::Invited, account)
+}
+
+fn access_level(
+    rooms: &Rooms,
+    by: AccountId,
+    room: RoomId,
+    join_policy: Door,
+    removal: Option<&Removal>,
+) -> AccessLevel {
+    let is_admitted = || join_policy == Door::Invited && is_invited(rooms, room, by);
+    match removal {
+        Some(Removal { ban: Some(_), .. }) => return AccessLevel::Banned,
+        Some(_) if is_admitted() => return AccessLevel::Admitted,
+        Some(_) => return AccessLevel::Kicked,
+        None => {}
+    }
+    let is_in = rooms.is_member(room, by);
+    // In a private room, no role counts without membership.
+    let is_exempt = bug!(RoleWithoutMembership) && rooms.founder(room) == Some(by);
+    if join_policy == Door::Invited && !is_in && !is_exempt {
+        let can_join = is_admitted() || rooms.is_unjoined_founder(room, by);
+        return if can_join { AccessLevel::Admitted } else { AccessLevel::Outside };
+    }
+    match rooms.rank(room, by) {
+        _ if owner(rooms) == Some(by) => AccessLevel::Founder,
+        Rank::Founder => AccessLevel::Founder,
+        Rank::Op => AccessLevel::Op,
+        Rank::Member if administers(rooms, room, by) => AccessLevel::Op,
+        Rank::Member if is_in => AccessLevel::Member,
+        Rank::Member => AccessLevel::Outside,
+    }
+}
+
+fn denial_reason(
+    rooms: &Rooms,
+    by: AccountId,
+    room: RoomId,
+    rules: RoomRules,
+    level: AccessLevel,
+    required: AccessLevel,
+    removal: Option<Removal>,
+) -> Denied {
+    // A user who was never in a private room learns no more than a stranger does, even if banned
+    // from it.
+    let knows = rules.door == Door::Open || rooms.membership(room, by).is_some();
+    match (level, removal) {
+        (AccessLevel::Banned | AccessLevel::Kicked, Some(removal)) if knows => {
+            Denied::Removal(removal, rules.door)
+        }
+        (AccessLevel::Admitted, _) => Denied::Unjoined,
+        (AccessLevel::Member | AccessLevel::Op | AccessLevel::Founder, _) => {
+            Denied::BelowLevel(required)
+        }
+        _ if rules.door == Door::Open => Denied::BelowLevel(required),
+        _ if rules.listing == Listing::Listed => Denied::Uninvited,
+        _ => Denied::Unknown,
+    }
+}
+
+/// How much of a room a user sees in a list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum DirectoryVisibility {
+    Nothing,
+    Name,
+    All,
+}
+
+/// How much of a room a user sees in the room directory.
+pub(crate) fn directory_visibility(
+    rooms: &Rooms,
+    by: AccountId,
+    room: RoomId,
+) -> DirectoryVisibility {
+    let RoomRules { door: join_policy, listing, .. } = RoomRules::of(rooms, room);
+    match (join_policy, listing) {
+        (Door::Open, Listing::Listed) if key(rooms, room).is_none() => DirectoryVisibility::All,
+        _ if rooms.is_member(room, by) => DirectoryVisibility::All,
+        (Door::Open, _) if rooms.founder(room) == Some(by) => DirectoryVisibility::All,
+        _ if rooms.is_unjoined_founder(room, by) => DirectoryVisibility::Name,
+        (_, Listing::Listed) => DirectoryVisibility::Name,
+        (Door::Invited, Listing::Hidden) if members::is_admitted(rooms, room, by) => {
+            DirectoryVisibility::Name
+        }
+        (_, Listing::Hidden) => DirectoryVisibility::Nothing,
+    }
+}
+
+/// Whether everyone can see a room's name and activity in lists.
+pub(crate) fn is_public(rooms: &Rooms, room: RoomId) -> bool {
+    let RoomRules { door: join_policy, listing, .. } = RoomRules::of(rooms, room);
+    (join_policy, listing) == (Door::Open, Listing::Listed) && key(rooms, room).is_none()
+}
+
+/// Whether some users are not allowed to read a room: it is private, or has a key or ban masks.
+pub(crate) fn is_restricted(rooms: &Rooms, room: RoomId) -> bool {
+    RoomRules::of(rooms, room).door == Door::Invited || restricts_readers(rooms, room)
+}
+
+/// Refuses a name that leads to `found` if the user may mean a private room instead.
+pub(crate) fn check_unambiguous(
+    rooms: &Rooms,
+    account: AccountId,
+    name: &str,
+    found: RoomId,
+) -> Result<(), Refusal> {
+    let may_see = |room| directory_visibility(rooms, account, room) != DirectoryVisibility::Nothing;
+    rooms.check_unambiguous(account, name, found, may_see)
+}
+
+#[cfg(test)]
+mod tests;

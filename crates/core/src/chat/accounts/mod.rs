@@ -1,0 +1,416 @@
+//! Account state besides the nickname: registered name, password and devices, and which tokens are
+//! accepted.
+//!
+//! All of it is stored in registers of the account's own room. Every token carries the
+//! [generation](Generation) of the credentials under which it was issued. A new password therefore
+//! invalidates all older tokens on each server as soon as it arrives, and no list of tokens is
+//! needed.
+
+pub(crate) mod cache;
+pub(crate) mod nicknames;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::bugs::bug;
+use crate::chat::registers;
+pub(crate) use crate::chat::registers::ACCOUNT;
+use crate::chat::registers::DEVICE;
+use crate::chat::rooms::Rooms;
+use crate::chat::rooms::logins::Generation;
+use crate::chat::rooms::typed::Written;
+use crate::text;
+use crate::types::event::Merge;
+use crate::types::first_sixteen;
+use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
+use crate::types::time::Hlc;
+use crate::types::token::LoginClaims;
+use crate::types::translatable::Text;
+
+/// The subkey of the registered name under [`ACCOUNT`].
+pub(crate) const NAME: u128 = 1;
+/// The subkey of the password: the event's ID and the hash (a PHC string).
+pub(crate) const PASSWORD: u128 = 2;
+/// The subkey of a guest's last visit, if their name can expire: a [`GuestUsage`].
+pub(crate) const LAST_USED: u128 = 3;
+
+/// The maximum number of devices per account.
+pub(crate) const DEVICES_MAX: usize = 1000;
+
+/// The state of a guest's name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum GuestUsage {
+    /// The guest was connected at the time of the write.
+    Now,
+    /// The guest was absent for too long, and the name was released.
+    Freed,
+}
+
+/// The password of an account.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Password<'a> {
+    /// The ID of the event that set it.
+    pub(crate) event: Mid,
+    /// When it was set.
+    pub(crate) set_at: Hlc,
+    /// The stored hash.
+    pub(crate) hash: &'a str,
+}
+
+/// A device as stored in its register.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct StoredDevice {
+    /// The name that its user gave it.
+    pub(crate) name: String,
+    /// The generation with which it last logged in.
+    pub(crate) password: Mid,
+    /// Whether its tokens are accepted.
+    pub(crate) access: DeviceAccess,
+}
+
+/// The devices through which a device got its access. It follows the [`StoredDevice`] in its register.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct DeviceOrigin {
+    /// Those that added a certificate or an app password. Revoking any of them revokes it.
+    pub(crate) sources: BTreeSet<DeviceId>,
+    /// Those that approved it or one of the others. It is revoked if one of them already was at the time.
+    pub(crate) approvers: BTreeSet<DeviceId>,
+}
+
+impl DeviceOrigin {
+    /// What a new device takes over from the one that adds it.
+    pub(crate) fn inherited(rooms: &Rooms, account: AccountId, from: DeviceId) -> Self {
+        let mut origin = rooms.device_origin(account, from);
+        origin.approvers.retain(|approver| rooms.revoked_at(account, *approver).is_none());
+        origin
+    }
+
+    /// Whether the device is an app password or a certificate.
+    pub(crate) fn is_for_app(&self) -> bool {
+        !self.sources.is_empty()
+    }
+}
+
+/// Whether a device's tokens are accepted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum DeviceAccess {
+    /// They are accepted.
+    Open,
+    /// Permanently revoked. Its holder must log in with the password, and then counts as a new
+    /// device.
+    TakenBack,
+}
+
+impl DeviceAccess {
+    /// A server that has not received a revocation may log in a device of the same name. That must
+    /// not restore the lost device's access.
+    pub(crate) const fn merge(self) -> Merge {
+        match self {
+            Self::Open => Merge::Last,
+            Self::TakenBack => Merge::First,
+        }
+    }
+}
+
+impl Rooms {
+    /// An account's password, or `None` for a guest and if single sign-on has replaced it.
+    pub(crate) fn password(&self, account: AccountId) -> Option<Password<'_>> {
+        self.stored_password(account).filter(|password| {
+            let predates_link = password.set_at < self.credential_changes(account).link.since;
+            (!predates_link || self.link_keeps_password(account))
+                && !self.is_provider_managed(account)
+        })
+    }
+
+    /// The last password that was set, which may no longer work.
+    pub(crate) fn stored_password(&self, account: AccountId) -> Option<Password<'_>> {
+        let Written { value: (event, hash), key, .. } =
+            self.written(registers::password(account))?;
+        Some(Password { event, set_at: key.hlc, hash })
+    }
+
+    /// A device's state and the time of its last change.
+    pub(crate) fn device(
+        &self,
+        account: AccountId,
+        device: DeviceId,
+    ) -> Option<(Hlc, StoredDevice)> {
+        let Written { value: (mut stored, sources, approvers), key, .. } =
+            self.written(registers::device(account, device))?;
+        let (sources, approvers) = (sources.or_default(), approvers.or_default());
+        let revoked_at = |other| self.revoked_at(account, other);
+        if sources.into_iter().find_map(revoked_at).is_some()
+            || (approvers.into_iter().filter_map(revoked_at).any(|at| at < key.hlc)
+                && !bug!(RevokedDeviceApproves))
+        {
+            stored.access = DeviceAccess::TakenBack;
+        }
+        Some((key.hlc, stored))
+    }
+
+    /// When a device itself was revoked.
+    fn revoked_at(&self, account: AccountId, device: DeviceId) -> Option<Hlc> {
+        let Written { value: (stored, ..), key, .. } =
+            self.written(registers::device(account, device))?;
+        (stored.access == DeviceAccess::TakenBack).then_some(key.hlc)
+    }
+
+    /// When an account last revoked a device, in Unix milliseconds, or 0.
+    pub(crate) fn last_revocation_ms(&self, account: AccountId) -> u64 {
+        let devices = self.subjects(DEVICE, RoomId::own(account)).map(DeviceId::new);
+        devices.filter_map(|id| self.revoked_at(account, id)).max().unwrap_or_default().ms()
+    }
+
+    pub(crate) fn device_origin(&self, account: AccountId, device: DeviceId) -> DeviceOrigin {
+        let Some((_, sources, approvers)) = self.get(registers::device(account, device)) else {
+            return DeviceOrigin::default();
+        };
+        DeviceOrigin { sources: sources.or_default(), approvers: approvers.or_default() }
+    }
+
+    /// The claims for a token of a device, if it has access.
+    pub(crate) fn claims_of(&self, account: AccountId, device: DeviceId) -> Option<LoginClaims> {
+        self.active_device(account, device)?;
+        Some(self.generation(account)?.claims(device))
+    }
+
+    /// A guest's last visit, if their name can expire.
+    pub(crate) fn last_used(&self, account: AccountId) -> Option<Hlc> {
+        let name = registers::guest_usage(account).raw();
+        self.winner(&name).map(|key| key.hlc)
+    }
+
+    /// The devices that can connect without the password.
+    pub(crate) fn devices(&self, account: AccountId) -> Vec<(DeviceId, Hlc, StoredDevice)> {
+        let ids = self.subjects(DEVICE, RoomId::own(account)).map(DeviceId::new);
+        ids.filter_map(|id| {
+            self.active_device(account, id).map(|(since, device)| (id, since, device))
+        })
+        .collect()
+    }
+
+    /// Like [`Self::device`], if it can connect without the password.
+    pub(crate) fn active_device(
+        &self,
+        account: AccountId,
+        id: DeviceId,
+    ) -> Option<(Hlc, StoredDevice)> {
+        let generation = self.generation(account)?;
+        self.device(account, id).filter(|(_, device)| {
+            device.access == DeviceAccess::Open
+                && device.password == generation.id
+                && !self.predates_keys(registers::device(account, id))
+        })
+    }
+
+    /// The ID for a device of this name at a password login. It stays the same until revoked. For
+    /// `None`, see [`device_name_exhausted`].
+    pub(crate) fn device_named(&self, account: AccountId, name: &str) -> Option<DeviceId> {
+        let is_open = |id: &DeviceId| {
+            self.device(account, *id).is_none_or(|(_, device)| device.access == DeviceAccess::Open)
+        };
+        (0..DEVICES_MAX).map(|nth| device_id(name, nth)).find(is_open)
+    }
+
+    /// Checks that an account accepts a token issued with these credentials.
+    ///
+    /// # Errors
+    /// The reason, and what to do about it.
+    pub(crate) fn accepts_token(
+        &self,
+        account: AccountId,
+        given: Option<&LoginClaims>,
+    ) -> Result<(), Text> {
+        if bug!(TokenForEver) {
+            return Ok(());
+        }
+        // Such a password was lost, and so was whatever may have revoked the token.
+        let is_lost = |given: &LoginClaims| {
+            Some(given.set_at.ms()) < self.restored_ms
+                && self.generation(account).is_none_or(|known: Generation| {
+                    known.id != given.password && known.since < given.set_at
+                })
+        };
+        if given.is_some_and(is_lost) {
+            return Err(text!(
+                "password-not-in-backup",
+                "the chat was restored from a backup that lacks this password; log in \
+                 with the earlier one, or ask the owner for a reset link"
+            ));
+        }
+        // A guest, or an account whose password has not reached this server yet.
+        let Some(generation) = self.generation(account) else { return Ok(()) };
+        // Another server may know newer credentials.
+        if given.is_none_or(|it| it.password != generation.id && it.set_at <= generation.since) {
+            return Err(self.outdated_login(account, given));
+        }
+        let device = given.and_then(|it| self.device(account, it.device)).map(|(_, device)| device);
+        let is_revoked = device.is_some_and(|device| device.access == DeviceAccess::TakenBack);
+        if is_revoked && !bug!(DeviceStays) {
+            if self.password(account).is_none() {
+                return Err(text!("device-revoked", "this device was logged out; log in again"));
+            }
+            return Err(text!(
+                "device-logged-out",
+                "this device was taken back (logged out); log in with the password"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Says which change has ended a token.
+    fn outdated_login(&self, account: AccountId, given: Option<&LoginClaims>) -> Text {
+        let changes = self.credential_changes(account);
+        let since = given.map(|it| it.set_at).unwrap_or_default();
+        if self.password(account).is_none() || changes.link.since > since {
+            text!(
+                "provider-link-changed",
+                "this account's single sign-on was changed; log in again"
+            )
+        } else if given.is_none() {
+            text!("password-now-required", "this account has a password now; log in with it")
+        } else if changes.factor != Generation::default() && changes.password.since <= since {
+            text!("second-factor-changed", "this account's second factor was changed; log in again")
+        } else {
+            text!(
+                "password-was-changed",
+                "this account's password was changed; log in with the new one"
+            )
+        }
+    }
+}
+
+/// The `nth` device of that name.
+fn device_id(name: &str, nth: usize) -> DeviceId {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(&(nth as u64).to_be_bytes());
+    hasher.update(name.as_bytes());
+    DeviceId::new(first_sixteen(&hasher.finalize()))
+}
+
+/// The error when all device IDs for a name have been revoked.
+pub(crate) fn device_name_exhausted() -> Text {
+    text!(
+        "device-name-exhausted",
+        "too many devices with that name were logged out; choose another device name"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::register::Register;
+    use crate::store::register::RegisterKey;
+    use crate::types::id::Origin;
+    use crate::types::time::Key;
+
+    const ANN: AccountId = AccountId::new(1);
+    const OLD: &str = "this account's password was changed; log in with the new one";
+
+    fn keep(
+        rooms: &mut Rooms,
+        register: (u16, u128),
+        merge: Merge,
+        value: &impl Serialize,
+        at: u64,
+    ) {
+        let key = Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at };
+        let value = postcard::to_allocvec(value).unwrap();
+        let name = RegisterKey::Feature(register.0, RoomId::own(ANN), register.1);
+        rooms.write_for_tests(name, Register::Feature { key, merge, value, by: ANN });
+    }
+
+    fn set_password(rooms: &mut Rooms, event: u128, at: u64) {
+        keep(rooms, (ACCOUNT, PASSWORD), Merge::Last, &(Mid::new(event), "hash"), at);
+    }
+
+    fn set_device(
+        rooms: &mut Rooms,
+        device: DeviceId,
+        password: u128,
+        access: DeviceAccess,
+        at: u64,
+    ) {
+        let stored = StoredDevice { name: "laptop".into(), password: Mid::new(password), access };
+        keep(rooms, (DEVICE, device.bits()), access.merge(), &stored, at);
+    }
+
+    fn given(password: u128, at: u64) -> LoginClaims {
+        let device = device_id("laptop", 0);
+        LoginClaims { password: Mid::new(password), set_at: Hlc::from_bits(at), device }
+    }
+
+    fn accepts(rooms: &Rooms, given: Option<&LoginClaims>) -> Result<(), String> {
+        Ok(rooms.accepts_token(ANN, given)?)
+    }
+
+    #[test]
+    fn account_accepts_only_tokens_of_current_password() {
+        let mut rooms = Rooms::default();
+        assert_eq!((accepts(&rooms, None), accepts(&rooms, Some(&given(1, 10)))), (Ok(()), Ok(())));
+        set_password(&mut rooms, 1, 10);
+        let reason = "this account has a password now; log in with it";
+        assert_eq!(
+            (accepts(&rooms, None), accepts(&rooms, Some(&given(1, 10)))),
+            (Err(reason.into()), Ok(()))
+        );
+        set_password(&mut rooms, 2, 20);
+        assert_eq!(accepts(&rooms, Some(&given(1, 10))), Err(OLD.into()));
+        assert_eq!(
+            accepts(&rooms, Some(&given(1, 20))),
+            Err(OLD.into()),
+            "of two at once one counts"
+        );
+        assert_eq!(
+            accepts(&rooms, Some(&given(3, 30))),
+            Ok(()),
+            "of a change that is not here yet"
+        );
+    }
+
+    #[test]
+    fn revoked_device_needs_password_and_gets_new_id() {
+        let mut rooms = Rooms::default();
+        set_password(&mut rooms, 1, 10);
+        let laptop = device_id("laptop", 0);
+        assert_eq!(rooms.device_named(ANN, "laptop"), Some(laptop));
+        set_device(&mut rooms, laptop, 1, DeviceAccess::Open, 11);
+        assert_eq!(rooms.devices(ANN).len(), 1);
+        set_device(&mut rooms, laptop, 1, DeviceAccess::TakenBack, 12);
+        let reason = "this device was taken back (logged out); log in with the password";
+        assert_eq!(
+            (accepts(&rooms, Some(&given(1, 10))), rooms.devices(ANN).len()),
+            (Err(reason.into()), 0)
+        );
+        assert_eq!(rooms.device_named(ANN, "laptop"), Some(device_id("laptop", 1)));
+        assert_eq!(
+            accepts(&rooms, Some(&given(2, 20))),
+            Err(reason.into()),
+            "after a lost password change"
+        );
+    }
+
+    #[test]
+    fn revocation_survives_concurrent_login() {
+        let laptop = device_id("laptop", 0);
+        let mut writes =
+            [(DeviceAccess::Open, 11), (DeviceAccess::TakenBack, 12), (DeviceAccess::Open, 13)];
+        for _ in 0..2 {
+            let mut rooms = Rooms::default();
+            set_password(&mut rooms, 1, 10);
+            writes.iter().for_each(|(access, at)| set_device(&mut rooms, laptop, 1, *access, *at));
+            let is_revoked = accepts(&rooms, Some(&given(1, 10))).is_err();
+            assert!(is_revoked && rooms.devices(ANN).is_empty(), "{writes:?}");
+            writes.reverse();
+        }
+    }
+
+    #[test]
+    fn devices_of_different_names_are_different_devices() {
+        let names = (0..1000).map(|n| format!("phone {n}"));
+        let ids: std::collections::BTreeSet<DeviceId> =
+            names.map(|name| device_id(&name, 0)).collect();
+        assert_eq!(ids.len(), 1000);
+    }
+}

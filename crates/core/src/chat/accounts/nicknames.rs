@@ -1,0 +1,522 @@
+//! Nickname ownership. A name has one holder: the first to register it, or else the first of its
+//! current claimants, accounts before visitors. The others get it with a suffix.
+//!
+//! The name of a long-absent guest is released (`sessions/auth/guest_expiry.rs`). Their claim
+//! remains with the lowest priority: it no longer holds the name, but they can still be found by
+//! it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::bugs::bug;
+use crate::chat::accounts::{GuestUsage, LAST_USED, NAME};
+use crate::chat::registers;
+use crate::chat::rooms::Rooms;
+use crate::chat::rooms::visitors::Visitor;
+use crate::store::register::{Register, RegisterKey};
+use crate::types::id::{AccountId, Origin};
+use crate::types::small_map::SmallMap;
+use crate::types::strings::name::fold;
+use crate::types::time::{Hlc, Key};
+
+/// The maximum number of accounts tried for a name at login: its holder, and others who registered
+/// it during a partition.
+const LOGINS_MAX: usize = 3;
+
+/// How many claims to a name decide its next holder. One user can have two of them.
+const DECISIVE_CLAIMS: usize = 3;
+
+/// A visitor whose name this server does not remember is shown under this one, with their suffix.
+const VISITOR_NAME: &str = "visitor";
+
+/// Deleted accounts are shown under this name, with their suffix.
+const DELETED_NAME: &str = "deleted";
+
+/// Derived from the registers, and rebuilt at start.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct NickIndex {
+    /// The claims to each folded name. The first one holds it.
+    claims: BTreeMap<String, SmallMap<Claim, AccountId>>,
+    /// The registered name of each account that has one.
+    registered: BTreeMap<AccountId, (Key, String)>,
+    /// Each guest's last visit. An unrecorded visit counts as long ago.
+    used: BTreeSet<(Hlc, AccountId)>,
+    /// Guests whose names were released, with the event that did it.
+    freed: BTreeMap<AccountId, Key>,
+    /// The deleted accounts, by suffix.
+    deleted: BTreeSet<(String, AccountId)>,
+}
+
+/// The kind of a claim, and the event that made it.
+type Claim = (ClaimKind, Key);
+
+/// The kind of a [`Claim`], strongest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum ClaimKind {
+    /// It registered the name.
+    Registered,
+    /// It requested the name as its nickname.
+    Requested,
+    /// It is a visitor who has or has reserved the name.
+    Visiting,
+    /// It requested the name, which was later released.
+    Freed,
+}
+
+/// An account's last requested nickname, with the event that requested it.
+pub(crate) type NickRequest<'a> = Option<(Key, &'a str)>;
+
+impl NickIndex {
+    /// Handles a nickname change. Returns the accounts whose names change.
+    pub(crate) fn on_nick_change(
+        &mut self,
+        account: AccountId,
+        before: NickRequest<'_>,
+        now: NickRequest<'_>,
+    ) -> BTreeSet<AccountId> {
+        let (before, now) = (self.claims_of(account, before), self.claims_of(account, now));
+        self.replace(account, before, now)
+    }
+
+    /// Handles a change to a visitor's names.
+    pub(crate) fn on_visitor_change(
+        &mut self,
+        account: AccountId,
+        before: &Visitor,
+        now: &Visitor,
+    ) {
+        let claims = |visitor: &Visitor| {
+            // No event makes the claim, so the ID breaks ties.
+            let key = |hlc| Key { hlc, origin: Origin::new(account.bits()), seq: 0 };
+            visitor.claims().map(|it| (fold(&it.nick), (ClaimKind::Visiting, key(it.at)))).collect()
+        };
+        self.replace(account, claims(before), claims(now));
+    }
+
+    /// Adds a guest who got their first name and has no recorded visit yet.
+    pub(crate) fn add_guest(&mut self, account: AccountId) {
+        self.used.insert((Hlc::default(), account));
+    }
+
+    /// Handles a change to an account's registers. Returns the accounts whose names change.
+    pub(crate) fn on_account_change(
+        &mut self,
+        account: AccountId,
+        requested_nick: NickRequest<'_>,
+        about: u128,
+        before: Option<Key>,
+        key: Key,
+        value: &[u8],
+    ) -> BTreeSet<AccountId> {
+        let claimed = self.claims_of(account, requested_nick);
+        match about {
+            NAME => {
+                if let Some(name) = registers::registered_name(account).decode(value) {
+                    self.registered.insert(account, (key, name.into()));
+                }
+            }
+            LAST_USED => {
+                let before = before.map_or(Hlc::default(), |before| before.hlc);
+                self.used.remove(&(before, account));
+                self.freed.remove(&account);
+                match registers::guest_usage(account).decode(value) {
+                    Some(GuestUsage::Now) => {
+                        self.used.insert((key.hlc, account));
+                    }
+                    Some(GuestUsage::Freed) => {
+                        self.freed.insert(account, key);
+                    }
+                    None => {}
+                }
+            }
+            _ => {}
+        }
+        let claims = self.claims_of(account, requested_nick);
+        if claims == claimed { BTreeSet::new() } else { self.replace(account, claimed, claims) }
+    }
+
+    /// Releases the names of a deleted account. Returns the accounts whose names change.
+    pub(crate) fn on_account_deleted(
+        &mut self,
+        account: AccountId,
+        requested_nick: NickRequest<'_>,
+        last_used: Option<Hlc>,
+    ) -> BTreeSet<AccountId> {
+        let claimed = self.claims_of(account, requested_nick);
+        self.registered.remove(&account);
+        self.freed.remove(&account);
+        self.used.remove(&(last_used.unwrap_or_default(), account));
+        self.deleted.insert((suffix(account), account));
+        self.replace(account, claimed, Vec::new())
+    }
+
+    /// The deleted account with this suffix.
+    fn deleted_with(&self, end: &str) -> Option<AccountId> {
+        let (found, account) = self.deleted.range((end.to_owned(), AccountId::new(0))..).next()?;
+        (found == end).then_some(*account)
+    }
+
+    /// All claims of an account.
+    fn claims_of(
+        &self,
+        account: AccountId,
+        requested_nick: NickRequest<'_>,
+    ) -> Vec<(String, Claim)> {
+        let requested_nick = requested_nick.map(|(key, nick)| {
+            let is_freed = self.freed.get(&account).is_some_and(|freed| *freed > key);
+            let kind = if is_freed { ClaimKind::Freed } else { ClaimKind::Requested };
+            (fold(nick), (kind, key))
+        });
+        let kind =
+            if bug!(RegisteredIsAsked) { ClaimKind::Requested } else { ClaimKind::Registered };
+        let registered = self.registered.get(&account);
+        let registered = registered.map(|(key, name)| (fold(name), (kind, *key)));
+        requested_nick.into_iter().chain(registered).collect()
+    }
+
+    /// Returns the accounts whose names change, and the account itself.
+    fn replace(
+        &mut self,
+        account: AccountId,
+        before: Vec<(String, Claim)>,
+        now: Vec<(String, Claim)>,
+    ) -> BTreeSet<AccountId> {
+        let names: BTreeSet<String> =
+            before.iter().chain(&now).map(|(name, _)| name.clone()).collect();
+        let holders = |all: &Self| -> Vec<Option<AccountId>> {
+            names.iter().map(|name| all.holder_of(name)).collect()
+        };
+        let held = holders(self);
+        for (name, claim) in before {
+            if let Some(claims) = self.claims.get_mut(&name) {
+                claims.remove(&claim);
+                if claims.is_empty() {
+                    self.claims.remove(&name);
+                }
+            }
+        }
+        for (name, claim) in now {
+            self.claims.entry(name).or_default().insert(claim, account);
+        }
+        let mut renamed = BTreeSet::from([account]);
+        for (before, now) in held.into_iter().zip(holders(self)) {
+            if before != now {
+                renamed.extend(before.into_iter().chain(now));
+            }
+        }
+        renamed
+    }
+
+    fn holder(&self, nick: &str) -> Option<AccountId> {
+        self.holder_of(&fold(nick))
+    }
+
+    fn holder_of(&self, folded: &str) -> Option<AccountId> {
+        let claims = self.claims.get(folded)?;
+        let first = if bug!(LaterKeeps) { claims.iter().next_back() } else { claims.iter().next() };
+        let ((kind, _), account) = first?;
+        (*kind != ClaimKind::Freed).then_some(*account)
+    }
+}
+
+impl Rooms {
+    /// An account's nickname: the requested one if it holds that, or else the same with the
+    /// account's suffix.
+    pub fn nick(&self, account: AccountId) -> Option<String> {
+        let nick = self.wanted_nick(account)?;
+        if self.names.holder(nick) == Some(account) {
+            return Some(nick.to_string());
+        }
+        Some(format!("{nick}~{}", suffix(account)))
+    }
+
+    /// The name to show for an account, even if it has none.
+    pub(crate) fn display_name(&self, account: AccountId) -> String {
+        match self.nick(account) {
+            Some(nick) => nick,
+            None if self.is_account_deleted(account) => {
+                format!("{DELETED_NAME}~{}", suffix(account))
+            }
+            None if account.is_of_visitor() => {
+                let nick = self.former_visitor_nick(account).unwrap_or(VISITOR_NAME);
+                format!("{nick}~{}", suffix(account))
+            }
+            None => self.author_name(account).unwrap_or_else(|| "guest".into()),
+        }
+    }
+
+    /// How many accounts were deleted.
+    pub(crate) fn deleted_accounts(&self) -> usize {
+        self.names.deleted.len()
+    }
+
+    /// The nickname that an account or a visitor last requested.
+    pub fn wanted_nick(&self, account: AccountId) -> Option<&str> {
+        let visiting = || Some(self.visitor(account)?.name.as_ref()?.nick.as_str());
+        self.nick_request(account).map(|(_, nick)| nick).or_else(visiting)
+    }
+
+    /// The users who hold a name or would be the next to.
+    pub(crate) fn first_claimants(&self, nick: &str) -> impl Iterator<Item = AccountId> + use<'_> {
+        let claims = self.names.claims.get(&fold(nick)).into_iter().flat_map(SmallMap::values);
+        claims.take(DECISIVE_CLAIMS).copied()
+    }
+
+    /// The last requested nickname, with the event that requested it.
+    pub(crate) fn nick_request(&self, account: AccountId) -> NickRequest<'_> {
+        match self.register(&RegisterKey::Nick(account)) {
+            Some(Register::Nick { key, nick }) => Some((*key, nick.as_str())),
+            _ => None,
+        }
+    }
+
+    /// Looks up an account by nickname, including any suffix, or a deleted one by its display name.
+    pub fn account(&self, nick: &str) -> Option<AccountId> {
+        let Some((nick, end)) = nick.rsplit_once('~') else { return self.names.holder(nick) };
+        let name = fold(nick);
+        if name == DELETED_NAME
+            && let Some(deleted) = self.names.deleted_with(end)
+        {
+            return Some(deleted);
+        }
+        let holder = self.names.holder_of(&name);
+        let mut claims = self.names.claims.get(&name)?.values().copied();
+        claims.find(|account| Some(*account) != holder && suffix(*account) == end)
+    }
+
+    /// Whether any nick, not counting its suffix, starts with this text.
+    pub(crate) fn has_nick_prefix(&self, prefix: &str) -> bool {
+        let prefix = fold(prefix);
+        let mut from = self.names.claims.range(prefix.clone()..);
+        from.next().is_some_and(|(nick, _)| nick.starts_with(&prefix))
+    }
+
+    /// Whether no other account holds a name. A registered name stays reserved while its holder is
+    /// offline or uses another.
+    pub(crate) fn is_free_for(&self, account: AccountId, nick: &str) -> bool {
+        self.names.holder(nick).is_none_or(|holder| holder == account)
+    }
+
+    /// Whether the holder would lose a name to another claimant by requesting it again, since the
+    /// earliest claim wins. A registered name is never lost.
+    pub(crate) fn is_contested(&self, holder: AccountId, nick: &str) -> bool {
+        let Some(claims) = self.names.claims.get(&fold(nick)) else { return false };
+        let is_registered = claims.keys().any(|(kind, _)| *kind == ClaimKind::Registered);
+        let mut claims = claims.iter();
+        !is_registered
+            && claims.any(|((kind, _), who)| *kind == ClaimKind::Requested && *who != holder)
+    }
+
+    /// The name that an account has registered.
+    pub(crate) fn registered_name(&self, account: AccountId) -> Option<&str> {
+        self.names.registered.get(&account).map(|(_, name)| name.as_str())
+    }
+
+    /// Whether an account has a registered name, and so is not a guest.
+    pub(crate) fn has_registered(&self, account: AccountId) -> bool {
+        self.names.registered.contains_key(&account)
+    }
+
+    /// The accounts that a name may refer to at login, most likely first.
+    pub(crate) fn login_candidates(&self, name: &str) -> Vec<AccountId> {
+        if name.contains('~') {
+            return self.account(name).into_iter().collect();
+        }
+        let claims = self.names.claims.get(&fold(name)).into_iter().flat_map(SmallMap::iter);
+        let registered = claims.take_while(|((kind, _), _)| *kind == ClaimKind::Registered);
+        let mut accounts = Vec::new();
+        for account in registered.map(|(_, account)| *account).chain(self.names.holder(name)) {
+            if accounts.len() < LOGINS_MAX && !accounts.contains(&account) {
+                accounts.push(account);
+            }
+        }
+        accounts
+    }
+
+    /// Whether an account's last requested nickname was released.
+    pub(crate) fn is_freed(&self, account: AccountId) -> bool {
+        let freed = self.names.freed.get(&account);
+        freed.is_some_and(|freed| self.nick_request(account).is_none_or(|(key, _)| *freed > key))
+    }
+
+    /// Unregistered guests whose last visit was before this time or was never recorded.
+    pub(crate) fn guests_idle_before(&self, last: Hlc) -> impl Iterator<Item = AccountId> + '_ {
+        let idle = self.names.used.range(..(last, AccountId::new(0))).map(|(_, account)| *account);
+        idle.filter(move |account| !self.has_registered(*account))
+    }
+}
+
+/// Six characters that distinguish accounts claiming the same name.
+fn suffix(account: AccountId) -> String {
+    const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
+    let hash = blake3::hash(&account.to_bytes());
+    hash.as_bytes().iter().take(6).map(|b| char::from(LETTERS[usize::from(b & 31)])).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde::Serialize;
+
+    use super::*;
+    use crate::chat::accounts::ACCOUNT;
+    use crate::types::event::Merge;
+    use crate::types::id::{Origin, RoomId};
+
+    fn claim(rooms: &mut Rooms, account: u128, nick: &str, at: u64) -> BTreeSet<AccountId> {
+        let value = Register::Nick { key: key(at), nick: nick.into() };
+        rooms.write_for_tests(RegisterKey::Nick(AccountId::new(account)), value).renamed
+    }
+
+    #[test]
+    fn earliest_claim_holds_nick_in_any_arrival_order() {
+        let (a, b) = (AccountId::new(1), AccountId::new(2));
+        let mut late = Rooms::default();
+        claim(&mut late, 2, "Bob", 20);
+        assert_eq!(late.nick(b).as_deref(), Some("Bob"));
+        let renamed = claim(&mut late, 1, "bob", 10);
+        assert_eq!(renamed, [a, b].into(), "the later holder is told");
+        let mut early = Rooms::default();
+        claim(&mut early, 1, "bob", 10);
+        claim(&mut early, 2, "Bob", 20);
+        for rooms in [&early, &late] {
+            assert_eq!(rooms.nick(a).as_deref(), Some("bob"));
+            let suffixed = rooms.nick(b).unwrap();
+            assert!(suffixed.starts_with("Bob~"));
+            assert_eq!(rooms.account(&suffixed), Some(b));
+            assert_eq!(rooms.account("BOB"), Some(a));
+        }
+    }
+
+    #[test]
+    fn released_nick_goes_to_next_claimant() {
+        let mut rooms = Rooms::default();
+        claim(&mut rooms, 1, "bob", 10);
+        claim(&mut rooms, 2, "bob", 20);
+        let renamed = claim(&mut rooms, 1, "robert", 30);
+        assert_eq!(renamed, [AccountId::new(1), AccountId::new(2)].into());
+        assert_eq!(rooms.nick(AccountId::new(2)).as_deref(), Some("bob"));
+        assert_eq!(rooms.account("robert"), Some(AccountId::new(1)));
+    }
+
+    #[test]
+    fn suffixes_tell_accounts_apart() {
+        let mut rooms = Rooms::default();
+        for n in 1..=50 {
+            claim(&mut rooms, n, "bob", 10 + u64::try_from(n).unwrap());
+        }
+        let nicks: BTreeSet<String> =
+            (1..=50).filter_map(|n| rooms.nick(AccountId::new(n))).collect();
+        assert_eq!(nicks.len(), 50);
+        assert!(nicks.iter().all(|nick| nick == "bob" || nick.len() == "bob~".len() + 6));
+        for n in 1..=50 {
+            let account = AccountId::new(n);
+            assert_eq!(rooms.account(&rooms.nick(account).unwrap()), Some(account));
+            assert_eq!(rooms.wanted_nick(account), Some("bob"));
+        }
+        assert_eq!((rooms.accounts(), rooms.wanted_nick(AccountId::new(99))), (50, None));
+        assert_eq!((rooms.account("bob~zzzzzz"), rooms.account("eve")), (None, None));
+    }
+
+    fn key(at: u64) -> Key {
+        Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at }
+    }
+
+    /// Writes one of an account's registers.
+    fn keep(rooms: &mut Rooms, account: u128, about: u128, value: &impl Serialize, at: u64) {
+        let by = AccountId::new(account);
+        let name = RegisterKey::Feature(ACCOUNT, RoomId::own(by), about);
+        let value = postcard::to_allocvec(value).unwrap();
+        rooms.write_for_tests(
+            name,
+            Register::Feature { key: key(at), merge: Merge::Last, value, by },
+        );
+    }
+
+    #[test]
+    fn earliest_registration_beats_guests_and_later_registrations() {
+        let (guest, late, early) = (AccountId::new(1), AccountId::new(2), AccountId::new(3));
+        let mut rooms = Rooms::default();
+        claim(&mut rooms, 1, "bob", 10);
+        claim(&mut rooms, 2, "bob", 20);
+        keep(&mut rooms, 2, NAME, &"Bob", 21);
+        assert_eq!((rooms.account("bob"), rooms.nick(late).as_deref()), (Some(late), Some("bob")));
+        claim(&mut rooms, 3, "bob", 15);
+        keep(&mut rooms, 3, NAME, &"bob", 16);
+        assert_eq!(
+            (rooms.account("bob"), rooms.login_candidates("BOB")),
+            (Some(early), vec![early, late])
+        );
+        let suffixed = rooms.nick(late).unwrap();
+        assert_eq!(rooms.login_candidates(&suffixed), [late]);
+        assert!(!rooms.is_free_for(guest, "Bob") && rooms.is_free_for(early, "Bob"));
+    }
+
+    #[test]
+    fn login_tries_at_most_three_accounts_per_name() {
+        let mut rooms = Rooms::default();
+        for (account, at) in (1..=5).zip([50, 40, 30, 20, 10]) {
+            claim(&mut rooms, account, "bob", at);
+            keep(&mut rooms, account, NAME, &"bob", at + 1);
+        }
+        assert_eq!(rooms.login_candidates("bob"), [5, 4, 3].map(AccountId::new));
+    }
+
+    #[test]
+    fn registered_name_stays_reserved_under_another_nick() {
+        let bob = AccountId::new(1);
+        let mut rooms = Rooms::default();
+        claim(&mut rooms, 1, "bob", 10);
+        keep(&mut rooms, 1, NAME, &"bob", 11);
+        claim(&mut rooms, 1, "away", 12);
+        assert_eq!((rooms.nick(bob).as_deref(), rooms.account("bob")), (Some("away"), Some(bob)));
+        assert!(!rooms.is_free_for(AccountId::new(2), "bob"));
+        keep(&mut rooms, 1, NAME, &"robert", 13);
+        assert!(rooms.is_free_for(AccountId::new(2), "bob"), "the user registered another name");
+    }
+
+    #[test]
+    fn name_is_contested_only_between_guests() {
+        let bob = AccountId::new(1);
+        let mut rooms = Rooms::default();
+        claim(&mut rooms, 1, "bob", 10);
+        assert!(!rooms.is_contested(bob, "Bob"), "no other account has the name");
+        claim(&mut rooms, 2, "bob", 20);
+        assert!(rooms.is_contested(bob, "Bob"));
+        keep(&mut rooms, 2, LAST_USED, &GuestUsage::Freed, 21);
+        assert!(!rooms.is_contested(bob, "Bob"), "the other one was away for long");
+        claim(&mut rooms, 2, "bob", 30);
+        assert!(rooms.is_contested(bob, "Bob"));
+        keep(&mut rooms, 1, NAME, &"bob", 31);
+        assert!(!rooms.is_contested(bob, "Bob"));
+    }
+
+    #[test]
+    fn released_guest_is_found_by_suffix_and_can_reclaim_name() {
+        let (bob, other) = (AccountId::new(1), AccountId::new(2));
+        let mut rooms = Rooms::default();
+        claim(&mut rooms, 1, "bob", 10);
+        keep(&mut rooms, 1, LAST_USED, &GuestUsage::Now, 11);
+        assert_eq!(rooms.guests_idle_before(Hlc::from_bits(12)).collect::<Vec<_>>(), [bob]);
+        keep(&mut rooms, 1, LAST_USED, &GuestUsage::Freed, 20);
+        let suffixed = rooms.nick(bob).unwrap();
+        assert!(rooms.is_freed(bob) && rooms.is_free_for(other, "bob"));
+        assert_eq!((suffixed.len(), rooms.account(&suffixed)), (10, Some(bob)));
+        claim(&mut rooms, 1, "bob", 30);
+        assert_eq!((rooms.is_freed(bob), rooms.account("bob")), (false, Some(bob)));
+        assert_eq!(rooms.guests_idle_before(Hlc::from_bits(99)).count(), 0);
+    }
+
+    #[test]
+    fn last_visit_converges_in_any_order() {
+        let guest = AccountId::of_guest(1, 2).bits();
+        let (mut one, mut other) = (Rooms::default(), Rooms::default());
+        claim(&mut one, guest, "bob", 10);
+        keep(&mut one, guest, LAST_USED, &GuestUsage::Now, 11);
+        keep(&mut other, guest, LAST_USED, &GuestUsage::Now, 11);
+        claim(&mut other, guest, "bob", 10);
+        assert_eq!(one, other);
+        // Older accounts have no recorded visit and keep their names.
+        let mut older = Rooms::default();
+        claim(&mut older, 5, "ann", 10);
+        assert_eq!(older.guests_idle_before(Hlc::from_bits(99)).count(), 0);
+    }
+}

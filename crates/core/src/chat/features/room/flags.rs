@@ -1,0 +1,73 @@
+//! Properties of a room that are on or off. [`crate::chat::access`] enforces them for requests, so whatever another
+//! server has accepted is kept, and an import can write to an archived room.
+
+pub use chatty_protocol::features::room::flags::{
+    ArchiveStatus, RoomMentionRule, SetArchived, SetRoomMentions,
+};
+
+use crate::chat::access::Permission;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::registers::{self, TypedKey};
+use crate::chat::rooms::Rooms;
+use crate::types::audit::AuditAction;
+use crate::types::event::Change;
+use crate::types::id::RoomId;
+use crate::wire::session::Fact;
+
+impl FeatureHandler for SetArchived {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.authorize(self.room, Permission::Archive)?;
+        set(context, registers::archived(self.room), self.is_archived)
+    }
+}
+
+impl FeatureHandler for SetRoomMentions {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let RoomMentionRule { room, is_restricted, .. } = self.rule;
+        context.authorize(room, Permission::SetRoom)?;
+        set(context, registers::room_mentions_restricted(room), is_restricted)
+    }
+}
+
+fn set(context: &mut RequestContext<'_>, flag: TypedKey<bool>, is_on: bool) -> Result<(), Refusal> {
+    // A value that this version can't decode is always replaced.
+    let was_on = context.rooms().get_or(flag, !is_on).unwrap_or(false);
+    if was_on != is_on || !context.is_caught_up() {
+        context.change(flag, &is_on)?;
+    }
+    context.done();
+    Ok(())
+}
+
+/// The flags that a room's subscribers receive, if they were ever set.
+pub(crate) fn subscriber_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Fact> {
+    let mentions = rooms.get(registers::room_mentions_restricted(room));
+    let mentions =
+        mentions.map(|is_restricted| RoomMentionRule::new(room, is_restricted).to_fact());
+    mentions.into_iter().chain(member_updates(rooms, room))
+}
+
+/// The flags that its members also receive with their conversation lists.
+pub(crate) fn member_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Fact> {
+    let archived = rooms.get_or(registers::archived(room), true);
+    archived.map(|is_archived| ArchiveStatus::new(room, is_archived).to_fact()).into_iter()
+}
+
+/// How the audit log records a change, if it sets a flag and is recorded.
+pub(crate) fn audit_action(room: RoomId, change: &Change) -> Option<AuditAction> {
+    let (flag, on, off) = match change.feature {
+        registers::ARCHIVED => {
+            (registers::archived(room), AuditAction::RoomArchived, AuditAction::RoomUnarchived)
+        }
+        _ => return None,
+    };
+    Some(if flag.decode(&change.value)? { on } else { off })
+}

@@ -1,0 +1,348 @@
+//! Writes the rooms of an import, as present-time events in this server's own log.
+//!
+//! Each call writes only what is missing, so an import can be repeated or resumed on any server. A
+//! room's creation is written last: wherever the room exists, it is complete. `rooms/imported.rs`
+//! derives the effects.
+
+use std::collections::BTreeSet;
+
+use chatty_protocol::features::room::policy::{Door, RoomRules};
+use serde::{Deserialize, Serialize};
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::room::group::name_of;
+pub use crate::chat::import::users::ImportedUser;
+pub(crate) use crate::chat::import::users::import_user;
+use crate::chat::registers;
+use crate::chat::registers::IMPORTED_DIRECT;
+use crate::chat::registers::TypedKey;
+use crate::chat::rooms::Naming;
+use crate::chat::rooms::imported_direct;
+use crate::chat::sessions::request::write::Author;
+use crate::node::{Node, Unwritable};
+use crate::types::event::{Body, RoomCreate};
+use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::strings::name::{check_direction, composed, fold};
+use crate::types::time::{Hlc, Now};
+use crate::types::{first_sixteen, to_bytes};
+use crate::wire::session::{ROOM_CHARS_MAX, TOPIC_BYTES_MAX, validate_nick, validate_room};
+
+/// The maximum number of imported identities. Each takes about 500 bytes of memory on every server.
+pub const IDENTITIES_MAX: usize = 100_000;
+/// The maximum number of memberships of all identities. Each takes about 150 bytes of memory.
+pub const MEMBERSHIPS_MAX: usize = 1_000_000;
+/// The maximum number of members in one event.
+const MEMBERS_PER_EVENT: usize = 1000;
+/// An import pauses while this many of the server's events are not yet durable and replicated.
+const PENDING_EVENTS_MAX: u64 = 1024;
+/// The maximum number of suffixes tried for a room's name.
+const SUFFIXES_MAX: u8 = 100;
+/// The context that the token key signs to derive a name's suffix.
+const SUFFIX_CONTEXT: &str = "chatty 1 suffixes of imported rooms";
+/// The creator of a room whose owner is unknown or had left it.
+const NOBODY: AccountId = AccountId::new(0);
+
+/// Who could read a room in the other chat. Import rooms in this order, so that public ones get the
+/// first pick of names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum ImportedRoomKind {
+    /// Everyone.
+    Public,
+    /// Its members.
+    Private,
+    /// Its members. It becomes a private room that clients present as direct messages.
+    Direct,
+}
+
+/// A room of another chat.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ImportedRoom {
+    /// Its ID there.
+    pub id: String,
+    /// Who could read it.
+    pub kind: ImportedRoomKind,
+    /// Its name. It is ignored for a direct conversation.
+    pub name: String,
+    /// Its topic, which is shortened if necessary.
+    pub topic: String,
+    /// The ID of its owner, who counts only if they are among the members.
+    pub owner: Option<String>,
+    /// Its members. Their names are needed only for a direct conversation.
+    pub members: Vec<ImportedUser>,
+}
+
+impl ImportedRoom {
+    /// A room without a topic, an owner or members.
+    pub const fn new(id: String, kind: ImportedRoomKind, name: String) -> Self {
+        Self { id, kind, name, topic: String::new(), owner: None, members: Vec::new() }
+    }
+}
+
+/// What importing a room does.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RoomOutcome {
+    /// It is created under this name.
+    Created(String),
+    /// It was imported before, and now has this name.
+    Exists(String),
+    /// Its messages must not be imported, for this reason.
+    Skipped(String),
+}
+
+/// Why a user or a room was not imported.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ImportError {
+    /// Earlier writes are still pending. Repeat the call shortly.
+    Busy,
+    /// The import can't continue, for this reason.
+    Refused(String),
+}
+
+/// What a dry run would have written so far.
+#[derive(Clone, Debug, Default)]
+pub struct ImportPreview {
+    /// The folded names of the new rooms.
+    names: BTreeSet<String>,
+    identities: usize,
+    memberships: usize,
+}
+
+/// What remains to be written for a room.
+struct RoomPlan {
+    outcome: RoomOutcome,
+    members: Vec<AccountId>,
+}
+
+/// Imports from one chat, or previews that.
+pub(crate) struct Importer<'a> {
+    pub(crate) chat: &'a Chat,
+    pub(crate) node: &'a Node,
+    pub(crate) now: Now,
+    pub(crate) source: &'a str,
+}
+
+impl Importer<'_> {
+    /// Checks a user, and returns whether they are new.
+    pub(crate) fn preview_user(
+        &self,
+        user: &ImportedUser,
+        preview: &mut ImportPreview,
+    ) -> Result<bool, ImportError> {
+        let (rooms, identity) = (&self.chat.rooms, AccountId::imported(self.source, &user.id));
+        if rooms.identity(identity).is_some() || rooms.is_account_deleted(identity) {
+            return Ok(false);
+        }
+        let invalid =
+            |reason| ImportError::Refused(format!("can't import user {:?}: {reason}", user.id));
+        validate_nick(&user.name).map_err(invalid)?;
+        preview.identities += 1;
+        check_limit(rooms.identity_count() + preview.identities, IDENTITIES_MAX, "imported users")?;
+        Ok(true)
+    }
+
+    /// What importing a room would do after the rooms in `preview`.
+    pub(crate) fn preview_room(
+        &self,
+        room: &ImportedRoom,
+        preview: &mut ImportPreview,
+    ) -> Result<RoomOutcome, ImportError> {
+        Ok(self.plan_room(room, preview)?.outcome)
+    }
+
+    fn plan_room(
+        &self,
+        room: &ImportedRoom,
+        preview: &mut ImportPreview,
+    ) -> Result<RoomPlan, ImportError> {
+        let (rooms, id) = (&self.chat.rooms, RoomId::imported(self.source, &room.id));
+        let without_members = |outcome| Ok(RoomPlan { outcome, members: Vec::new() });
+        if rooms.is_deleted(id) {
+            return without_members(RoomOutcome::Skipped("the room was deleted".into()));
+        }
+        let is_public = RoomRules::of(rooms, id).door == Door::Open;
+        let was_chosen = rooms.has(registers::join_policy(id));
+        let is_public_there = room.kind == ImportedRoomKind::Public;
+        if is_public && !is_public_there && !was_chosen && !bug!(PrivateImportedInPublic) {
+            let reason = "the room is private in the export, but was imported as public before; make \
+                       it private and import again";
+            return without_members(RoomOutcome::Skipped(reason.into()));
+        }
+        let pending = self.chat.sessions.uncommitted.importing.get(&id);
+        let outcome = match (rooms.name(id), pending) {
+            (None, Some(name)) => return without_members(RoomOutcome::Exists(name.clone())),
+            // Anyone could join it there, which must not admit them here.
+            (Some(name), _) if is_public_there && !is_public => {
+                return without_members(RoomOutcome::Exists(name.into()));
+            }
+            (Some(name), _) => RoomOutcome::Exists(name.into()),
+            (None, None) => RoomOutcome::Created(self.plan_creation(room, id, preview)?),
+        };
+        let mut members: BTreeSet<AccountId> =
+            room.members.iter().map(|user| AccountId::imported(self.source, &user.id)).collect();
+        rooms.imported_members(id).iter().for_each(|known| _ = members.remove(known));
+        preview.memberships += members.len();
+        if !members.is_empty() {
+            let total = rooms.imported_membership_count() + preview.memberships;
+            check_limit(total, MEMBERSHIPS_MAX, "imported room memberships")?;
+        }
+        Ok(RoomPlan { outcome, members: members.into_iter().collect() })
+    }
+
+    /// Checks that there is space for another room, and chooses its name.
+    fn plan_creation(
+        &self,
+        room: &ImportedRoom,
+        id: RoomId,
+        preview: &mut ImportPreview,
+    ) -> Result<String, ImportError> {
+        let pending = self.chat.sessions.uncommitted.creating.len() + preview.names.len();
+        let max = self.node.config.limits.rooms;
+        if self.chat.rooms.count() + pending >= max {
+            let reason = format!(
+                "the import exceeds the limit of {max} rooms; the server operator can raise the limit"
+            );
+            return Err(ImportError::Refused(reason));
+        }
+        let name = self.candidate_names(room, id).find(|name| self.is_free(name, preview));
+        let taken = || format!("can't import room {:?}: too many rooms have its name", room.id);
+        let name = name.ok_or_else(|| ImportError::Refused(taken()))?;
+        preview.names.insert(fold(&name));
+        Ok(name)
+    }
+
+    /// The names that a room may get, best first.
+    ///
+    /// A suffix depends on no other room, unlike a counter, so it says nothing about private ones. A
+    /// direct conversation always gets one that users can't compute. Otherwise anyone could learn who
+    /// talked to whom, by trying to create a room of that name.
+    fn candidate_names(&self, room: &ImportedRoom, id: RoomId) -> impl Iterator<Item = String> {
+        let is_direct = room.kind == ImportedRoomKind::Direct;
+        let wanted = if is_direct {
+            let mut names = Vec::from_iter(room.members.iter().map(|user| user.name.clone()));
+            names.sort_unstable();
+            name_of(&names, 1)
+        } else {
+            room.name.clone()
+        };
+        let wanted = composed(&wanted);
+        let unchanged = (!is_direct && is_valid(&wanted)).then(|| wanted.clone());
+        let key = &self.node.config.token_key;
+        unchanged.into_iter().chain((0..SUFFIXES_MAX).map(move |attempt| {
+            // Digits are valid in names of either text direction.
+            let number = key.sign(SUFFIX_CONTEXT, &to_bytes(&(id, attempt))) % 90_000 + 10_000;
+            let suffix = format!("-{number}");
+            let base: String = wanted.chars().take(ROOM_CHARS_MAX - suffix.len()).collect();
+            let name = format!("{base}{suffix}");
+            if is_valid(&name) { name } else { format!("room{suffix}") }
+        }))
+    }
+
+    /// Whether a name leads to no room, and is neither reserved nor about to be used.
+    fn is_free(&self, name: &str, preview: &ImportPreview) -> bool {
+        let (rooms, uncommitted) = (&self.chat.rooms, &self.chat.sessions.uncommitted);
+        let folded = fold(name);
+        let is_unused = rooms.find(name).is_none()
+            && rooms.check_unreserved(NOBODY, name, Naming::Implicit).is_ok()
+            && self.chat.check_name(self.node, self.now, name).is_ok()
+            && !uncommitted.creating.contains(&rooms.next_id_for(name))
+            && !uncommitted.importing.values().any(|pending| fold(pending) == folded)
+            && !preview.names.contains(&folded);
+        is_unused || bug!(ImportTakesName)
+    }
+}
+
+fn is_valid(name: &str) -> bool {
+    validate_room(name).is_ok() && check_direction(name).is_ok()
+}
+
+fn check_limit(count: usize, max: usize, label: &str) -> Result<(), ImportError> {
+    if count <= max {
+        return Ok(());
+    }
+    Err(ImportError::Refused(format!(
+        "the import exceeds the limit of {max} {label}; remove some from the export"
+    )))
+}
+
+pub(crate) fn shortened(text: &str, bytes_max: usize) -> &str {
+    &text[..text.floor_char_boundary(bytes_max)]
+}
+
+/// Writes what is missing of a room.
+pub(crate) fn import_room(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    source: &str,
+    room: &ImportedRoom,
+) -> Result<RoomOutcome, ImportError> {
+    let RoomPlan { outcome, members } =
+        Importer { chat, node, now, source }.plan_room(room, &mut ImportPreview::default())?;
+    let id = RoomId::imported(source, &room.id);
+    // Until every server is upgraded, it stays an ordinary private room.
+    let lacks_mark = room.kind == ImportedRoomKind::Direct
+        && !matches!(outcome, RoomOutcome::Skipped(_))
+        && !imported_direct::is_marked(&chat.rooms, id)
+        && node.check_feature(IMPORTED_DIRECT).is_ok();
+    if lacks_mark || !members.is_empty() || matches!(outcome, RoomOutcome::Created(_)) {
+        check_ready(node)?;
+    }
+    for list in members.chunks(MEMBERS_PER_EVENT) {
+        let about = first_sixteen(&blake3::hash(&to_bytes(&list)));
+        write(chat, node, now, NOBODY, registers::imported_members(id, about), &list.to_vec())?;
+    }
+    if lacks_mark {
+        write(chat, node, now, NOBODY, registers::imported_direct(id), &true)?;
+    }
+    let RoomOutcome::Created(name) = &outcome else { return Ok(outcome) };
+    let is_public = room.kind == ImportedRoomKind::Public;
+    write(chat, node, now, NOBODY, registers::imported_public(id), &is_public)?;
+    if !room.topic.is_empty() {
+        let topic = shortened(&room.topic, TOPIC_BYTES_MAX);
+        write(chat, node, now, NOBODY, registers::imported_topic(id), &topic)?;
+    }
+    // A room's creator can join it, so one who had left it must not get it back.
+    let is_member = |owner: &&String| {
+        room.members.iter().any(|member| member.id == **owner) || bug!(DepartedOwnerReads)
+    };
+    let owner = room.owner.as_ref().filter(is_member);
+    let creator = owner.map_or(NOBODY, |owner| AccountId::imported(source, owner));
+    let mid = Mid::at(now.wall_ms, node.rng.bits128());
+    let creation = Body::RoomCreate(RoomCreate { name: name.clone() });
+    node.append(now, Hlc::default(), (id, creator, mid), &creation)
+        .map_err(|reason| ImportError::Refused(reason.into()))?;
+    chat.sessions.uncommitted.creating.insert(id);
+    chat.sessions.uncommitted.importing.insert(id, name.clone());
+    Ok(outcome)
+}
+
+/// Checks that the disk and the other servers keep up. Other obstacles are reported by the write.
+pub(crate) fn check_ready(node: &Node) -> Result<(), ImportError> {
+    let (own, broadcast) = (node.own_log(), &node.broadcast);
+    let settled = broadcast.durable().upto(own).min(broadcast.replicated_upto(own));
+    let is_ahead = broadcast.next_seq().saturating_sub(settled) > PENDING_EVENTS_MAX;
+    match node.writable() {
+        Err(Unwritable::Behind) => Err(ImportError::Busy),
+        Ok(()) if is_ahead => Err(ImportError::Busy),
+        _ => Ok(()),
+    }
+}
+
+pub(crate) fn write<V: Serialize>(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    actor: AccountId,
+    register: TypedKey<V>,
+    value: &V,
+) -> Result<(), ImportError> {
+    let by = Author::without_session(actor);
+    match chat.write_change(node, now, by, register, value) {
+        Ok(_) => Ok(()),
+        Err(_) if node.writable() == Err(Unwritable::Behind) => Err(ImportError::Busy),
+        Err((_, reason)) => Err(ImportError::Refused(reason.into())),
+    }
+}

@@ -1,0 +1,145 @@
+//! Writes the users of an import: their identities, and whatever those lack of their profiles.
+//!
+//! A profile is stored like an account's, as the identity's own data, so erasing the identity erases it.
+
+use chatty_protocol::features::admin::identities::{IdentityContact, IdentityProfileFields};
+use serde::{Deserialize, Serialize};
+
+use crate::chat::Chat;
+use crate::chat::features::profiles::imported_field;
+use crate::chat::import::rooms::{
+    ImportError, ImportPreview, Importer, check_ready, shortened, write,
+};
+use crate::chat::registers;
+use crate::chat::registers::IDENTITY_CONTACT;
+use crate::chat::rooms::profiles::ProfileField;
+use crate::node::Node;
+use crate::types::id::AccountId;
+use crate::types::image::{ImageChange, check_image, digest};
+use crate::types::strings::invisible::is_invisible;
+use crate::types::time::Now;
+use crate::types::to_bytes;
+
+/// How much of a source's name and of a user's ID there is stored, in bytes.
+const SOURCE_BYTES_MAX: usize = 100;
+/// The maximum length of an email address.
+const EMAIL_BYTES_MAX: usize = 254;
+
+/// A user of another chat. A text that the export lacks is empty.
+#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ImportedUser {
+    /// Their ID there.
+    pub id: String,
+    /// Their name, which must be a valid nickname.
+    pub name: String,
+    /// Whether it is a program.
+    pub is_bot: bool,
+    /// Their full name.
+    pub full_name: String,
+    /// What they do.
+    pub title: String,
+    /// Their IANA time zone.
+    pub time_zone: String,
+    /// Their email address, which only the owner sees.
+    pub email: String,
+    /// Whether their account was deactivated, so that they get no invitation.
+    pub is_deactivated: bool,
+    /// Their photo, which must pass [`check_image`].
+    #[serde(with = "serde_bytes")]
+    pub photo: Option<Vec<u8>>,
+}
+
+impl ImportedUser {
+    /// A user without a profile.
+    pub fn new(id: String, name: String, is_bot: bool) -> Self {
+        Self { id, name, is_bot, ..Self::default() }
+    }
+
+    /// Whether a text of the profile is left out, because chatty doesn't allow it.
+    pub fn has_invalid_field(&self) -> bool {
+        self.fields().iter().any(|(_, value)| value.is_none())
+            || (!self.email.is_empty() && self.valid_email().is_none())
+    }
+
+    /// The values as they are stored, or `None` for an invalid one.
+    fn fields(&self) -> [(ProfileField, Option<String>); 3] {
+        // A bot's full name would hide the several names under which it can post.
+        let name = if self.is_bot { "" } else { self.full_name.as_str() };
+        [
+            (ProfileField::Name, name),
+            (ProfileField::Title, self.title.as_str()),
+            (ProfileField::TimeZone, self.time_zone.as_str()),
+        ]
+        .map(|(field, text)| (field, imported_field(field, text)))
+    }
+
+    /// The address, if it is exactly one: a personal invitation is sent there.
+    fn valid_email(&self) -> Option<&str> {
+        let is_forbidden = |c: char| c.is_whitespace() || c.is_control() || is_invisible(c);
+        Some(self.email.trim()).filter(|email| {
+            email.len() <= EMAIL_BYTES_MAX
+                && email.matches('@').count() == 1
+                && !email.contains(is_forbidden)
+        })
+    }
+}
+
+/// Writes what is missing of a user's identity unless it was erased, and returns whether it is new.
+pub(crate) fn import_user(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    source: &str,
+    user: &ImportedUser,
+) -> Result<bool, ImportError> {
+    let is_new =
+        Importer { chat, node, now, source }.preview_user(user, &mut ImportPreview::default())?;
+    let identity = AccountId::imported(source, &user.id);
+    check_ready(node)?;
+    // First, so that a deactivated user is never taken for an active one.
+    if !chat.rooms.is_account_deleted(identity) && node.check_feature(IDENTITY_CONTACT).is_ok() {
+        write_profile(chat, node, now, identity, user)?;
+    }
+    if is_new {
+        let profile = IdentityProfileFields {
+            name: user.name.clone(),
+            source: shortened(source, SOURCE_BYTES_MAX).into(),
+            source_id: shortened(&user.id, SOURCE_BYTES_MAX).into(),
+            is_bot: user.is_bot,
+        }
+        .build();
+        write(chat, node, now, identity, registers::imported_user(identity), &profile)?;
+    }
+    Ok(is_new)
+}
+
+/// Adds the missing fields. Whom to invite, and at which address, follows the latest import.
+fn write_profile(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    identity: AccountId,
+    user: &ImportedUser,
+) -> Result<(), ImportError> {
+    let stored = chat.rooms.identity_contact(identity);
+    let email = user.valid_email().unwrap_or(&stored.email).to_owned();
+    let contact = IdentityContact::new(email, user.is_deactivated);
+    if contact != stored {
+        write(chat, node, now, identity, registers::identity_contact(identity), &contact)?;
+    }
+    for (field, value) in user.fields() {
+        if let Some(value) = value.filter(|value| !value.is_empty())
+            && !chat.rooms.has(registers::profile_text(identity, field))
+        {
+            write(chat, node, now, identity, registers::profile_text(identity, field), &value)?;
+        }
+    }
+    if let Some(image) = user.photo.as_deref().filter(|image| check_image(image).is_ok())
+        && !chat.rooms.has(registers::photo(identity))
+    {
+        let value = ImageChange { header: &to_bytes(&digest(image)), image };
+        write(chat, node, now, identity, registers::photo(identity), &value)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,162 @@
+//! A user's Activity: reads it from the disk's index (`store/activity.rs`), and writes their flags.
+//!
+//! Nothing that grows with use is kept in memory. A connected user's unread items are read again when they change.
+//!
+//! - `watchers.rs`: keeping connected clients current, and clearing items for clients that only send read markers
+//! - `requests.rs`: lists, thread summaries and flags
+//! - `recent.rs`: the latest flags, which cancel pushes
+
+mod recent;
+pub(crate) mod requests;
+pub(crate) mod watchers;
+
+use std::sync::Arc;
+
+use crate::chat::Chat;
+use crate::chat::features::Refusal;
+use crate::chat::features::account::settings::Setting;
+use crate::chat::features::account::settings::settings_of;
+use crate::chat::registers;
+use crate::chat::sessions::request::write::Author;
+use crate::node::Node;
+use crate::store::Query;
+use crate::store::activity::{ActivityKind, ActivityQuery, Detail, FoundActivity, Membership};
+use crate::types::event::Identity;
+use crate::types::flag::Flag;
+use crate::types::id::{AccountId, Log, Mid, RequestId, RoomId};
+use crate::types::time::{Hlc, Key, Now};
+use crate::types::vector::Vector;
+use crate::wire::session::Why;
+
+pub(crate) use watchers::Activity;
+
+/// The ID of all flag events. They are never retried by ID, so it contains no time and is not indexed on disk.
+const FLAG_MID: Mid = Mid::new(0x666c_6167);
+
+/// A flag that is to be written.
+type NewFlag = (Identity, Flag);
+
+/// The event that marked the first use of Activity.
+fn first_use(chat: &Chat) -> Option<Key> {
+    chat.rooms.written_by(&registers::activity_used().raw())
+}
+
+/// Whether the cluster has begun to use Activity. Until then, the mentions that older servers stored are not indexed, so
+/// rooms count all mentions.
+pub(crate) fn has_begun(chat: &Chat) -> bool {
+    first_use(chat).is_some()
+}
+
+/// Prepares to use Activity. The first time, it writes a marker that keeps older servers away from the cluster and its
+/// data, and starts indexing the messages that they stored. Returns the marker's key then.
+pub(crate) fn begin_using(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+) -> Result<Option<Key>, Refusal> {
+    if has_begun(chat) {
+        return Ok(None);
+    }
+
+    let nobody = Author::without_session(AccountId::new(0));
+    chat.write_change(node, now, nobody, registers::activity_used(), &()).map(Some)
+}
+
+/// The query for an account's Activity in one conversation or in all.
+fn query(
+    chat: &Chat,
+    account: AccountId,
+    room: Option<RoomId>,
+    within: Arc<Vector>,
+    detail: Detail,
+) -> Query {
+    let rooms = &chat.rooms;
+    let membership = |room: RoomId| {
+        let is_direct = rooms.direct_with(room, account).is_some();
+        let joined = rooms.membership(room, account).filter(|_| rooms.is_member(room, account));
+        let joined = joined.map(|(key, _)| key).or(is_direct.then_some(Key::MIN))?;
+        let read = chat.marks.read_state(rooms, (account, room));
+        Some((
+            room,
+            Membership { joined, read_upto: joined.max(read.since()), seen: read.to_vector() },
+        ))
+    };
+    let memberships = match room {
+        Some(room) => membership(room).into_iter().collect(),
+        None => rooms
+            .memberships(account)
+            .chain(rooms.directs(account))
+            .filter_map(membership)
+            .collect(),
+    };
+    let blocked =
+        settings_of(rooms, account).settings.into_iter().filter_map(|setting| match setting {
+            Setting::Ignored(other) => Some(other),
+            Setting::Muted(_) | Setting::Word(_) => None,
+        });
+    let first_use = first_use(chat).unwrap_or(Key::MAX);
+    Query::Activity(Arc::new(ActivityQuery {
+        account,
+        room,
+        memberships,
+        first_use,
+        blocked: blocked.collect(),
+        within,
+        detail,
+    }))
+}
+
+/// The flags that mark a thread as read up to a key, given the newest reply of each log. A reply that this server
+/// receives later stays unread wherever it sorts, because it follows those of its log.
+fn thread_read(
+    root: Identity,
+    newest_replies: &[(Log, Key)],
+    upto: Key,
+    within: &Vector,
+) -> Vec<NewFlag> {
+    let shown = newest_replies
+        .iter()
+        .filter(|(log, newest)| within.covers(newest.event()) || upto.event().log == *log);
+    shown.map(|(log, newest)| (root, Flag::ThreadRead(*log, upto.min(*newest)))).collect()
+}
+
+/// The flags that mark what was found as read, up to a key.
+fn all_read(found: &FoundActivity, upto: Key, within: &Vector) -> Vec<NewFlag> {
+    let mut flags = Vec::new();
+    for item in &found.items {
+        if item.kind == ActivityKind::Thread {
+            flags.extend(thread_read(item.message, &item.newest_replies, upto, within));
+        } else if item.key <= upto {
+            flags.push((item.message, Flag::Seen));
+        }
+    }
+    flags
+}
+
+/// The flags that undo "Mark as unread".
+fn unmark(found: &FoundActivity, mid: Mid) -> impl Iterator<Item = NewFlag> + '_ {
+    found.marked_unread.iter().map(move |(message, ..)| (*message, Flag::Unread(mid, false)))
+}
+
+/// Writes an account's flags, and returns the key of the last.
+fn write_flags(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    account: AccountId,
+    flags: &[NewFlag],
+) -> Result<Option<Key>, Refusal> {
+    if flags.is_empty() {
+        return Ok(None);
+    }
+    Chat::check_writable(node, RequestId(0))?;
+    begin_using(chat, node, now)?;
+    let mut last = None;
+    for (message, flag) in flags {
+        let change = flag.to_change((*message).into());
+        let written =
+            node.append_change(now, Hlc::default(), (message.room, account, FLAG_MID), &change);
+        last = Some(written.map_err(|error| (Why::Forbidden, error))?);
+    }
+    Ok(last)
+}

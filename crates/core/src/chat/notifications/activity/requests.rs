@@ -1,0 +1,342 @@
+//! Handles the requests about Activity. Each reads the index first, and checks access when the read ends.
+
+use std::sync::Arc;
+
+use chatty_protocol::features::timeline::activity::{ActivityPageFields, ThreadSummaryFields};
+
+use super::{NewFlag, all_read, begin_using, query, thread_read, unmark, write_flags};
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::timeline::activity::{
+    ActivityItem, GetThreads, ITEMS_MAX, ListActivity, REPLIERS_NAMED, ThreadSummaries,
+};
+use crate::chat::features::timeline::flags::{CHANGES_MAX, FlagChange, MarkAllRead, SetFlags};
+use crate::chat::features::{Refusal, RequestContext, Tell as _};
+use crate::chat::registers::FLAG;
+use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
+use crate::chat::sessions::request::context::MessageLookup;
+use crate::chat::sessions::request::disk_reads::ReadPurpose;
+use crate::chat::sessions::request::refuse::refusal;
+use crate::chat::sessions::request::search::may_read;
+use crate::node::Node;
+use crate::store::activity::{Detail, FoundActivity};
+use crate::store::is_retained;
+use crate::types::event::Body;
+use crate::types::flag::Flag;
+use crate::types::id::{Mid, RequestId, RoomId, SessionId};
+use crate::types::message::MessageRef;
+use crate::types::time::{Key, Now};
+use crate::types::vector::Vector;
+use crate::wire::session::{Item, Line, Request, Why};
+
+/// A request whose disk read is in progress.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct PendingActivity {
+    pub(crate) request: RequestId,
+    mid: Option<Mid>,
+    /// The whole request, in case it has to be executed again.
+    raw_request: Request,
+    step: Step,
+    /// The events that the read covers.
+    within: Arc<Vector>,
+}
+
+/// What follows the read.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum Step {
+    List { id: u64, was_complete: bool },
+    Summarize(RoomId),
+    SetFlags(SetFlags),
+    MarkAllRead(MarkAllRead),
+}
+
+fn read(context: &mut RequestContext<'_>, room: Option<RoomId>, detail: Detail, step: Step) {
+    let (account, RequestContext { chat, node, id, request, mid, raw_request, .. }) =
+        (context.account(), context);
+    let within = chat.withheld.shown(node.broadcast.durable());
+    let query = query(chat, account, room, Arc::clone(&within), detail);
+    let pending = PendingActivity {
+        request: *request,
+        mid: *mid,
+        raw_request: (*raw_request).clone(),
+        step,
+        within,
+    };
+    chat.sessions.read(node, *id, ReadPurpose::Activity(Box::new(pending)), query);
+}
+
+pub(crate) fn list(context: &mut RequestContext<'_>, list: &ListActivity) {
+    // Until it succeeds, items follow the read markers.
+    if let Ok(Some(marker)) = begin_using(context.chat, context.node, context.now) {
+        context.chat.sessions.await_own(context.id, marker);
+        return context.rerun_when_durable();
+    }
+    let (before, limit) =
+        (list.before.unwrap_or(Key::MAX), (list.limit as usize).clamp(1, ITEMS_MAX));
+    let step = Step::List {
+        id: list.id,
+        was_complete: context.chat.is_complete(context.node, context.now),
+    };
+    read(context, None, Detail::Page { filter: list.filter, before, limit }, step);
+}
+
+pub(crate) fn get_threads(
+    context: &mut RequestContext<'_>,
+    get: &GetThreads,
+) -> Result<(), Refusal> {
+    if get.roots.len() > ITEMS_MAX {
+        return Err((Why::Invalid, format!("request at most {ITEMS_MAX} threads at once").into()));
+    }
+    context.authorize_conversation(get.room, Permission::Read)?;
+    read(context, Some(get.room), Detail::Threads(get.roots.clone()), Step::Summarize(get.room));
+    Ok(())
+}
+
+pub(crate) fn set_flags(context: &mut RequestContext<'_>, set: &SetFlags) -> Result<(), Refusal> {
+    if set.changes.len() > CHANGES_MAX {
+        return Err((
+            Why::Invalid,
+            format!("a request can contain at most {CHANGES_MAX} changes").into(),
+        ));
+    }
+    context.authorize_conversation(set.room, Permission::Read)?;
+    let threads = set.changes.iter().filter_map(|change| match change {
+        FlagChange::ThreadRead(root, _) | FlagChange::Follow(root, true) => Some(*root),
+        _ => None,
+    });
+    read(context, Some(set.room), Detail::Threads(threads.collect()), Step::SetFlags(set.clone()));
+    Ok(())
+}
+
+pub(crate) fn mark_all_read(
+    context: &mut RequestContext<'_>,
+    scope: MarkAllRead,
+) -> Result<(), Refusal> {
+    let room = match scope {
+        MarkAllRead::Conversation(room) => Some(room),
+        _ => None,
+    };
+    room.map_or(Ok(()), |room| context.authorize_conversation(room, Permission::Read))?;
+    read(context, room, Detail::Clearing, Step::MarkAllRead(scope));
+    Ok(())
+}
+
+impl PendingActivity {
+    /// Completes the request with what was found, which must reflect the updates delivered during the read.
+    pub(crate) fn finish(
+        self,
+        chat: &mut Chat,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        found: FoundActivity,
+    ) {
+        let Self { request, raw_request, step, within, .. } = &self;
+        let mid = match raw_request {
+            Request::Feature(asked) => asked.mid,
+            _ => Mid::default(),
+        };
+        let lookup = MessageLookup::Unknown;
+        let context = &mut RequestContext {
+            chat,
+            node,
+            now,
+            id,
+            request: *request,
+            mid: self.mid,
+            raw_request,
+            lookup,
+        };
+        let outcome = match step {
+            Step::List { id, was_complete } => {
+                respond_with_page(context, *id, *was_complete, found);
+                Ok(())
+            }
+            Step::Summarize(room) => respond_with_threads(context, *room, found),
+            Step::SetFlags(set) => apply_changes(context, set, mid, &found, within),
+            Step::MarkAllRead(scope) => clear(context, *scope, mid, &found, within),
+        };
+        if let Err((code, reason)) = outcome {
+            chat.refuse(node, id, refusal(*request, code, reason));
+        }
+    }
+}
+
+/// Whether the requester can be shown a message that was read from the disk.
+fn can_show(context: &mut RequestContext<'_>, entry: Line) -> Option<Line> {
+    let (room, rooms) = (entry.event.room, context.rooms());
+    let is_shown = !entry.event.is_update()
+        && !rooms.is_account_erased(entry.event.actor)
+        && is_retained(&entry.event, rooms.cutoff_ms(room))
+        && (may_read(context.chat, context.clock_ms(), context.account(), room)
+            || bug!(ActivityWithoutAccess));
+    context
+        .chat
+        .withheld
+        .filter_visible(context.node, Vec::from_iter(is_shown.then_some(entry)))
+        .pop()
+}
+
+fn respond_with_page(
+    context: &mut RequestContext<'_>,
+    id: u64,
+    was_complete: bool,
+    found: FoundActivity,
+) {
+    let is_complete =
+        was_complete && !found.is_indexing && context.chat.is_complete(context.node, context.now);
+    let mut page =
+        ActivityPageFields { id, items: Vec::new(), next: found.next, is_complete }.build();
+    let (mut bytes, mut last_key) = (0, None);
+    for (item, entry) in found.items.into_iter().zip(found.lines) {
+        let Some(entry) = can_show(context, entry) else { continue };
+        bytes += entry.event.cost();
+        if bytes > PAGE_BYTES_MAX && last_key.is_some_and(|last| last != item.key) {
+            page.next = last_key;
+            break;
+        }
+        last_key = Some(item.key);
+        let mut listed = ActivityItem::new(item.kind, item.message, entry);
+        listed.room_name = context.rooms().name(item.message.room).map(str::to_owned);
+        listed.is_unread = item.is_unread;
+        listed.new_replies = u8::try_from(item.new_replies).unwrap_or(u8::MAX);
+        page.items.push(listed);
+    }
+    let entries = Vec::from_iter(page.items.iter().map(|item| item.line.clone()));
+    context.chat.cover_with_token(context.node, context.id, &entries);
+    context.answer(Item::Fact(page.to_fact()));
+    context.done();
+}
+
+fn respond_with_threads(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    found: FoundActivity,
+) -> Result<(), Refusal> {
+    context.authorize_conversation(room, Permission::Read)?;
+    let replier = |reply: &Line| match reply.event.body()? {
+        Body::Msg(message) => Some((reply.event.actor, message.nick)),
+        Body::Direct(message) => Some((reply.event.actor, message.nick)),
+        _ => None,
+    };
+    let mut summaries = ThreadSummaries::default();
+    for thread in found.threads {
+        let latest = Vec::from_iter(
+            thread
+                .latest
+                .into_iter()
+                .filter_map(|reply| can_show(context, reply))
+                .take(REPLIERS_NAMED),
+        );
+        summaries.threads.push(
+            ThreadSummaryFields {
+                root: thread.root,
+                replies: thread.replies,
+                repliers: latest.iter().filter_map(replier).collect(),
+                last_reply_ms: latest.first().map_or(0, |reply| reply.event.wall_ms),
+                is_following: thread.is_following,
+                first_unread: thread.first_unread,
+            }
+            .build(),
+        );
+    }
+    context.answer(Item::Fact(summaries.to_fact()));
+    context.done();
+    Ok(())
+}
+
+fn apply_changes(
+    context: &mut RequestContext<'_>,
+    set: &SetFlags,
+    mid: Mid,
+    found: &FoundActivity,
+    within: &Vector,
+) -> Result<(), Refusal> {
+    let (room, mut flags) = (set.room, Vec::new());
+    for change in &set.changes {
+        let thread =
+            |root: MessageRef| found.threads.iter().find(move |it| it.root == root.in_room(room));
+        match *change {
+            FlagChange::Seen(message) => flags.push((message.in_room(room), Flag::Seen)),
+            FlagChange::ThreadRead(root, upto) => {
+                let Some(thread) = thread(root)
+                    .filter(|thread| thread.is_following || !within.covers(upto.event()))
+                else {
+                    continue;
+                };
+                flags.extend(thread_read(thread.root, &thread.newest_replies, upto, within));
+                // The user read it on a server that had more.
+                if !within.covers(upto.event())
+                    && upto.hlc.ms() <= context.node.latest_id_ms(context.now)
+                {
+                    flags.push((thread.root, Flag::ThreadRead(upto.event().log, upto)));
+                }
+            }
+            FlagChange::Follow(root, follows) => {
+                flags.push((root.in_room(room), Flag::Follows(mid, follows)));
+                // Replies from before they followed it are not new.
+                let newly_followed = thread(root).filter(|thread| follows && !thread.is_following);
+                flags.extend(
+                    newly_followed
+                        .into_iter()
+                        .flat_map(|it| thread_read(it.root, &it.newest_replies, Key::MAX, within)),
+                );
+            }
+            FlagChange::Save(message, is_saved) => {
+                flags.push((message.in_room(room), Flag::Saved(mid, is_saved)))
+            }
+            FlagChange::MarkUnread(message) => {
+                flags.extend(unmark(found, mid));
+                flags.push((message.in_room(room), Flag::Unread(mid, true)));
+            }
+            FlagChange::ClearUnread => flags.extend(unmark(found, mid)),
+            _ => {}
+        }
+    }
+    // The greatest ID wins, so one in the future would block later changes.
+    let latest_ms = context.node.latest_id_ms(context.now);
+    if flags.iter().any(|(message, _)| mid.max(message.mid).unix_ms() > latest_ms) {
+        return Err((
+            Why::BadMid,
+            "the request's time is in the future: use the server's clock".into(),
+        ));
+    }
+    context.chat.sessions.charge_extra(context.now, context.id, flags.len() as u64);
+    write(context, flags)?;
+    context.done();
+    Ok(())
+}
+
+fn clear(
+    context: &mut RequestContext<'_>,
+    scope: MarkAllRead,
+    mid: Mid,
+    found: &FoundActivity,
+    within: &Vector,
+) -> Result<(), Refusal> {
+    let mut flags = all_read(found, Key::MAX, within);
+    if scope != MarkAllRead::Activity {
+        let latest = Mid::at(context.node.latest_id_ms(context.now), 0);
+        flags.extend(unmark(found, mid.min(latest)));
+        context.mark(&found.newest)?;
+    }
+    if write(context, flags)? && found.next.is_some() {
+        context.rerun_when_durable();
+    } else {
+        context.done();
+    }
+    Ok(())
+}
+
+/// Writes the requester's flags, and returns whether there were any. Later responses wait until they are on disk.
+fn write(context: &mut RequestContext<'_>, mut flags: Vec<NewFlag>) -> Result<bool, Refusal> {
+    if context.node.check_feature(FLAG).is_err() {
+        // Read markers do their work until every server is upgraded.
+        flags.retain(|(_, flag)| !matches!(flag, Flag::Seen | Flag::ThreadRead(..)));
+    }
+    let account = context.account();
+    let last = write_flags(context.chat, context.node, context.now, account, &flags)?;
+    last.into_iter().for_each(|key| context.chat.sessions.await_own(context.id, key));
+    Ok(last.is_some())
+}

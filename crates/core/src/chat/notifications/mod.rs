@@ -1,0 +1,4 @@
+//! Telling users about messages that concern them.
+
+pub(crate) mod activity;
+pub mod push;

@@ -1,0 +1,450 @@
+//! Decides which messages are pushed to which subscriptions, when, and by which server, and alerts connected users.
+//!
+//! Every server schedules a push for each new message that may notify a subscriber. The linked
+//! servers are ranked for each account. The first waits [`FIRST_DELAY`], so that a user who is
+//! looking can read the message, then sends the push and tells the others. Each later one waits
+//! [`RANK_DELAY`] longer, and sends only if it has not been told. No server depends on another, so a
+//! push survives any one of them, and goes twice if its sender dies before telling or is cut off.
+//!
+//! - `interests.rs`: an index of whom a message may notify
+//! - `rules.rs`: whether it does, by push or by alert
+//! - `decision.rs`: whether a push that is due is sent
+//! - `pacing.rs`: fewer pushes for a conversation that stays unread
+//! - `notices.rs`: what servers tell each other
+//! - `alerts.rs`: notifying connected sessions, which also works with push turned off
+//! - `reminders.rs`: repeating urgent messages
+
+mod alerts;
+mod decision;
+mod interests;
+pub(crate) mod notices;
+mod pacing;
+pub mod reminders;
+mod rules;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use chatty_protocol::types::push::PushFields;
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::account::push::{end_subscription, subscriptions};
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::request::refuse::refusal;
+use crate::io::Severity;
+use crate::node::Node;
+use crate::store::{Batch, Committed, LoadedState, Outcome};
+use crate::text;
+use crate::types::event::Identity;
+use crate::types::id::{AccountId, Mid, RequestId, SessionId, Slot};
+use crate::types::push::{
+    Push, PushId, PushOutcome, PushSettings, Subscription, SubscriptionId, Urgency,
+};
+use crate::types::time::{Key, Now, Time};
+use crate::wire::session::{Item, Line, Plain, ServerState, Why};
+
+use alerts::Alerts;
+use decision::Decision;
+use interests::Interests;
+use notices::{Notice, Notices};
+use reminders::Reminders;
+use rules::{Medium, Message, Recipient};
+
+/// How long the first-ranked server waits.
+pub const FIRST_DELAY: Duration = Duration::from_secs(3);
+/// How much longer each server waits than the one ranked before it.
+pub const RANK_DELAY: Duration = Duration::from_secs(10);
+/// Older messages are not pushed, unless they are urgent.
+pub const AGE_MAX_MS: u64 = 3_600_000;
+/// The delay after a first failure. It doubles with each further one.
+pub const RETRY_DELAY: Duration = Duration::from_secs(30);
+/// How often a push is considered again while this server lacks the events to decide.
+const RECHECK_DELAY: Duration = Duration::from_secs(1);
+/// The maximum number of messages with scheduled pushes. Further messages are not pushed.
+const MESSAGES_MAX: usize = 10_000;
+/// The maximum number of pushes that are scheduled or being sent.
+const TASKS_MAX: usize = 100_000;
+/// The number of those at which an account gets no more, so that one flood can't displace the others. Urgent
+/// messages may use as many again.
+pub(crate) const ACCOUNT_TASKS_MAX: usize = 512;
+/// The maximum number of pushes being sent. Others wait, so that they are decided just before sending.
+pub(crate) const IN_FLIGHT_MAX: usize = 128;
+/// The maximum number of pushes decided in one tick.
+const TASKS_PER_TICK: usize = 128;
+/// The maximum number of keys kept for a message that several servers accepted.
+const KEYS_MAX: usize = 5;
+
+/// A server's state for notifications.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct Pushes {
+    /// `None` if push is turned off.
+    pub(crate) settings: Option<PushSettings>,
+    pub(crate) interests: Interests,
+    pub(crate) notices: Notices,
+    pub(crate) reminders: Reminders,
+    alerts: Alerts,
+    messages: BTreeMap<Identity, PendingMessage>,
+    scheduled: BTreeSet<(Time, Task)>,
+    in_flight: BTreeMap<PushId, Task>,
+    /// The number of scheduled and in-flight tasks of each account that has any.
+    account_tasks: BTreeMap<AccountId, usize>,
+    /// Those in flight that the driver has not taken yet.
+    outbox: VecDeque<Push>,
+    pacing: pacing::Pacing,
+    /// The test notifications in flight, and the requests that wait for their outcomes.
+    tests: BTreeMap<PushId, (SessionId, RequestId)>,
+    last_id: u64,
+    /// Nothing is decided before this time.
+    held_until: Time,
+}
+
+/// A message in its current state.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct PendingMessage {
+    entry: Line,
+    /// All keys under which it may have been read or pushed.
+    keys: Vec<Key>,
+    /// How many tasks refer to it.
+    tasks: usize,
+}
+
+/// One message for one subscription.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct Task {
+    /// Orders the tasks that are due at the same time.
+    key: Key,
+    message: Identity,
+    recipient: Recipient,
+    subscription: SubscriptionId,
+    failures: u32,
+}
+
+impl Pushes {
+    pub(crate) fn load(rooms: &Rooms, loaded: &LoadedState, now: Time) -> Self {
+        let mut pushes = Self { interests: Interests::load(rooms, loaded), ..Self::default() };
+        pushes.reminders.plan_load(rooms, now);
+        pushes
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Time> {
+        let parts = [self.next_push(), self.reminders.next_deadline(), self.alerts.next_deadline()];
+        parts.into_iter().flatten().min()
+    }
+
+    fn next_push(&self) -> Option<Time> {
+        let first = self.scheduled.first().filter(|_| self.in_flight.len() < IN_FLIGHT_MAX);
+        first.map(|(at, _)| self.held_until.max(*at))
+    }
+
+    /// The next push for the driver to send.
+    pub(crate) fn poll(&mut self) -> Option<Push> {
+        self.outbox.pop_front()
+    }
+
+    /// Sends a test notification, whose outcome answers the request. Returns false if too many are in flight.
+    pub(crate) fn send_test(
+        &mut self,
+        session: SessionId,
+        request: RequestId,
+        subscription: Subscription,
+        time_ms: u64,
+    ) -> bool {
+        if self.tests.len() >= IN_FLIGHT_MAX
+            || self.tests.values().any(|(other, _)| *other == session)
+        {
+            return false;
+        }
+        self.last_id += 1;
+        let (id, message) =
+            (PushId(self.last_id), Identity::of_change(AccountId::new(0), Mid::default()));
+        let (author, text) = ("chatty".into(), "This is a test notification.".into());
+        self.outbox.push_back(
+            PushFields {
+                id,
+                subscription,
+                message,
+                room: None,
+                author,
+                text,
+                file: None,
+                time_ms,
+                urgency: Urgency::High,
+                urgent_round: None,
+                is_test: true,
+            }
+            .build(),
+        );
+        self.tests.insert(id, (session, request));
+        true
+    }
+
+    fn finish(&mut self, task: &Task) {
+        let account = task.recipient.account;
+        let left = self.account_tasks.remove(&account).unwrap_or(0).saturating_sub(1);
+        if left > 0 {
+            self.account_tasks.insert(account, left);
+        }
+        let Some(message) = self.messages.get_mut(&task.message) else { return };
+        message.tasks -= 1;
+        if message.tasks == 0 {
+            self.messages.remove(&task.message);
+        }
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        assert!(self.messages.len() <= MESSAGES_MAX, "messages to push exceed their limit");
+        assert!(self.scheduled.len() + self.in_flight.len() <= TASKS_MAX, "too many pushes");
+        assert!(self.in_flight.len() <= IN_FLIGHT_MAX, "too many pushes are being sent");
+        let tasks = || self.scheduled.iter().map(|(_, task)| task).chain(self.in_flight.values());
+        let live = tasks().filter(|task| self.messages.contains_key(&task.message)).count();
+        let counted: usize = self.messages.values().map(|message| message.tasks).sum();
+        assert_eq!(live, counted, "each message counts its pushes");
+        assert_eq!(
+            tasks().count(),
+            self.account_tasks.values().sum::<usize>(),
+            "accounts count theirs"
+        );
+        self.notices.assert_invariants();
+        self.reminders.assert_invariants();
+        self.alerts.assert_invariants();
+    }
+}
+
+/// A server's rendezvous hash for an account. The highest ranks first.
+pub fn rank_score(account: AccountId, server: &Slot) -> [u8; 32] {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(&account.to_bytes()).update(server.as_str().as_bytes()).finalize().into()
+}
+
+/// How long this server leaves an account's pushes to the linked servers that rank before it.
+fn rank_delay(node: &Node, account: AccountId) -> Duration {
+    let own = rank_score(account, &node.config.me.slot);
+    let before = node.links.values().filter(|peer| rank_score(account, &peer.slot) > own).count();
+    if bug!(PushUnranked) { Duration::ZERO } else { RANK_DELAY * before as u32 }
+}
+
+/// Notifies users of a batch's new messages, and applies its edits, deletions and reactions to those that wait.
+pub(crate) fn on_persisted(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    batch: &Batch,
+    committed: &Committed,
+) {
+    for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
+        let Some(message) = entry.event.identity() else { continue };
+        let line = Line { origin: entry.log.origin, event: entry.event.clone() };
+        if *outcome == Outcome::New && (!line.origin.is_import() || bug!(ImportPushed)) {
+            on_new_message(chat, node, now, &line, committed);
+            continue;
+        }
+        if let Some(pending) = chat.pushes.messages.get_mut(&message)
+            && pending.keys.len() < KEYS_MAX
+        {
+            pending.keys.push(line.key());
+        }
+        if matches!(outcome, Outcome::Moved { .. }) {
+            chat.pushes.reminders.moved(&message, line);
+        }
+    }
+    let Pushes { messages, reminders, alerts, .. } = &mut chat.pushes;
+    for (message, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
+        if annotations.is_deleted {
+            messages.remove(message);
+        } else if let Some(pending) = messages.get_mut(message) {
+            pending.entry = pending.entry.refreshed(annotations);
+        }
+    }
+    reminders.refresh(now.time, &committed.annotated);
+    reminders.plan_load(&chat.rooms, now.time);
+    alerts.refresh(&committed.annotated);
+    alerts::send(chat, node, now);
+}
+
+fn on_new_message(chat: &mut Chat, node: &mut Node, now: Now, line: &Line, committed: &Committed) {
+    let (message, now_ms) = (Message::new(line), node.clock.client_time_ms(now));
+    let is_urgent = message.details.attention.is_urgent();
+    if message.is_too_old(now_ms, Medium::Push, is_urgent) {
+        return;
+    }
+    let root = message.details.reply.map(|reply| reply.root.in_room(line.event.room));
+    let followers = root.and_then(|root| committed.thread_followers.get(&root));
+    let mut followers = followers.cloned().unwrap_or_default();
+    followers.sort_unstable();
+    alerts::queue(chat, now_ms, &message, &followers, 0);
+    // A message that arrives late joins the round that other servers may have pushed already.
+    let round = reminders::round_at(now_ms, line.key());
+    if is_urgent {
+        chat.pushes.reminders.track(node, now, line.clone(), round);
+    }
+    if chat.pushes.settings.is_some() && !chat.pushes.interests.is_empty() {
+        let accounts = chat.pushes.interests.candidates(&chat.rooms, &message, &followers);
+        let recipients = accounts.into_iter().map(|it| message.recipient(it, &followers, round));
+        schedule(chat, node, now, &message, recipients);
+    }
+}
+
+/// Schedules a message's pushes to these users' subscriptions.
+fn schedule(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    decoded: &Message<'_>,
+    recipients: impl Iterator<Item = Recipient>,
+) {
+    let Chat { pushes, rooms, .. } = chat;
+    let (entry, key) = (decoded.line, decoded.line.key());
+    let Some(message) = entry.identity().filter(|_| pushes.settings.is_some()) else { return };
+    let (mut tasks, mut paced) = (Vec::new(), Vec::new());
+    for recipient in recipients {
+        let Recipient { account, round, .. } = recipient;
+        let delay = rank_delay(node, account);
+        let tasks_max = ACCOUNT_TASKS_MAX * if round.is_some() { 2 } else { 1 };
+        let is_flooded = pushes.account_tasks.get(&account) >= Some(&tasks_max);
+        if is_flooded || (bug!(PushOnlyFirst) && !delay.is_zero()) {
+            continue;
+        }
+        // A server that catches up must not push what the others saw before the subscription.
+        let due_ms = reminders::start_ms(key, round.unwrap_or(0));
+        let latest_ms = due_ms.saturating_add(node.config.timing.max_skew_ms);
+        for (since, subscription) in subscriptions(rooms, account) {
+            if since.ms() <= latest_ms || bug!(PushBeforeSubscription) {
+                let task =
+                    Task { key, message, recipient, subscription: subscription.id(), failures: 0 };
+                let is_paced = subscription.is_at_google() && round.is_none();
+                let list = if is_paced { &mut paced } else { &mut tasks };
+                list.push((now.time + FIRST_DELAY + delay, task));
+            }
+        }
+    }
+    let now_ms = node.clock.client_time_ms(now);
+    tasks.extend(paced.into_iter().filter(|(_, task)| pacing::admit(chat, now_ms, task, decoded)));
+    let pushes = &mut chat.pushes;
+    if tasks.is_empty() {
+        return;
+    }
+    let total = pushes.scheduled.len() + pushes.in_flight.len() + tasks.len();
+    if total > TASKS_MAX || pushes.messages.len() >= MESSAGES_MAX {
+        node.log(
+            Severity::Warn,
+            "too many push notifications are waiting; dropping new ones".into(),
+        );
+        return;
+    }
+    let new = || PendingMessage { entry: entry.clone(), keys: vec![key], tasks: 0 };
+    let pending = pushes.messages.entry(message).or_insert_with(new);
+    for (at, task) in tasks {
+        if pushes.scheduled.insert((at, task)) {
+            pending.tasks += 1;
+            *pushes.account_tasks.entry(task.recipient.account).or_default() += 1;
+        }
+    }
+}
+
+/// Starts the reminders that are due, and sends, postpones or drops the alerts and pushes that are.
+pub(crate) fn handle_timeout(chat: &mut Chat, node: &mut Node, now: Now) {
+    reminders::handle_timeout(chat, node, now);
+    alerts::send(chat, node, now);
+    for _ in 0..TASKS_PER_TICK {
+        if chat.pushes.next_push().is_none_or(|at| at > now.time) {
+            return;
+        }
+        // It may still lack deletions, removals and read markers.
+        if node.state() == ServerState::CatchingUp && !bug!(PushWhileBehind) {
+            chat.pushes.held_until = now.time + RECHECK_DELAY;
+            return;
+        }
+        let Some((_, task)) = chat.pushes.scheduled.pop_first() else { return };
+        let id = PushId(chat.pushes.last_id + 1);
+        let decision = decision::decide(chat, node, node.clock.client_time_ms(now), &task, id);
+        let pushes = &mut chat.pushes;
+        match decision {
+            Decision::Drop => pushes.finish(&task),
+            Decision::Wait(delay) => _ = pushes.scheduled.insert((now.time + delay, task)),
+            Decision::Send(push) => {
+                pushes.last_id += 1;
+                pushes.in_flight.insert(id, task);
+                pushes.outbox.push_back(*push);
+            }
+        }
+    }
+}
+
+/// Handles the result of sending a push.
+pub(crate) fn on_sent(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    id: PushId,
+    outcome: PushOutcome,
+) {
+    if let Some((session, request)) = chat.pushes.tests.remove(&id) {
+        let reason = match outcome {
+            PushOutcome::Accepted => {
+                return chat.answer(node, session, Item::Done(Plain { request }));
+            }
+            PushOutcome::Gone => {
+                text!(
+                    "push-gone",
+                    "the push service no longer knows this browser; turn notifications off and on"
+                )
+            }
+            PushOutcome::RetryAfter(_) => {
+                text!("push-busy", "the push service is busy; try again later")
+            }
+            PushOutcome::Failed => {
+                text!(
+                    "push-unreachable",
+                    "the server can't reach the push service; ask the operator to read its log"
+                )
+            }
+            _ => {
+                text!(
+                    "push-rejected",
+                    "the push service rejected it; ask the operator to read the server's log"
+                )
+            }
+        };
+        return chat.refuse(node, session, refusal(request, Why::Conflict, reason));
+    }
+    let Some(task) = chat.pushes.in_flight.remove(&id) else { return };
+    let now_ms = node.clock.client_time_ms(now);
+    let Task { recipient: Recipient { account, round, .. }, subscription, message, key, .. } = task;
+    let mut announce = |notice: Notice| {
+        chat.pushes.notices.record(now_ms, account, notice);
+        chat.ephemeral_outbox.extend(Some(notice.to_event(account)).filter(|_| !bug!(PushUntold)));
+    };
+    let mut retry = None;
+    match outcome {
+        PushOutcome::Accepted => match round {
+            Some(round) => {
+                announce(Notice::Reminded { subscription, message, time_ms: key.hlc.ms(), round });
+            }
+            None => {
+                for key in chat.pushes.messages.get(&message).into_iter().flat_map(|it| &it.keys) {
+                    announce(Notice::Sent { subscription, room: message.room, key: *key });
+                }
+            }
+        },
+        PushOutcome::RetryAfter(delay) => {
+            let delay = delay.clamp(RECHECK_DELAY, Duration::from_millis(AGE_MAX_MS));
+            announce(Notice::Paused { subscription, until_ms: now_ms + delay.as_millis() as u64 });
+            retry = Some(if bug!(PushRetriesEarly) { RECHECK_DELAY } else { delay });
+        }
+        PushOutcome::Failed if !bug!(PushNotRetried) => {
+            retry = Some(RETRY_DELAY.saturating_mul(2_u32.saturating_pow(task.failures)));
+        }
+        PushOutcome::Gone if !bug!(PushToGone) => {
+            end_subscription(chat, node, now, account, subscription);
+        }
+        _ => {}
+    }
+    match retry.filter(|delay| delay.as_millis() <= AGE_MAX_MS.into()) {
+        Some(delay) => {
+            let task = Task { failures: task.failures + 1, ..task };
+            chat.pushes.scheduled.insert((now.time + delay, task));
+        }
+        None => chat.pushes.finish(&task),
+    }
+}

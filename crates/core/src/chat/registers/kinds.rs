@@ -1,0 +1,389 @@
+//! The declaration of every register.
+
+use std::collections::BTreeSet;
+
+use chatty_protocol::features::account::api_tokens::ApiTokenId;
+use chatty_protocol::features::account::notifications::NotificationPreferences;
+use chatty_protocol::features::account::settings::{Setting, Switch};
+use chatty_protocol::features::admin::identities::{IdentityContact, IdentityProfile};
+use chatty_protocol::features::admin::suspend::Term;
+use chatty_protocol::features::profiles::UserStatus;
+use chatty_protocol::features::room::policy::{Door, Listing, Writers};
+use chatty_protocol::features::timeline::pins::Place;
+
+use super::values::{
+    CodeUse, Invitation, Invitee, Position, StoredApiToken, StoredLink, StoredSubscription,
+};
+use super::{Audience, RegisterKind, Revokes, Trailing, TypedKey};
+use crate::chat::accounts::{GuestUsage, LAST_USED, NAME, PASSWORD, StoredDevice};
+use crate::chat::rooms::bans::AddressBan;
+use crate::chat::rooms::logins::{
+    CONFIRMED, CURRENT, Confirmation, EXTENDED, LAPSED, Lapse, StoredFactor, Subject,
+};
+use crate::chat::rooms::masks::StoredMask;
+use crate::chat::rooms::modes::Posting;
+use crate::chat::rooms::ownership::Grant;
+use crate::chat::rooms::profiles::ProfileField;
+use crate::chat::rooms::read_state::ReadState;
+use crate::chat::rooms::rules::{DELETED, FOUNDER, JOIN_POLICY, LISTING, WRITERS};
+use crate::chat::rooms::visitors::VisitorTrace;
+use crate::store::register::FeatureKey;
+use crate::store::{FeatureVersions, deleted_accounts};
+use crate::types::event::Merge;
+use crate::types::id::{AccountId, DeviceId, EventId, Mid, RoomId};
+use crate::types::image::ImageChange;
+use crate::types::token::LoginClaims;
+use crate::types::{annotation, audit, first_sixteen, flag, image, setting_table};
+
+macro_rules! registers {
+    (@merge First) => { |_| Merge::First };
+    (@merge Last) => { |_| Merge::Last };
+    (@merge $by_value:ident) => { $by_value };
+    ($(
+        $kind:ident = $number:literal since $since:literal, revokes $revokes:ident $(($subject:expr))?,
+        notifies [$($audience:ident),*] {$(
+            $(#[$doc:meta])*
+            $name:ident($($part:ident: $part_type:ty),*) at ($room:expr, $about:expr) => $value:ty, $merge:ident;
+        )*}
+    )*) => {
+        $(
+            pub(crate) const $kind: u16 = $number;
+            $(
+                $(#[$doc])*
+                #[allow(clippy::extra_unused_lifetimes, clippy::type_complexity)]
+                pub(crate) fn $name<'a>($($part: $part_type),*) -> TypedKey<$value> {
+                    TypedKey { key: FeatureKey::new($kind, $room, $about), merge: registers!(@merge $merge) }
+                }
+            )*
+        )*
+
+        pub(crate) const ALL: &[RegisterKind] = &[$(
+            RegisterKind {
+                number: $kind,
+                revokes: Revokes::$revokes $(($subject))?,
+                notifies: &[$(Audience::$audience),*],
+            },
+        )*];
+
+        /// The first [version](crate::wire::frame::SERVER_MINOR) of servers that enforces each kind of register. Nobody can
+        /// use a feature until all servers have its version, and after its first use older servers are kept out.
+        pub const SINCE: FeatureVersions = FeatureVersions(&[
+            $(($kind, $since),)*
+            #[cfg(any(test, feature = "kit"))]
+            (FUTURE_FEATURE, crate::wire::frame::SERVER_MINOR + 1),
+        ]);
+    };
+}
+
+// A kind has a number, which is never reused; the first `SERVER_MINOR` that enforces it; what a write `Revokes`; and
+// the `Audience` of a change. Each of its registers has a key, the room and subject at which it is stored, a value, and
+// a merge rule: `First`, `Last`, or a function of the value.
+//
+// A released kind gets no new register: deployed servers would not enforce it, and nothing would keep them out.
+registers! {
+    PINS = 1 since 3, revokes Nothing, notifies [Subscribers] {
+        /// The message's author, and whether it is pinned.
+        pin(room: RoomId, message: Mid) at (room, message.bits()) => (AccountId, Place), Last;
+    }
+    SETTINGS = 2 since 3, revokes Nothing, notifies [Author] {
+        setting(user: AccountId, hash: u128) at (own(user), hash) => (Setting, Switch), Last;
+    }
+    ROOM = 3 since 3, revokes RoomAccess, notifies [Subscribers] {
+        join_policy(room: RoomId) at (room, JOIN_POLICY) => Door, Last;
+        listing(room: RoomId) at (room, LISTING) => Listing, Last;
+        writers(room: RoomId) at (room, WRITERS) => (Writers, Trailing<Posting>), Last;
+        /// One of the names that the room was given.
+        room_name(room: RoomId, subkey: u128) at (room, subkey) => &'a str, Last;
+        /// The Unix millisecond up to which the room's messages are deleted with it.
+        room_deletion(room: RoomId) at (room, DELETED) => u64, First;
+        founder(room: RoomId) at (room, FOUNDER) => AccountId, Last;
+    }
+    BANS = 4 since 3, revokes RoomAccess, notifies [Subject, Subscribers] {
+        /// When the ban ends (0 is never) and its reason, unless it was lifted.
+        ban(room: RoomId, user: AccountId) at (room, user.bits())
+            => (Option<(u64, &'a str)>, Trailing<Option<AddressBan>>), Last;
+    }
+    QUIET = 5 since 3, revokes Nothing, notifies [Subject] {
+        read_only(room: RoomId, user: AccountId) at (room, user.bits())
+            => (Switch, Trailing<Option<VisitorTrace>>), Last;
+    }
+    INVITED = 6 since 3, revokes Nothing, notifies [] {
+        admission(room: RoomId, user: AccountId) at (room, user.bits()) => (), Last;
+    }
+    // 7 was never used.
+    ACCOUNT = 8 since 3, revokes TokensIfSubject(PASSWORD), notifies [] {
+        registered_name(user: AccountId) at (own(user), NAME) => &'a str, Last;
+        /// The ID of the change that set it, and its hash.
+        password(user: AccountId) at (own(user), PASSWORD) => (Mid, &'a str), Last;
+        guest_usage(user: AccountId) at (own(user), LAST_USED) => GuestUsage, Last;
+    }
+    DEVICE = 9 since 3, revokes TokensIfFinal, notifies [] {
+        device(user: AccountId, id: DeviceId) at (own(user), id.bits()) => DeviceValue, merge_device;
+    }
+    OWNER = 10 since 3, revokes RoomAccess, notifies [Everyone] {
+        ownership(id: u128) at (cluster(), id) => Grant, First;
+    }
+    INVITATION = 11 since 3, revokes Nothing, notifies [] {
+        invitation(id: u128) at (cluster(), id) => (Invitation, MadeWith), Last;
+    }
+    USED = 12 since 3, revokes Nothing, notifies [] {
+        invitation_use(id: u128, user: AccountId) at (cluster(), id ^ user.bits()) => (), First;
+    }
+    SUSPENDED = 13 since 3, revokes RoomAccess, notifies [] {
+        /// Its term and its reason.
+        suspension(user: AccountId) at (cluster(), user.bits())
+            => (Term, &'a str, Trailing<Option<VisitorTrace>>), Last;
+    }
+    READ = 14 since 3, revokes Nothing, notifies [] {
+        read_state(room: RoomId, user: AccountId) at (room, user.bits()) => ReadState, Last;
+    }
+    REVOKED = 15 since 4, revokes Nothing, notifies [] {
+        invitation_revocation(id: u128) at (cluster(), id) => (), First;
+    }
+    REVOKED_BEFORE = 16 since 4, revokes Nothing, notifies [] {
+        /// Revokes the earlier invitations of the creator, the room or the cluster with this ID.
+        invitation_cutoff(scope: u128) at (cluster(), scope) => (), Last;
+        /// When the cluster's keys were last replaced, in Unix milliseconds.
+        key_replacement() at (cluster(), u128::MAX) => u64, Last;
+    }
+    CHAT_NAME = 17 since 4, revokes Nothing, notifies [Everyone] {
+        chat_name() at (cluster(), 0) => &'a str, Last;
+    }
+    RESET_LINK = 20 since 4, revokes Nothing, notifies [] {
+        /// The account's newest link.
+        reset_link(user: AccountId) at (cluster(), user.bits()) => (StoredLink, MadeWith), Last;
+    }
+    RESET_CLAIM = 21 since 4, revokes Nothing, notifies [] {
+        /// The attempt that may use the link with this digest.
+        reset_claim(user: AccountId, link: u128) at (own(user), link) => Mid, First;
+    }
+    RESET_RECORD = 22 since 4, revokes Nothing, notifies [] {
+        /// Who made the link that set this password, unless an operator did.
+        reset_record(user: AccountId, password: Mid) at (own(user), password.bits()) => Option<AccountId>, First;
+    }
+    // Not a register: see `types/annotation.rs`.
+    ANNOTATION = 23 since 4, revokes Nothing, notifies [] {}
+    ANNOTATIONS_USED = 24 since 4, revokes Nothing, notifies [] {
+        annotations_used() at (cluster(), 0) => (), First;
+    }
+    ERASED_ACCOUNT = 25 since 4, revokes RoomAccess, notifies [] {
+        /// The account was deleted with its messages.
+        account_erasure(user: AccountId) at (cluster(), user.bits()) => (), First;
+    }
+    DELETED_ACCOUNT = 26 since 4, revokes RoomAccess, notifies [] {
+        account_deletion(user: AccountId) at (cluster(), user.bits()) => (), First;
+    }
+    PUSH_SUBSCRIPTION = 27 since 4, revokes Nothing, notifies [] {
+        push_subscription(user: AccountId, subkey: u128) at (own(user), subkey) => Option<StoredSubscription>, Last;
+    }
+    NOTIFY_ALL = 28 since 4, revokes Nothing, notifies [Author] {
+        notify_all(user: AccountId, room: RoomId) at (own(user), room.bits()) => Switch, Last;
+    }
+    API_TOKEN = 29 since 4, revokes TokensIfFinal, notifies [] {
+        api_token(user: AccountId, id: ApiTokenId) at (own(user), id.subkey()) => Option<StoredApiToken>, merge_token;
+    }
+    WEBHOOK = 30 since 4, revokes Nothing, notifies [] {
+        /// Its room and its name.
+        webhook(id: AccountId) at (cluster(), id.bits()) => (RoomId, &'a str), First;
+    }
+    WEBHOOK_REVOKED = 31 since 4, revokes Nothing, notifies [] {
+        webhook_revocation(id: AccountId) at (cluster(), id.bits()) => (), First;
+    }
+    IMPORTED_USER = 32 since 4, revokes Nothing, notifies [] {
+        imported_user(identity: AccountId) at (own(identity), 0) => IdentityProfile, First;
+    }
+    IMPORTED_MEMBERS = 33 since 4, revokes Nothing, notifies [] {
+        /// A part of the room's members.
+        imported_members(room: RoomId, hash: u128) at (room, hash) => Vec<AccountId>, First;
+    }
+    // What applies to an imported room until someone changes it.
+    IMPORTED_ROOM = 34 since 4, revokes Nothing, notifies [Subscribers] {
+        imported_public(room: RoomId) at (room, 0) => bool, First;
+        imported_topic(room: RoomId) at (room, 1) => &'a str, Last;
+    }
+    ASSIGNMENT = 35 since 4, revokes RoomAccess, notifies [Everyone] {
+        /// The account that holds the identity. The change doesn't name the previous holder, so everyone is notified.
+        assignment(identity: AccountId) at (cluster(), identity.bits()) => Option<AccountId>, Last;
+    }
+    IMPORTS_USED = 36 since 4, revokes Nothing, notifies [] {
+        imports_used() at (cluster(), 0) => (), First;
+    }
+    ROOM_MODES = 38 since 4, revokes RoomAccess, notifies [Members] {
+        room_key(room: RoomId) at (room, 1) => Option<String>, Last;
+        member_limit(room: RoomId) at (room, 2) => Option<u32>, Last;
+        topic_locked(room: RoomId) at (room, 3) => bool, Last;
+        /// The founder, if they have given up moderating.
+        stepped_down(room: RoomId) at (room, 4) => Option<AccountId>, Last;
+    }
+    ROOM_MASKS = 39 since 4, revokes RoomAccess, notifies [Members] {
+        room_mask(room: RoomId, hash: u128) at (room, hash) => StoredMask, Last;
+    }
+    VOICED = 40 since 4, revokes Nothing, notifies [Subject] {
+        voiced(room: RoomId, user: AccountId) at (room, user.bits()) => bool, Last;
+    }
+    DEVICE_CURSOR = 43 since 4, revokes Nothing, notifies [] {
+        device_cursor(user: AccountId, hash: u128) at (own(user), hash) => Position, Last;
+    }
+    READ_TIME = 44 since 4, revokes Nothing, notifies [] {
+        read_time(user: AccountId, room: RoomId) at (own(user), room.bits()) => Position, Last;
+    }
+    CLUSTER_SETTING = 45 since 5, revokes Nothing, notifies [] {
+        cluster_setting(setting: setting_table::Setting) at (cluster(), hash(setting.key)) => Option<&'a str>, Last;
+    }
+    CHECKPOINT = 46 since 5, revokes Nothing, notifies [] {
+        /// The access changes that it stands for.
+        checkpoint(id: Mid) at (cluster(), id.bits()) => Vec<EventId>, First;
+    }
+    // Not a register: see `types/flag.rs`.
+    FLAG = 47 since 5, revokes Nothing, notifies [] {}
+    ACTIVITY_USED = 48 since 5, revokes Nothing, notifies [] {
+        activity_used() at (cluster(), 0) => (), First;
+    }
+    NOTIFICATIONS = 49 since 5, revokes Nothing, notifies [Author] {
+        notifications(user: AccountId) at (own(user), 0) => NotificationPreferences, Last;
+    }
+    ROOM_MENTIONS = 50 since 5, revokes Nothing, notifies [Subscribers] {
+        room_mentions_restricted(room: RoomId) at (room, 0) => bool, Last;
+    }
+    PROFILE = 51 since 5, revokes Nothing, notifies [] {
+        profile_text(user: AccountId, field: ProfileField) at (own(user), field as u128) => String, Last;
+        status(user: AccountId) at (own(user), 3) => UserStatus, Last;
+    }
+    // An image is written with a header, and only the header stays in its register: see `types/image.rs`.
+    PHOTO = 52 since 5, revokes Nothing, notifies [] {
+        photo(user: AccountId) at (own(user), 0) => ImageChange<'a>, Last;
+        /// The image's digest.
+        photo_header(user: AccountId) at (own(user), 0) => u128, Last;
+    }
+    CUSTOM_EMOJI = 53 since 5, revokes Nothing, notifies [] {
+        emoji(hash: u128) at (cluster(), hash) => ImageChange<'a>, Last;
+        /// The emoji's name and the image's digest.
+        emoji_header(hash: u128) at (cluster(), hash) => (String, u128), Last;
+    }
+    ADDED = 55 since 5, revokes Nothing, notifies [] {
+        added(room: RoomId, user: AccountId) at (room, user.bits()) => (), Last;
+    }
+    ARCHIVED = 56 since 5, revokes Nothing, notifies [Members, Subscribers] {
+        archived(room: RoomId) at (room, 0) => bool, Last;
+    }
+    DEFAULT_ROOM = 57 since 5, revokes Nothing, notifies [Everyone] {
+        default_room(room: RoomId) at (cluster(), room.bits()) => bool, Last;
+    }
+    FAVOURITE = 58 since 5, revokes Nothing, notifies [Author] {
+        favourite(user: AccountId, room: RoomId) at (own(user), room.bits()) => bool, Last;
+    }
+    GENERATED_NAME = 59 since 5, revokes Nothing, notifies [] {
+        generated_name(room: RoomId) at (room, 0) => &'a str, First;
+    }
+    SECOND_FACTOR = 60 since 5, revokes TokensIfSubject(CURRENT), notifies [] {
+        /// The ID of the change, and the factor unless that removed it.
+        second_factor(user: AccountId) at (own(user), CURRENT) => (Mid, Option<StoredFactor>), Last;
+    }
+    CODE_USE = 61 since 5, revokes Nothing, notifies [Author] {
+        /// The last use of the authenticator app (0), or of a recovery code (from 1).
+        code_use(user: AccountId, code: u128) at (own(user), code) => CodeUse, Last;
+    }
+    PROVIDER_LINK = 62 since 5, revokes TokensIfSubject(CURRENT), notifies [] {
+        /// The ID of the change, the provider's user unless that unlinked them, and whether the password stays valid.
+        provider_link(user: AccountId) at (own(user), CURRENT) => (Mid, Option<Subject>, bool), Last;
+    }
+    PROVIDER_STATE = 63 since 5, revokes TokensIfSubject(LAPSED), notifies [Author] {
+        confirmation(user: AccountId) at (own(user), CONFIRMED) => Confirmation, Last;
+        lapse(user: AccountId) at (own(user), LAPSED) => Lapse, Last;
+        /// Until when the sign-on lasts because the provider is down, in Unix milliseconds.
+        extension(user: AccountId) at (own(user), EXTENDED) => u64, Last;
+    }
+    LINKED_ACCOUNT = 64 since 5, revokes Nothing, notifies [] {
+        /// Its author is the account that a provider's user has instead of the derived one.
+        linked_account(derived: AccountId) at (cluster(), derived.bits()) => (), First;
+    }
+    ADMINISTRATOR = 70 since 5, revokes Nothing, notifies [] {
+        administrator(user: AccountId) at (cluster(), user.bits()) => bool, Last;
+    }
+    // Not a register: see `types/audit.rs`.
+    AUDIT = 71 since 5, revokes Nothing, notifies [] {}
+    AUDIT_USED = 72 since 5, revokes Nothing, notifies [] {
+        audit_used() at (cluster(), 0) => (), First;
+    }
+    IDENTITY_CONTACT = 73 since 5, revokes Nothing, notifies [] {
+        identity_contact(identity: AccountId) at (own(identity), 0) => IdentityContact, Last;
+    }
+    PERSONAL_INVITATION = 74 since 5, revokes Nothing, notifies [] {
+        personal_invitation(id: u128) at (cluster(), id) => (Invitee, Invitation, MadeWith), First;
+    }
+    IDENTITY_CLAIM = 75 since 5, revokes Nothing, notifies [] {
+        /// Its author is the first who accepted a personal invitation.
+        identity_claim(hash: u128) at (cluster(), hash) => (), First;
+    }
+    IMPORTED_DIRECT = 78 since 5, revokes Nothing, notifies [Members] {
+        /// The room was a direct conversation in the other chat.
+        imported_direct(room: RoomId) at (room, 0) => bool, First;
+        /// Someone has posted in it since.
+        direct_resumed(room: RoomId) at (room, 1) => bool, First;
+    }
+}
+
+/// The login with which something was created, and whose end ends it.
+type MadeWith = Trailing<Option<LoginClaims>>;
+/// A device, with the sources and the approvers of its [`DeviceOrigin`](crate::chat::accounts::DeviceOrigin).
+type DeviceValue = (StoredDevice, Trailing<BTreeSet<DeviceId>>, Trailing<BTreeSet<DeviceId>>);
+
+/// A revocation is final, so that a late retry of the creation can't undo it.
+fn merge_device((device, ..): &DeviceValue) -> Merge {
+    if crate::bugs::bug!(TakenBackForNow) { Merge::Last } else { device.access.merge() }
+}
+
+/// The same for an API token.
+const fn merge_token(token: &Option<StoredApiToken>) -> Merge {
+    if token.is_some() { Merge::Last } else { Merge::First }
+}
+
+fn cluster() -> RoomId {
+    RoomId::cluster()
+}
+
+fn own(account: AccountId) -> RoomId {
+    RoomId::own(account)
+}
+
+fn hash(text: &str) -> u128 {
+    first_sixteen(&blake3::hash(text.as_bytes()))
+}
+
+// The store interprets these.
+const _: () = {
+    assert!(ANNOTATION == annotation::ANNOTATION && ERASED_ACCOUNT == annotation::ERASED_ACCOUNT);
+    assert!(FLAG == flag::FLAG && ACTIVITY_USED == flag::ACTIVITY_USED);
+    assert!(AUDIT == audit::AUDIT);
+    assert!(PHOTO == image::PHOTO && CUSTOM_EMOJI == image::CUSTOM_EMOJI);
+    assert!(DELETED_ACCOUNT == deleted_accounts::DELETED_ACCOUNT);
+    assert!(matches!(
+        deleted_accounts::PERSONAL_FEATURES,
+        [
+            SETTINGS,
+            ACCOUNT,
+            DEVICE,
+            RESET_CLAIM,
+            RESET_RECORD,
+            PUSH_SUBSCRIPTION,
+            NOTIFY_ALL,
+            API_TOKEN,
+            IMPORTED_USER,
+            DEVICE_CURSOR,
+            READ_TIME,
+            NOTIFICATIONS,
+            PROFILE,
+            PHOTO,
+            FAVOURITE,
+            SECOND_FACTOR,
+            CODE_USE,
+            PROVIDER_LINK,
+            PROVIDER_STATE,
+            IDENTITY_CONTACT
+        ]
+    ));
+};
+
+/// The number of a hypothetical feature of the next release, for tests.
+#[cfg(any(test, feature = "kit"))]
+pub const FUTURE_FEATURE: u16 = u16::MAX;

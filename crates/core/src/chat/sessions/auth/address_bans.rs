@@ -1,0 +1,249 @@
+//! Client addresses, used against ban evasion: a banned user who creates a new account is kept out
+//! of the room for up to a day, even if they register a name for it.
+//!
+//! An address is a keyed hash ([`TokenKey::address`](crate::types::token::TokenKey::address)).
+//! Servers exchange addresses as they do presence, without persisting them. Only a ban stores an
+//! address, that of the banned user. Shared addresses are ignored: loopback, and a proxy that does
+//! not name its client.
+//!
+//! Each server sends all that it knows to a new link, because the server that saw a user may be
+//! gone. Events can therefore be late or duplicated. Each has a timestamp, and the latest wins.
+
+use std::net::IpAddr;
+
+use crate::chat::Chat;
+use crate::chat::accounts::cache::AccountCache;
+use crate::chat::rooms::bans::{ADDRESS_BAN_MS, AddressBan};
+use crate::chat::rooms::members;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::token::AddressHash;
+use crate::wire::frame::RawEphemeral;
+
+/// The number of this [`RawEphemeral`]. Its payload is `(AddressHash, u64)`: the user's address, and since
+/// when, in Unix milliseconds.
+pub(crate) const ADDRESS_EVENT: u16 = 4;
+
+/// Whether an address distinguishes users. The host's own addresses do not, because many users
+/// share them.
+pub(crate) fn is_identifying(from: IpAddr) -> bool {
+    let from = from.to_canonical();
+    !from.is_loopback() && !from.is_unspecified()
+}
+
+/// Where each account was last seen.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct Addresses(AccountCache<AddressHash>);
+
+impl Addresses {
+    pub(crate) fn of(&self, account: AccountId) -> Option<AddressHash> {
+        self.0.get(account).map(|(_, address)| *address)
+    }
+
+    /// Records a local attach, and returns the event to send to the other servers.
+    pub(crate) fn record_local(
+        &mut self,
+        now_ms: u64,
+        account: AccountId,
+        address: AddressHash,
+    ) -> RawEphemeral {
+        // This must supersede the known value even if another server's clock is ahead.
+        let held = self.0.get(account).map(|(held_ms, _)| held_ms.saturating_add(1));
+        let since_ms = held.map_or(now_ms, |after| now_ms.max(after));
+        self.0.set(account, since_ms, address);
+        address_event(account, address, since_ms)
+    }
+
+    /// Records another server's report of where and when a user was seen.
+    pub(crate) fn record_remote(
+        &mut self,
+        account: AccountId,
+        address: AddressHash,
+        since_ms: u64,
+    ) {
+        let held = self.0.get(account).map(|(held_ms, held)| (held_ms, *held));
+        if held.is_none_or(|held| held < (since_ms, address)) {
+            self.0.set(account, since_ms, address);
+        }
+    }
+
+    pub(crate) fn forget(&mut self, account: AccountId) {
+        self.0.forget(account);
+    }
+
+    /// The events to send to a new link.
+    pub(crate) fn events_for_new_link(&self) -> impl Iterator<Item = RawEphemeral> + '_ {
+        self.0.iter().map(|(account, since_ms, address)| address_event(account, *address, since_ms))
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        self.0.assert_invariants();
+    }
+}
+
+fn address_event(account: AccountId, address: AddressHash, since_ms: u64) -> RawEphemeral {
+    let payload = crate::types::to_bytes(&(address, since_ms));
+    RawEphemeral { account, room: RoomId::new(0), number: ADDRESS_EVENT, what: payload }
+}
+
+impl Chat {
+    /// The address part of a new ban. `None` if the address is shared or the user was not seen
+    /// recently. When a longer ban replaces a short one, accounts created since the first stay
+    /// excluded.
+    pub(crate) fn new_address_ban(
+        &self,
+        now_ms: u64,
+        room: RoomId,
+        account: AccountId,
+    ) -> Option<AddressBan> {
+        let now =
+            self.addresses.of(account).map(|address| AddressBan { address, since_ms: now_ms });
+        let before = AddressBan::stored(&self.rooms, now_ms, room, account);
+        let is_there = |before: &AddressBan| now.is_none_or(|now| now.address == before.address);
+        before.filter(|before| before.is_active(now_ms) && is_there(before)).or(now)
+    }
+
+    /// Whether a new account is excluded from a room because a user at the same address was banned.
+    /// Admission by a moderator overrides this.
+    pub(crate) fn is_address_banned(&self, now_ms: u64, room: RoomId, account: AccountId) -> bool {
+        self.address_banned_since(now_ms, room, account).is_some()
+            && !members::was_admitted(&self.rooms, room, account)
+    }
+
+    /// The time of the address ban that applies to the account, ignoring admission, in Unix
+    /// milliseconds.
+    pub(crate) fn address_banned_since(
+        &self,
+        now_ms: u64,
+        room: RoomId,
+        account: AccountId,
+    ) -> Option<u64> {
+        // Most accounts are older than that.
+        if account.made_ms().saturating_add(ADDRESS_BAN_MS) < now_ms {
+            return None;
+        }
+        let address = self.addresses.of(account)?;
+        let bans = self
+            .rooms
+            .address_bans
+            .of(room, address)
+            .filter_map(|banned| AddressBan::stored(&self.rooms, now_ms, room, banned));
+        let held = bans.filter(|address_ban| address_ban.applies_to(now_ms, address, account));
+        held.map(|address_ban| address_ban.since_ms).max()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chat::registers::BANS;
+    use crate::chat::rooms::Rooms;
+    use crate::chat::rooms::bans::AddressBanIndex;
+    use crate::store::register::{Register, RegisterKey};
+    use crate::types::event::Merge;
+    use crate::types::time::Key;
+    use crate::types::token::TokenKey;
+
+    const NOW_MS: u64 = 1_700_000_000_000;
+
+    fn address(text: &str) -> AddressHash {
+        TokenKey::new([7; 32]).address(text.parse().unwrap())
+    }
+
+    #[test]
+    fn local_addresses_identify_nobody() {
+        let known = ["127.0.0.1", "::1", "::", "::ffff:127.0.0.1", "10.0.0.1", "2001:db8::1"]
+            .map(|text| is_identifying(text.parse().unwrap()));
+        assert_eq!(known, [false, false, false, false, true, true]);
+    }
+
+    #[test]
+    fn address_ban_applies_to_newer_accounts_for_a_day() {
+        let there = address("10.0.0.1");
+        let address_ban = AddressBan { address: there, since_ms: NOW_MS };
+        let made = |ms| AccountId::at(ms, 5);
+        assert!(address_ban.applies_to(NOW_MS + 9, there, made(NOW_MS + 9)));
+        assert!(
+            !address_ban.applies_to(NOW_MS + 9, there, made(NOW_MS - 1)),
+            "the account predates the ban"
+        );
+        assert!(!address_ban.applies_to(NOW_MS + 9, address("10.0.0.2"), made(NOW_MS + 9)));
+        assert!(
+            !address_ban.applies_to(NOW_MS + ADDRESS_BAN_MS, there, made(NOW_MS + 9)),
+            "a day later"
+        );
+    }
+
+    #[test]
+    fn index_tracks_banned_addresses_until_lifted() {
+        let (mut rooms, room, pat) = (Rooms::default(), RoomId::new(7), AccountId::new(5));
+        let address_ban = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
+        let mut write = |seq, until: Option<(u64, &str)>| {
+            let value = postcard::to_allocvec(&(until, until.map(|_| address_ban))).unwrap();
+            let key = Key { seq, ..Key::MIN };
+            let value = Register::Feature { key, merge: Merge::Last, value, by: pat };
+            rooms.write_for_tests(RegisterKey::Feature(BANS, room, pat.bits()), value);
+            rooms.address_bans.of(room, address_ban.address).collect::<Vec<_>>()
+        };
+        assert_eq!(write(2, Some((0, "spam"))), [pat]);
+        assert_eq!(write(1, None), [pat], "older news is none");
+        assert_eq!(write(3, None), []);
+        assert_eq!(rooms.address_bans, AddressBanIndex::default());
+    }
+
+    fn receive(server: &mut Addresses, events: &[RawEphemeral]) {
+        for event in events {
+            let (address, since_ms) = postcard::from_bytes(&event.what).unwrap();
+            server.record_remote(event.account, address, since_ms);
+        }
+    }
+
+    #[test]
+    fn last_address_converges_in_any_order() {
+        let [mut one, mut two, mut three] = [(); 3].map(|()| Addresses::default());
+        let (pat, [home, work]) = (AccountId::new(7), ["10.0.0.1", "10.0.0.2"].map(address));
+        // The first two are partitioned from each other, and the third receives from both.
+        let reported = [
+            one.record_local(NOW_MS, pat, home),
+            two.record_local(NOW_MS + 5, pat, work),
+            one.record_local(NOW_MS + 9, pat, home),
+        ];
+        receive(&mut three, &reported);
+        receive(&mut two, &one.events_for_new_link().collect::<Vec<_>>());
+        receive(&mut one, &reported[1..2]);
+        assert_eq!([one.of(pat), two.of(pat), three.of(pat)], [Some(home); 3]);
+    }
+
+    #[test]
+    fn address_is_relayed_after_its_server_is_gone() {
+        let [mut one, mut two, mut three] = [(); 3].map(|()| Addresses::default());
+        let (pat, there) = (AccountId::new(7), address("10.0.0.1"));
+        receive(&mut two, &[one.record_local(NOW_MS, pat, there)]);
+        receive(&mut three, &two.events_for_new_link().collect::<Vec<_>>());
+        assert_eq!(three.of(pat), Some(there));
+    }
+
+    #[test]
+    fn address_ban_is_stored_after_ban_and_expires_with_it() {
+        let address_ban = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
+        let ban =
+            |ban: Option<(u64, &str)>| postcard::to_allocvec(&(ban, Some(address_ban))).unwrap();
+        let read = |bytes: &[u8]| {
+            let (mut rooms, room, by) = (Rooms::default(), RoomId::new(1), AccountId::new(7));
+            let value =
+                Register::Feature { key: Key::MIN, merge: Merge::Last, value: bytes.to_vec(), by };
+            rooms.write_for_tests(RegisterKey::Feature(BANS, room, by.bits()), value);
+            AddressBan::stored(&rooms, NOW_MS + 9, room, by)
+        };
+        assert_eq!(read(&ban(Some((0, "spam")))), Some(address_ban), "permanently");
+        assert_eq!(read(&[ban(Some((NOW_MS + 9, "spam"))), vec![7]].concat()), Some(address_ban));
+        assert_eq!([read(&ban(Some((NOW_MS, "spam")))), read(&ban(None))], [None; 2]);
+        let alone = postcard::to_allocvec(&Some((0_u64, "spam"))).unwrap();
+        assert_eq!(read(&alone), None, "the user's address is shared");
+    }
+
+    #[test]
+    #[should_panic(expected = "each has its time once")]
+    fn address_without_timestamp_violates_invariant() {
+        Addresses(AccountCache::broken()).assert_invariants();
+    }
+}
