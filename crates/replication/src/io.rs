@@ -1,4 +1,4 @@
-//! The inputs and outputs of a [`Replica`](crate::replica::Replica).
+//! The inputs and outputs of a server's state machine, which is the core's `Replica`.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -89,7 +89,7 @@ pub enum Input {
     /// The result of a password operation.
     PasswordDone(ReadToken, PasswordDone),
     /// The operator wants to drain the server before it stops: move the clients elsewhere and
-    /// accept no more. [`crate::replica::Replica::drain`] reports the progress.
+    /// accept no more. `Replica::drain` reports the progress.
     Drain,
     /// A drain was cancelled: accept clients again.
     Resume,

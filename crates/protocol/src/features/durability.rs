@@ -1,5 +1,4 @@
-//! The durability of changes. A change is answered once it is on one disk, and its client is told
-//! separately when it is replicated, or that this is taking too long.
+//! The durability of changes.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};

@@ -1,18 +1,4 @@
-//! Invitations: links that admit a limited number of users to the cluster or a room for a limited
-//! time.
-//!
-//! Disks hold only a keyed hash of the secret. Each server counts the uses that it sees, so during
-//! a partition each side may admit up to the full limit.
-//!
-//! A kicked user may still hold a multi-use link to the room. A link older than the kick therefore
-//! does not readmit them, and after a ban it admits no new account from their address. A link also
-//! stops working once its creator loses the permission to invite, so a removed user leaves no way
-//! in behind.
-//!
-//! - `validity.rs`: when an invitation is revoked or has ended
-//! - `list.rs`, `revoke.rs`: who can list and revoke which
-//! - `preview.rs`: what a link shows before it is used
-//! - `personal.rs`, `claim.rs`: invitations that carry an imported identity
+//! Invitations: links that admit a limited number of users to the cluster or a room for a limited time.
 
 pub mod claim;
 pub mod list;

@@ -49,7 +49,7 @@ pub trait Numbered {
 /// A request that clients send by number. A change that is retried after a failover is applied
 /// once.
 pub trait Feature: Numbered + Serialize + DeserializeOwned {
-    /// Its number in [`Asked`].
+    /// Its number in [`Asked`](crate::wire::session::Asked).
     const NUMBER: u16 = Self::WIRE_NUMBER;
     /// Whether it reads or changes state.
     const EFFECT: Effect;

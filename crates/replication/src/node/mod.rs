@@ -1,7 +1,7 @@
 //! The replication layer, which keeps the logs equal on all servers: links, broadcast, clock and
 //! health. It knows nothing about rooms, users or clients.
 //!
-//! It reports upwards through [`crate::replica`]. The chat layer writes and sends through
+//! It reports upwards through the core's `Replica`. The chat layer writes and sends through
 //! `Node::append` and `Node::emit`.
 
 pub mod clock;

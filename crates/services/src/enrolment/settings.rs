@@ -17,7 +17,7 @@ const SHARED_WEB_KEYS: [&str; 4] = ["https", "acme_directory", "acme_email", "gu
 pub struct Settings {
     /// Only `guests`.
     pub top: Table,
-    /// Only [`SHARED_WEB_KEYS`].
+    /// Only `SHARED_WEB_KEYS`.
     pub web: Table,
     /// The keys of `[web]` for one machine's own proxy or certificate. A joining server doesn't take them over.
     #[serde(default)]

@@ -1,10 +1,4 @@
 //! API tokens: named credentials with which a program acts as an account over HTTP.
-//!
-//! A token holds its account, its ID and the cluster's signature of both, so no disk has the secret.
-//! Its register says whether it is revoked. Like a push subscription, it also ends with the login
-//! that created it, so that a thief can't keep access after the password is changed.
-//!
-//! `sessions/connect/api.rs` restricts the sessions that attach with one.
 
 use std::fmt;
 use std::num::ParseIntError;

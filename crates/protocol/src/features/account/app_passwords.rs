@@ -1,7 +1,4 @@
 //! App passwords, for clients that can neither ask for a code nor open a provider's page.
-//!
-//! Like a certificate, each is stored as a device, whose ID is its hash. So it is listed and revoked like any other, and
-//! ends with the login that created it.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,4 @@
 //! Logging in a new device by approving it on another.
-//!
-//! The new device's ID is a hash of a secret that only it knows, and its code is the start of that ID. So the code
-//! grants nothing, and any server can issue the token. Nothing is stored before the approval.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -15,7 +12,7 @@ use crate::types::{first_sixteen, to_bytes};
 pub const CODE_CHARS: usize = 12;
 
 /// Asks for the token of a device. Sent before the attach, and answered by [`LoggedIn`](super::login::LoggedIn). Until
-/// the device is approved, it is refused with [`Why::ApprovalPending`], and the client repeats it.
+/// the device is approved, it is refused with [`Why::ApprovalPending`](crate::wire::session::Why::ApprovalPending), and the client repeats it.
 ///
 /// - Response: `LoggedIn`, or `approval-pending`: repeat it every 2 s.
 #[request(154, Reads)]

@@ -1,7 +1,4 @@
 //! Logging in with a TLS client certificate.
-//!
-//! A certificate is stored as one of the account's devices. It is therefore listed and revoked like
-//! any other, and stops working when the password changes or the device that added it is revoked.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

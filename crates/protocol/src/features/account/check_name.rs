@@ -1,6 +1,4 @@
 //! Checking a name before making an account, so that a client can offer to log in instead of taking it with a suffix.
-//!
-//! The answer does not say whether the name has a password. It reveals no more than making the account would.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

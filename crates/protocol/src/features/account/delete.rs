@@ -1,12 +1,4 @@
 //! Deleting an account, with or without its messages.
-//!
-//! A deletion is one event, so no crash can leave half of it. `rooms/deleted_accounts.rs` and
-//! `store/deleted_accounts.rs` derive its effects. If its messages go too, each imported identity that
-//! it holds is first erased in the same way.
-//!
-//! The account's sessions end as each server receives the event, with [`DELETED`] or
-//! [`DELETED_WITH_MESSAGES`] as the reason. For a user who deletes their own account, that is the
-//! response. A retry at another server gets the same one, from the attach if not from the request.
 
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::id::DeviceId;
 
-/// Requests the device list. Answered by [`DeviceList`], by [`PasswordResets`] if there were any,
+/// Requests the device list. Answered by [`DeviceList`], by [`PasswordResets`](crate::features::account::reset::PasswordResets) if there were any,
 /// then `Done`.
 #[request(16, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

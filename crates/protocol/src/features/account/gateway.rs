@@ -1,7 +1,4 @@
 //! The requests that start, order and end a gateway session.
-//!
-//! A gateway session serves a client that keeps no state of its own, such as an IRC client. It has
-//! all of its user's rooms open. Without a token, its user is a *visitor*, who has no account.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,4 @@
-//! Login by name and password on any server. The response is a token with which the client
-//! attaches.
+//! Login by name and password on any server.
 
 pub mod status;
 pub mod with_code;

@@ -1,5 +1,4 @@
-//! Changing a nickname. The first claim wins unless the name is registered; see
-//! [`crate::chat::rooms::Rooms::nick`].
+//! Changing a nickname.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,5 +1,4 @@
-//! Changing a password. This invalidates the account's other tokens, and ends its other sessions as
-//! each server receives the change.
+//! Changing a password.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

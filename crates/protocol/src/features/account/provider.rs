@@ -1,7 +1,4 @@
 //! Logging in through a single sign-on provider.
-//!
-//! The server program talks to the provider, and gives the browser a short-lived proof of who logged in. The browser
-//! exchanges that for a token at any server. No token of the provider is stored.
 
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};
@@ -28,7 +25,7 @@ pub struct ProviderLogin {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum AccountChoice {
-    /// The one that they have. Without one, the login is refused with [`Why::NoAccountYet`].
+    /// The one that they have. Without one, the login is refused with [`Why::NoAccountYet`](crate::wire::session::Why::NoAccountYet).
     Existing,
     /// A new one, unless they have one.
     Create,

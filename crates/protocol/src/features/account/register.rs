@@ -1,5 +1,4 @@
-//! Registration: a guest gets a permanent name and a password. The account, with its rooms and
-//! direct messages, stays the same.
+//! Registration: a guest gets a permanent name and a password.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

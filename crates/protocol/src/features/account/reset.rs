@@ -1,16 +1,4 @@
 //! Password resets: the owner, or an operator on a server, makes a link with which one account sets a new password.
-//!
-//! Each account has at most one link, so a newer link replaces an older one. A link ends after a day, when the
-//! account's password changes (which includes using the link), and when the cluster changes owner or the device that
-//! made it is logged out, unless an operator made it. Disks hold only a keyed hash of its secret.
-//!
-//! Using a link takes a majority of servers, so that a partitioned server cannot accept a link that has ended
-//! elsewhere. The server first writes a claim, of which the earliest counts, and waits for the other servers' claims.
-//! Only the winner sets the password. That writes the same registers as a password change, and so ends all other tokens
-//! in the same way. It also removes the second factor, which the user may have lost.
-//!
-//! A link lets its maker take the account over. So every reset is recorded permanently, and reported both in the
-//! account's device list and to each device that it logs out.
 
 pub mod list;
 

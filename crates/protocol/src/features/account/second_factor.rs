@@ -1,5 +1,4 @@
-//! Time-based one-time passwords (RFC 6238) and recovery codes. They are set up and checked during a
-//! [login](super::login::LoginWithCode).
+//! Time-based one-time passwords (RFC 6238) and recovery codes.
 
 use std::fmt;
 

@@ -1,5 +1,4 @@
-//! Notification settings: muted rooms, ignored users and highlight words. They are stored with the
-//! account and shared by its devices.
+//! Notification settings: muted rooms, ignored users and highlight words.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Appointing administrators. `docs/use/administration.md` lists what they can do.
+//! Appointing administrators.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,5 @@
-//! Roles that the cluster's owner grants: ownership, the right to invite users to the cluster, and
-//! moderator of a room that has none left.
+//! Roles that the cluster's owner grants: ownership, the right to invite users to the cluster, and moderator of a room
+//! that has none left.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

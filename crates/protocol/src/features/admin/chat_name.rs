@@ -1,4 +1,4 @@
-//! The chat's name. The owner sets it, and front ends and invitations show it.
+//! The chat's name.
 
 use chatty_derive::{Fields, request, update};
 use serde::{Deserialize, Serialize};

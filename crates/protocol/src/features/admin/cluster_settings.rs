@@ -1,4 +1,4 @@
-//! Cluster settings. Each is a register in which the last write wins.
+//! Cluster settings.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,4 @@
 //! Releasing the name of a guest who does not return.
-//!
-//! This happens automatically thirty days after a guest's last visit
-//! (`sessions/auth/guest_expiry.rs`). Earlier releases did not record visits, so older guests keep
-//! their names until the cluster's owner releases them.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,4 @@
-//! Listing imported identities and assigning them to accounts. `chat/rooms/imported.rs` derives what
-//! an assignment grants.
+//! Listing imported identities and assigning them to accounts.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
@@ -13,7 +12,7 @@ use crate::wire::session::Fact;
 /// The maximum number of identities that one account can hold.
 pub const HELD_MAX: usize = 64;
 
-/// Lists imported identities for the cluster's owner, up to [`LIST_ENTRIES_MAX`] at a time. Answered
+/// Lists imported identities for the cluster's owner, up to [`LIST_ENTRIES_MAX`](crate::features::admin::census::LIST_ENTRIES_MAX) at a time. Answered
 /// by [`IdentityList`] chunks, then `Done`.
 ///
 /// - Response: `IdentityList` (43) chunks with up to 5,000 identities in all, then `Done`.

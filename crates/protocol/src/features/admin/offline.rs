@@ -3,7 +3,7 @@
 use chatty_derive::{New, update};
 use serde::{Deserialize, Serialize};
 
-/// The value of the cluster setting [`OFFLINE_DAYS`]. Once it has been set, sessions that follow their account receive
+/// The value of the cluster setting [`OFFLINE_DAYS`](crate::types::setting_table::OFFLINE_DAYS). Once it has been set, sessions that follow their account receive
 /// this at the start and after each change. Until then the default applies.
 #[update(80)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]

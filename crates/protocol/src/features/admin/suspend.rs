@@ -1,5 +1,4 @@
-//! Suspending an account. Its sessions end as each server receives the change, and it cannot
-//! attach. Its messages remain.
+//! Suspending an account.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

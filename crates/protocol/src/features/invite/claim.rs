@@ -1,8 +1,4 @@
 //! Claiming the identity that a personal invitation carries.
-//!
-//! Using the link only offers the identity, because the user must confirm which account gets it. Claiming it takes a
-//! majority, like a password reset: the server writes a claim, of which the earliest counts, and assigns the identity
-//! once that is final and the link is still valid.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};

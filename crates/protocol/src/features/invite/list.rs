@@ -1,4 +1,4 @@
-//! Listing active invitations. Users see their own and those to the rooms that they moderate. The owner sees all.
+//! Listing active invitations.
 
 use std::fmt;
 use std::str::FromStr;

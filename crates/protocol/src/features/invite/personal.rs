@@ -1,7 +1,4 @@
 //! Personal invitations: links from the owner that each carry an imported identity.
-//!
-//! Such a link admits one newcomer, expires and is revoked like any invitation. It also ends when the identity's
-//! assignment changes, or the cluster's owner. Its secret is derived from the token key, so the owner can get it again.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Revoking invitations. A revocation is permanent, and people who have already joined stay.
+//! Revoking invitations.
 
 use std::str::FromStr;
 

@@ -1,10 +1,10 @@
-//! Finds the authors that a name in the history stands for: a user, webhooks, imported users, or
-//! someone who has left or changed their name.
+//! Finds the authors that a name in the history stands for: a user, webhooks, imported users, or someone who has left
+//! or changed their name.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};
 
-/// Looks up authors. Answered by [`Participants`], with at least one.
+/// Looks up authors. Answered by [`Participants`](crate::wire::session::Participants), with at least one.
 #[request(114, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::id::RequestId;
 
-/// Requests the participants. Answered by [`Participants`].
+/// Requests the participants. Answered by [`Participants`](crate::wire::session::Participants).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Who {
     /// Echoed in the response.

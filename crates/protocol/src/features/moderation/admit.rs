@@ -1,5 +1,4 @@
-//! Admits a user to a room, which allows one join even if the room is private, has a key or is
-//! full. After leaving or being kicked, they must be admitted again.
+//! Admits a user to a room, which allows one join even if the room is private, has a key or is full.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

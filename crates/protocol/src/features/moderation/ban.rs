@@ -1,9 +1,4 @@
 //! Room bans: the user is removed and cannot rejoin until the ban expires or is lifted.
-//!
-//! A ban is a register, a stored value that all servers merge identically. It is separate from the
-//! membership register, so it also overrides a concurrent join on another server: see
-//! `chat/rooms/membership.rs`. Only a join after the ban ends counts. The room sees a kick marked
-//! as a ban.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

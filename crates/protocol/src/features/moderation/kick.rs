@@ -1,5 +1,4 @@
-//! Kicks a user from a room. They can rejoin, but a private room must admit them again first. A
-//! user who posts in a room without being a member can also be kicked.
+//! Kicks a user from a room.
 
 use serde::{Deserialize, Serialize};
 

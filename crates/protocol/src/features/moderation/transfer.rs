@@ -1,4 +1,4 @@
-//! Transfers a room to a new founder. The previous founder remains a moderator.
+//! Transfers a room to a new founder.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

@@ -28,7 +28,7 @@ pub struct SearchPeople {
     pub query: String,
     /// The `next` of the previous page.
     pub after: Option<DirectoryPosition>,
-    /// The maximum number of results, from 1 to [`PROFILES_MAX`].
+    /// The maximum number of results, from 1 to [`PROFILES_MAX`](super::PROFILES_MAX).
     pub limit: u32,
 }
 

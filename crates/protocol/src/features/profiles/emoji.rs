@@ -1,5 +1,4 @@
-//! Custom emoji. Any user can add one, and its creator or the owner can remove it. They belong to the chat, so they
-//! outlive their creator's account. If both sides of a partition add one name, the later one wins.
+//! Custom emoji.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -42,9 +41,9 @@ pub struct WatchEmoji;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct AddEmoji {
-    /// An unused name that passes [`is_emoji_name`].
+    /// An unused name that passes [`is_emoji_name`](crate::types::annotation::is_emoji_name).
     pub name: String,
-    /// An image that passes [`check_image`].
+    /// An image that passes [`check_image`](crate::types::image::check_image).
     #[serde(with = "serde_bytes")]
     pub image: Vec<u8>,
 }

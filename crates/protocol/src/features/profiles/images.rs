@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct SetPhoto {
-    /// An image that passes [`check_image`], or `None` to remove the photo.
+    /// An image that passes [`check_image`](crate::types::image::check_image), or `None` to remove the photo.
     #[serde(with = "serde_bytes")]
     pub image: Option<Vec<u8>>,
 }

@@ -72,7 +72,7 @@ impl UserProfile {
 }
 
 /// Requests up to [`PROFILES_MAX`] profiles. Answered by a [`ProfileList`] without the unknown users, then done. The
-/// session is sent later changes to the last [`WATCHED_MAX`](super::WATCHED_MAX) profiles that it requested.
+/// session is sent later changes to the last [`WATCHED_MAX`] profiles that it requested.
 ///
 /// - Response: `ProfileList` (81), then `Done`. Changes to the last 1,000 requested profiles follow.
 #[request(130, Reads)]

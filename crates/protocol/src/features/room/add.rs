@@ -1,7 +1,4 @@
-//! Adds a user to a room. Unlike an admission, it makes them a member at once.
-//!
-//! It writes who added them, which also identifies a retry, and then an ordinary join. A concurrent ban or deletion
-//! therefore overrides it as it does any join.
+//! Adds a user to a room.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -9,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::features::user_ref::UserRef;
 use crate::types::id::{AccountId, RoomId};
 
-/// Makes a user a member of a room. [`Why::JoinFirst`] means that they can only be admitted.
+/// Makes a user a member of a room. [`Why::JoinFirst`](crate::wire::session::Why::JoinFirst) means that they can only be admitted.
 ///
 /// - Response: `Done`. After the refusal `join-first`, use `AdmitUser`: the user is a visitor, or a server is too
 ///   old.

@@ -1,7 +1,4 @@
 //! Default rooms, which newcomers join when they first load their conversation list.
-//!
-//! A user is a newcomer to a default room if their account is newer than the owner's choice, and they have never been
-//! in it. Nothing else is stored about them, and a leave is permanent.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};

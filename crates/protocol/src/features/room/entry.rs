@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::id::AccountId;
 
-/// Joins a room, creating it if necessary. Answered like [`Open`].
+/// Joins a room, creating it if necessary. Answered like [`Open`](crate::features::Open).
 ///
 /// - Response: `RoomOpened`. An `Open` is a join without a key.
 #[request(84, Changes)]

@@ -1,15 +1,4 @@
 //! Creates a private group in one step: a private room with the given members.
-//!
-//! Unlike other rooms, its ID is not derived from its name. Otherwise two groups of the same name,
-//! created concurrently or on two sides of a partition, would merge and expose each other's
-//! messages. So would a join by that name on a server that does not know the group yet.
-//!
-//! For the same reason the response waits until the linked servers have received the group. If the
-//! requester moved to another server earlier and posted to its name, they would create a public
-//! room there.
-//!
-//! Nobody is added to a group by a user they ignore. The refusal does not give this reason, but
-//! must name the user so that the requester knows whom to leave out.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,4 @@
 //! Presents an imported direct conversation as the earlier history of the real one.
-//!
-//! It stays in the conversation list as a private room, which is all that older clients know of it.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};

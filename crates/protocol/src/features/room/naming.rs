@@ -1,14 +1,4 @@
 //! Creating, renaming, deleting and finding rooms by name.
-//!
-//! A renamed room keeps its ID and is still found by its old names; `chat/rooms/naming.rs` resolves
-//! them. Each name is a separate register, so both of two concurrent renames find the room. Names
-//! and deletion markers are never erased, because a server that missed them would resurrect the
-//! room.
-//!
-//! Deleting a room requires all servers to be linked, so that nobody keeps posting in it unaware.
-//! Messages sent elsewhere at that moment are deleted too, because the retention cutoff is set
-//! slightly ahead of all clocks. The name is unavailable until that time has passed, or an
-//! in-flight message would recreate the room.
 
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,4 @@
-//! Opening and closing rooms. A user who joins is a member until they leave or are removed. A user
-//! who only watches is present while the room is open.
-//!
-//! A client may retry a join from before its user was kicked, or a leave from before they rejoined
-//! on another device. Neither is therefore applied again.
+//! Opening and closing rooms.
 
 use serde::{Deserialize, Serialize};
 

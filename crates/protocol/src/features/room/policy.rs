@@ -1,5 +1,4 @@
-//! Room settings: public or private, listed or hidden, and who can post. [`crate::chat::access`]
-//! defines their effect.
+//! Room settings: public or private, listed or hidden, and who can post.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Sets a room's retention policy. [`crate::chat::retention`] erases older messages.
+//! Sets a room's retention policy.
 
 use serde::{Deserialize, Serialize};
 

@@ -7,7 +7,7 @@ use crate::types::event::Body;
 use crate::types::id::{RequestId, RoomId};
 use crate::wire::session::Line;
 
-/// Asks for (`None`) or sets the topic. Answered by [`TopicIs`].
+/// Asks for (`None`) or sets the topic. Answered by [`TopicIs`](crate::wire::session::TopicIs).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Topic {
     /// Echoed in the response.

@@ -1,15 +1,4 @@
 //! Incoming webhooks: secret URLs that let another program post in one room.
-//!
-//! A webhook posts as an account of its own, whose ID is a keyed hash of the secret. Disks hold
-//! nothing else of the secret. That account has no token and no membership, so the secret can't be
-//! used to read or attach.
-//!
-//! A webhook belongs to its room. It keeps working when its creator leaves, stops being a moderator
-//! or deletes their account, because alerts must not stop unnoticed. But its creator knows the
-//! secret, so it is paused while they are kicked, banned or suspended.
-//!
-//! - `stored.rs`: secrets, registers, and whether a webhook can post
-//! - `post.rs`: the request that posts a message
 
 pub mod post;
 

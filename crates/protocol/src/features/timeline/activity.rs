@@ -1,6 +1,4 @@
 //! A user's Activity: the messages that mention them, and the threads that they follow.
-//!
-//! An item is unread until the user has seen it, whatever the room's read marker says: see `flags.rs`.
 
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,4 @@
 //! Editing, deleting and reacting to messages, in rooms and direct conversations.
-//!
-//! Each request writes one annotation. It is answered once the linked servers have it too, so
-//! that it survives the loss of this one.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};

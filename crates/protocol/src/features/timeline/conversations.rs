@@ -1,5 +1,4 @@
-//! An account's rooms and direct conversations, with their unread counts. All devices share one
-//! count, derived from one read marker.
+//! An account's rooms and direct conversations, with their unread counts.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
@@ -18,7 +17,7 @@ pub const UNREAD_COUNT_MAX: u8 = 100;
 pub const PREVIEW_BYTES_MAX: usize = 160;
 
 /// Subscribes to the account's conversations for the rest of the session. `Done` follows the
-/// initial state. A newcomer first joins the [default rooms](defaults).
+/// initial state. A newcomer first joins the default rooms.
 #[request(3, Reads)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FollowAccount {}

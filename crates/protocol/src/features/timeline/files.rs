@@ -50,7 +50,7 @@ pub struct CheckUpload {
     pub size: u64,
 }
 
-/// Requests tickets for the files of up to [`SELECTED_MAX`] messages of a conversation. Answered by
+/// Requests tickets for the files of up to [`SELECTED_MAX`](crate::features::timeline::read_messages::SELECTED_MAX) messages of a conversation. Answered by
 /// [`FileTickets`].
 ///
 /// - Response: `Fact` 34 with a ticket and a state for each, then `Done`.

@@ -1,6 +1,4 @@
-//! What a user has seen, follows, saved or marked as unread. Only they can read these flags.
-//!
-//! Flags are stored on disk with the Activity index (`store/activity.rs`), not in registers.
+//! What a user has seen, follows, saved or marked as unread.
 
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};

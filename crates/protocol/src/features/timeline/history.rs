@@ -15,6 +15,6 @@ pub struct History {
     pub of: Target,
     /// Return entries before this key, or the newest if `None`.
     pub before: Option<Key>,
-    /// The number of entries, up to [`PAGE_LINES_MAX`].
+    /// The number of entries, up to [`PAGE_LINES_MAX`](crate::wire::session::PAGE_LINES_MAX).
     pub limit: u32,
 }

@@ -12,6 +12,6 @@ use crate::types::time::Key;
 pub struct Mark {
     /// Answered by [`Item::Done`](crate::wire::session::Item::Done).
     pub request: RequestId,
-    /// Their rooms and keys, up to [`MARKS_MAX`].
+    /// Their rooms and keys, up to [`MARKS_MAX`](crate::wire::session::MARKS_MAX).
     pub shown: Vec<(RoomId, Key)>,
 }

@@ -1,5 +1,4 @@
-//! Features about messages: history, edits, reactions, replies, pins, search, typing, read markers and unread
-//! counts.
+//! Features about messages: history, edits, reactions, replies, pins, search, typing, read markers and unread counts.
 
 pub mod activity;
 pub mod annotations;

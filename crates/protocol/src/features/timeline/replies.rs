@@ -1,5 +1,4 @@
-//! Replies. A reply is an ordinary message in its room's timeline that also names its parent and its
-//! thread's root. Quotes are looked up, never copied, so they follow edits and deletions.
+//! Replies.
 
 use chatty_derive::{Fields, request};
 use serde::{Deserialize, Serialize};

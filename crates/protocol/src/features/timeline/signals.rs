@@ -1,5 +1,4 @@
-//! Signals: what the clients of gateways send each other besides messages. Like typing indicators,
-//! they need the permission to post, are never stored, and are dropped for slow clients.
+//! Signals: what the clients of gateways send each other besides messages.
 
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,4 @@
-//! Typing indicators. They are ephemeral: servers pass them on and store nothing, and each client
-//! hides one after [`TYPING_LASTS`].
+//! Typing indicators.
 
 use std::time::Duration;
 

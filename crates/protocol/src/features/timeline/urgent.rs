@@ -27,7 +27,7 @@ pub struct SendMessage {
     pub level: Level,
     /// What it replies to.
     pub reply: Option<Reply>,
-    /// Its file, as in [`SendFile`].
+    /// Its file, as in [`SendFile`](crate::features::timeline::files::SendFile).
     pub file: Option<Box<Attachment>>,
     /// See [`Extras::is_thread_only`].
     pub is_thread_only: bool,

@@ -34,7 +34,7 @@ pub enum Rank {
     /// An ordinary member.
     #[default]
     Member,
-    /// A moderator. [`crate::chat::access`] defines the permissions.
+    /// A moderator. The core's `access` module defines the permissions.
     Op,
     /// The room's creator, who is always a moderator.
     Founder,

@@ -1,7 +1,4 @@
 //! What follows a correct password: the second factor, and any change to how the account logs in.
-//!
-//! Those changes are logins because they need the same proofs, and because an account that lacks a required second
-//! factor can't attach.
 
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};

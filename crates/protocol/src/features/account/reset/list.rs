@@ -1,4 +1,4 @@
-//! Listing and revoking the reset links that still work. Only the owner may.
+//! Listing and revoking the reset links that still work.
 
 use chatty_derive::{Fields, request, update};
 use serde::{Deserialize, Serialize};

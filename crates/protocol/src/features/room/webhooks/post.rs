@@ -1,4 +1,4 @@
-//! The request that posts a webhook's message. The HTTP gateway sends it for `POST /hooks/SECRET`.
+//! The request that posts a webhook's message.
 
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};
