@@ -66,7 +66,7 @@ answer_help() { # PROGRAM [ARGUMENT…]
           exec "$program" "$@"
         fi
         print_header
-        printf '\n%s\n' 'The options are listed here once it is built. The first start does that, in up to ten minutes.'
+        printf '\n%s\n' 'The options are listed here once it is built. The first start does that, in about ten minutes.'
         exit
         ;;
     esac
