@@ -73,12 +73,14 @@ fn reference_lists_requests_and_updates() {
     assert_current("features.md", "updates", without_links(&updates));
 }
 
-/// A table whose links to Rust items are plain code.
+/// A table in which links to Rust items are plain text.
 fn without_links(table: &Table<'_>) -> String {
-    let text = table.to_string();
-    let mut parts = text.split("`](");
-    let first = parts.next().unwrap_or_default().to_owned();
-    let text = parts
-        .fold(first, |text, part| text + "`" + part.split_once(')').map_or(part, |(_, rest)| rest));
+    let mut text = table.to_string();
+    while let Some((before, rest)) = text.split_once("](")
+        && let Some((before, label)) = before.rsplit_once('[')
+        && let Some((_, after)) = rest.split_once(')')
+    {
+        text = format!("{before}{label}{after}");
+    }
     text.replace("[`", "`").replace("`]", "`")
 }
