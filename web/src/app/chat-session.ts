@@ -1,4 +1,4 @@
-// The interface between the UI and a session. `Session` implements it with real servers, `FakeSession` with fixtures.
+// The interface between the UI and a session. `Session` implements it with real servers, `StubSession` with fixtures.
 
 import type {
   Action,

@@ -1,13 +1,16 @@
-// Fixtures for the fake session: the conversations of a ship's crew.
+// Fixtures for the UI tests: the conversations of a ship's crew.
 
 import type {
+  ActiveConversation,
   Author,
-  ComposerMode,
   ConversationId,
-  Focus,
+  ConversationSummary,
   TimelineEntry,
   Member,
+  Profile,
   Quote,
+  SearchMatch,
+  Thread,
   TextSpan,
 } from "../types";
 import { plainText } from "../app/timeline/message-text";
@@ -15,39 +18,9 @@ import { plainText } from "../app/timeline/message-text";
 export const NOW = new Date(2026, 11, 18, 17, 34).getTime();
 export const MINUTE = 60_000;
 
-/** A conversation's state in the fake session. */
-export interface FakeConversation {
-  conversationId: ConversationId;
-  name: string;
-  topic: string;
-  pins: number;
-  entries: TimelineEntry[];
-  /** Older entries that haven't been loaded yet. */
-  unloaded: TimelineEntry[];
-  /** Newer entries that haven't been loaded, after a jump to an old message. */
-  unloadedNewer: TimelineEntry[];
-  focus: Focus | null;
-  mode: ComposerMode | null;
-  /** The first entry of the open thread. */
-  threadRoot: number | null;
-  threadDraft: { draft: string; quote: Quote | null };
-  /** The replies that appear only in their thread. */
-  threadOnly: number[];
-  isFollowing: boolean;
-  alsoSendsToRoom: boolean;
-  isDraftUrgent: boolean;
-  restrictsRoomMentions: boolean;
-  typing: string[];
-  people: Member[];
-  draft: string;
-  unread: number;
-  mentions: number;
-  isMuted: boolean;
-  isLoading: boolean;
-  /** Whether it is a private room. */
-  isPrivate: boolean;
-  /** Why the user can't post, or null if they can. */
-  readOnlyReason: string | null;
+/** A conversation with all its loaded entries. */
+export interface Conversation extends Omit<ActiveConversation, "newer" | "first_unread"> {
+  sidebar: Pick<ConversationSummary, "unread" | "mentions" | "is_new" | "is_muted" | "is_dormant">;
 }
 
 export const room = (name: string): ConversationId => ({ room: `room-${name}` });
@@ -60,7 +33,13 @@ export const author = (nick: string): Author => ({
   tag: null,
 });
 
-let lastId = 0;
+export const profile = (nick: string): Profile => ({
+  ...{ account: `account-${nick}`, nick, name: "", title: "", time_zone: "", status: null, photo: null },
+  ...{ is_name_ambiguous: false, is_imported: false, is_online: true, is_deleted: false },
+});
+
+// A test's entries must not share IDs with those that its page has made.
+let lastId = "document" in globalThis ? 0 : 50_000;
 
 /** Makes a replicated timeline entry. */
 export function entry(
@@ -110,6 +89,20 @@ export const quoteOf = ({ author, text, link }: TimelineEntry): Quote => ({
   link: link ?? "",
 });
 
+export const thread = (root: TimelineEntry, replies: TimelineEntry[]): Thread => ({
+  ...{ root, root_status: "loaded", replies, history: "complete", has_unloaded_newer: false, focus: null },
+  ...{ draft: "", draft_has_password: false, composer_mode: null, notes: [] },
+  ...{ is_following: true, also_sends_to_room: false },
+});
+
+/** A message as the result of a search for a word that it contains. */
+export function hit(name: string, message: TimelineEntry, word: string, id = room(name)): SearchMatch {
+  const [before = "", ...after] = plainText(message.text).split(word);
+  const excerpt = [{ text: before }, { highlight: word }, { text: after.join(word) }];
+  const { link, author: sender, time_ms } = message;
+  return { link: link ?? "", conversation: id, name, author: sender ?? author(""), time_ms, excerpt };
+}
+
 /** A conversation with reactions, a thread, an edit and every kind of formatting. */
 export function discussion(): TimelineEntry[] {
   const root = entry(
@@ -148,7 +141,7 @@ export function discussion(): TimelineEntry[] {
   ];
 }
 
-/** Approximates how the view splits a text into spans. */
+/** A shorthand for writing spans: code, links and the crew's names are recognised. */
 export function spansOf(text: string): TextSpan[] {
   const pieces =
     /```\n([^]*?)\n```|`([^`\n]+)`|(https?:\/\/[^\s),]*[\w/])|(@?bosun\b)|(@(?:cook|radio|skipper|engineer)\b)/g;
@@ -184,37 +177,28 @@ const CREW: Member[] = [
   { ...here("mate"), presence: { offline: { since_ms: NOW - 190 * MINUTE } } },
 ];
 
-export function fakeConversation(
-  conversationId: ConversationId,
+/** A conversation's counts and flags in the sidebar. */
+const sidebar = (unread = 0, mentions = 0, is_muted = false): Conversation["sidebar"] => ({
+  ...{ unread, mentions, is_muted },
+  ...{ is_new: false, is_dormant: false },
+});
+
+export function conversation(
+  id: ConversationId,
   name: string,
-  more: Partial<FakeConversation> = {},
-): FakeConversation {
+  more: Partial<Conversation> = {},
+): Conversation {
+  const isRoom = "room" in id;
   return {
-    conversationId,
-    name,
-    topic: "",
-    pins: 0,
-    entries: [],
-    unloaded: [],
-    unloadedNewer: [],
-    focus: null,
-    mode: null,
-    threadRoot: null,
-    threadDraft: { draft: "", quote: null },
-    threadOnly: [],
-    isFollowing: true,
-    alsoSendsToRoom: false,
-    isDraftUrgent: false,
-    restrictsRoomMentions: false,
-    typing: [],
-    people: "room" in conversationId ? CREW : [],
-    draft: "",
-    unread: 0,
-    mentions: 0,
-    isMuted: false,
-    isLoading: false,
-    isPrivate: false,
-    readOnlyReason: null,
+    ...{ id, name, sidebar: sidebar(), topic: "", pins: 0, panel: null, typing: [], unread: 0 },
+    ...{ entries: [], history: "complete", has_unloaded_newer: false, has_unread_above: false },
+    ...{ focus: null, thread: null, composer_mode: null, read_only_reason: null },
+    ...{ draft: "", draft_has_password: false, is_draft_pending: false, is_draft_urgent: false },
+    ...{ is_private: false, is_favourite: false, is_archived: false, notifies_all: false },
+    ...{ can_add_people: isRoom, can_archive: false, can_pin: false, restricts_room_mentions: false },
+    ...{ role: isRoom ? "member" : null, group: null, added_by: null, add_offer: [] },
+    members: isRoom ? { total: 6, online: 4, people: [...CREW] } : { total: 0, online: 0, people: [] },
+    rules: [more.is_private ? "invited" : "open", "listed", "all"],
     ...more,
   };
 }
@@ -222,11 +206,11 @@ export function fakeConversation(
 const first = (entry: TimelineEntry): TimelineEntry => ({ ...entry, is_first_unread: true });
 
 /** The initial conversations, as of `NOW`. */
-export function sampleConversations(): FakeConversation[] {
+export function sampleConversations(): Conversation[] {
   const forecast =
     "New forecast, more at https://example.org/gale:```\n18:00  SW 6, sea 3 m\n00:00  SW 7 to 8, sea 4 m\n06:00  W 5, falling\n```";
   return [
-    fakeConversation(room("deck"), "deck", {
+    conversation(room("deck"), "deck", {
       topic: "Anchor watch from eight. Harnesses on.",
       pins: 2,
       entries: [
@@ -257,36 +241,35 @@ export function sampleConversations(): FakeConversation[] {
         { ...entry("message", "bosun", "It holds.", 1), delivery: "sending" },
       ],
     }),
-    fakeConversation(room("engine-room"), "engine-room", {
+    conversation(room("engine-room"), "engine-room", {
       topic: "Oil, heat, noise",
-      unread: 12,
+      sidebar: sidebar(12),
       entries: Array.from({ length: 12 }, (_, n) => {
         const one = entry("message", n % 3 ? "engineer" : "mate", ENGINE[n % ENGINE.length] ?? "", 60 - n);
         return n ? one : first(one);
       }),
     }),
-    fakeConversation(room("watch-plan"), "watch-plan", {
-      isPrivate: true,
-      readOnlyReason: "Only moderators can post in watch-plan",
-      unread: 3,
-      mentions: 2,
+    conversation(room("watch-plan"), "watch-plan", {
+      is_private: true,
+      can_add_people: false,
+      read_only_reason: "Only moderators can post in watch-plan",
+      sidebar: sidebar(3, 2),
       entries: [
         entry("message", "skipper", "Eight to midnight: @bosun and radio.", 40),
         first(entry("message", "skipper", "bosun, can you take the dog watch too?", 12)),
         entry("message", "mate", "I can, if bosun can't.", 11),
       ],
     }),
-    fakeConversation(room("galley"), "galley", {
+    conversation(room("galley"), "galley", {
       entries: [entry("emote", "cook", "stirs the soup", 30)],
       draft: "is there any coffee",
     }),
-    fakeConversation(room("lobby"), "lobby", { isMuted: true, unread: 40 }),
-    fakeConversation(person("radio"), "radio", {
-      unread: 1,
-      mentions: 1,
+    conversation(room("lobby"), "lobby", { sidebar: sidebar(0, 0, true) }),
+    conversation(person("radio"), "radio", {
+      sidebar: sidebar(1, 1),
       entries: [first(entry("message", "radio", "Your mother called. She says: socks.", 8))],
     }),
-    fakeConversation(person("cook"), "cook", {
+    conversation(person("cook"), "cook", {
       entries: [
         entry("message", "bosun", "Is there bread?", 300),
         entry("message", "cook", "There was.", 299),

@@ -1,4 +1,4 @@
-// The development entry point: the app with a fake session. `?scene=` selects the initial state, and each
+// The development entry point: the app with a stub session. `?scene=` selects the initial state, and each
 // `?files=` names a server for files. `?language=` sets the language.
 
 import "../app/app.css";
@@ -14,22 +14,23 @@ import { ResetScreen } from "../app/auth/password-reset";
 import { type Credentials, NameTaken } from "../app/auth/sign-in-form";
 import { localSettings } from "../app/local-settings";
 import { addActivity } from "./activity-fixtures";
-import { discussion } from "./conversation-fixtures";
-import { FakeSession, entry, room } from "./fake-session";
+import { olderMessages } from "./conversation-fixtures";
+import { echoUploads } from "./file-fixtures";
+import { addDiscussion, addErrors, addIntegrations, addNames, makeOwner, sampleSession } from "./scenes";
 import { InvitationScreen } from "../app/auth/invitation-screen";
 import { linkOf } from "../app/util/links";
 
 guardComposition();
 const parameters = new URLSearchParams(location.search);
-const fake = new FakeSession({
-  history: Number(parameters.get("history") ?? 0),
-  delay: Number(parameters.get("delay") ?? 40),
-});
-fake.fileOrigins = parameters.getAll("files");
-Object.assign(window, { fake });
+const stub = sampleSession();
+stub.delay = Number(parameters.get("delay") ?? stub.delay);
+stub.here.entries.unshift(...olderMessages(Number(parameters.get("history") ?? 0)));
+stub.state.origins = parameters.getAll("files");
+stub.onAction = (action) => echoUploads(stub, action);
+Object.assign(window, { stub });
 
 const open = () => {
-  showScreen(() => <App session={fake} leave={() => location.reload()} />);
+  showScreen(() => <App session={stub} leave={() => location.reload()} />);
   return Promise.resolve();
 };
 
@@ -42,15 +43,15 @@ const showStep = (step: LoginStep) =>
   showScreen(() => (
     <LoginSteps
       step={step}
-      session={fake}
+      session={stub}
       provider="ACME"
-      send={(action) => senderFor(fake)(action).then(open)}
+      send={(action) => senderFor(stub)(action).then(open)}
       resume={() => Promise.reject(new Error("expired"))}
       cancel={() => location.reload()}
     />
   ));
 
-fake.requireFactor = () => showStep({ kind: "enrol", known: { name: fake.me } });
+stub.requireFactor = () => showStep({ kind: "enrol", known: { name: stub.state.me } });
 
 localSettings.language = parameters.get("language") ?? localSettings.language;
 await startLanguage(redraw);
@@ -79,7 +80,7 @@ switch (scene) {
     showStep({ kind: scene });
     break;
   case "renewal":
-    fake.renewal = { provider: "ACME", by_ms: Date.now() + 86_400_000, is_urgent: false };
+    stub.state.renewal = { provider: "ACME", by_ms: Date.now() + 86_400_000, is_urgent: false };
     void open();
     break;
   case "login":
@@ -108,64 +109,37 @@ switch (scene) {
     ));
     break;
   case "people":
-    fake.profiles.addNames();
+    addNames(stub);
     void open();
     break;
   case "owner":
-    fake.own();
+    makeOwner(stub);
     void open();
     break;
   case "administrator":
-    fake.own();
-    fake.chat.is_owner = false;
-    fake.role = "moderator";
+    makeOwner(stub, "moderator");
+    stub.update({ chat: { is_owner: false } });
     void open();
     break;
   case "discussion":
-    Object.assign(fake.conversation(room("deck")) ?? {}, { entries: discussion(), typing: ["cook"] });
+    addDiscussion(stub);
     void open();
     break;
   case "activity":
-    addActivity(fake);
+    addActivity(stub);
     void open();
     break;
   case "claim":
-    fake.identityOffer = { nick: "sam", full_name: "Sam Okafor", public_rooms: 3, private_rooms: 2 };
+    stub.state.identity_offer = { nick: "sam", full_name: "Sam Okafor", public_rooms: 3, private_rooms: 2 };
     void open();
     break;
-  case "integrations": {
-    const tagged = (tag: string, text: string) => ({
-      ...entry("message", "cook", text),
-      author: { account: `${tag}-cook`, nick: "cook", is_me: false, tag },
-    });
-    const alert = tagged("bot", "The oven is too hot");
-    const quote = { state: "loaded", author: alert.author, text: "The oven is too hot", link: "" } as const;
-    fake.put(entry("message", "cook", "Soup tonight"));
-    fake.put(tagged("imported", "Stew again"));
-    fake.put(alert);
-    fake.put({ ...entry("message", "cook", "Turning it down"), quote });
-    fake.own();
+  case "integrations":
+    addIntegrations(stub);
+    makeOwner(stub);
     void open();
     break;
-  }
   case "errors":
-    fake.connectionState = {
-      connecting: { elapsed_ms: 25_000, errors: ["s1: connection refused", "s2: no response"] },
-    };
-    fake.servers = fake.servers.map((server) => ({ ...server, is_up: false, is_current: false }));
-    fake.put({
-      ...entry("message", "bosun", "Drop the anchor."),
-      delivery: { rejected: "you are muted here" },
-    });
-    fake.put({
-      ...entry("message", "bosun", "Drop it now."),
-      delivery: { unconfirmed: "the connection was lost" },
-    });
-    fake.put(entry("emote", "cook", "stirs the soup"));
-    fake.put(entry("info", "", "the topic is: Anchor watch from eight."));
-    fake.put(
-      entry("error", "", "Unknown command /jion. Did you mean /join? To send it as a message, type //jion"),
-    );
+    addErrors(stub);
     void open();
     break;
   default:

@@ -1,4 +1,4 @@
-// Serves the app with a fake session, under the real server's content security policy, and opens it in headless
+// Serves the app with a stub session, under the real server's content security policy, and opens it in headless
 // Chromium.
 
 import { readFile } from "node:fs/promises";

@@ -3,7 +3,7 @@
 import axe from "axe-core";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { composer, rendered, heading, receive, timeline, PHONE, site } from "./helpers";
+import { PHONE, composer, heading, receive, rendered, reply, site, timeline } from "./helpers";
 
 const chatty = await site();
 
@@ -29,6 +29,7 @@ test("keyboard shortcuts reach every conversation", async () => {
     await rendered(page);
     return heading(page);
   };
+  await reply(page, "next_unread", { active: "radio" });
   expect(await after("Alt+2")).toBe("engine-room");
   expect(await after("Alt+ArrowDown")).toBe("watch-plan");
   expect(await after("Alt+a")).toBe("radio");
@@ -120,7 +121,7 @@ test("an expanded card stays inside the window", async () => {
 
 test("at 400% zoom, rooms and suggestions are reachable and long names wrap", async () => {
   const page = await chatty.open("/", { viewport: { width: 320, height: 200 } });
-  await page.evaluate(() => window.fake.receive("M".repeat(32), "soup?"));
+  await page.evaluate(() => window.stub.receive("M".repeat(32), "soup?"));
   await rendered(page);
   expect(await timeline(page).evaluate((timeline) => timeline.scrollWidth - timeline.clientWidth)).toBe(0);
   await composer(page).fill("/");

@@ -1,8 +1,9 @@
 // Accounts, passwords, owner actions, direct messages and notifications.
 
 import { expect, test } from "vitest";
-import { NOW } from "../../dev/conversation-fixtures";
-import { sentActions, composer, rendered, heading, receive, site } from "./helpers";
+import { opened } from "../../dev/scenes";
+import { NOW, person } from "../../dev/conversation-fixtures";
+import { composer, entriesOf, heading, receive, rendered, reply, sentActions, site, update } from "./helpers";
 
 declare global {
   interface Window {
@@ -29,6 +30,8 @@ test("registering shows errors in the form, and the password never becomes a dra
   await page.getByRole("button", { name: "bosun profile and settings" }).click();
   await page.getByRole("button", { name: "My account" }).click();
   const password = page.getByLabel(/^New password/);
+  const status = { failed: "a password must have at least 8 characters" };
+  await reply(page, { account: { register: ["bosun", "short"] } }, { account: { status } });
   for (const [typed, notified] of [
     ["short", "a password must have at least 8 characters"],
     ["correct horse", "You are registered as bosun"],
@@ -97,6 +100,7 @@ test("the owner's user list offers to release only the names of offline guests",
 
 test("a profile opens a direct conversation by account, not by nickname", async () => {
   const page = await chatty.open();
+  await reply(page, { open: person("mate") }, opened("mate", person("mate")));
   await page.getByRole("button", { name: /^mate/ }).last().click();
   await page.getByRole("button", { name: "Message", exact: true }).click();
   await rendered(page);
@@ -106,14 +110,12 @@ test("a profile opens a direct conversation by account, not by nickname", async 
 
 test("the latest nickname is shown until a server reports it", async () => {
   const page = await chatty.open();
+  await reply(page, "submit", { me: "mate" });
   await composer(page).fill("/nick mate");
   await page.keyboard.press("Enter");
   const mate = page.locator(".sidebar .me bdi", { hasText: /^mate$/ });
   await mate.waitFor();
-  await page.evaluate(() => {
-    window.fake.me = "";
-    window.fake.changed();
-  });
+  await update(page, { me: "" });
   await rendered(page);
   expect(await mate.count()).toBe(1);
 });
@@ -121,7 +123,7 @@ test("the latest nickname is shown until a server reports it", async () => {
 test("the title and favicon show unread mentions", async () => {
   const page = await chatty.open();
   expect(await page.title()).toBe("(3) deck · chatty");
-  await receive(page, "bosun?", { person: "account-cook" });
+  await update(page, { conversations: { cook: { sidebar: { unread: 1, mentions: 1 } } } });
   await rendered(page);
   expect(await page.title()).toBe("(4) deck · chatty");
   expect(await page.locator("link[rel=icon]").getAttribute("href")).toBe("/icon-calls.svg");
@@ -140,10 +142,14 @@ test("a mention notifies only while the window is unfocused, and a click opens t
     };
     window.Notification = Object.assign(Stub, { permission }) as unknown as typeof Notification;
   });
-  await receive(page, "bosun, soup!", { room: "room-galley" });
+  const mention = async (text: string) => {
+    await receive(page, text, { room: "room-galley" });
+    await page.evaluate(() => window.stub.notify({ room: "room-galley" }));
+  };
+  await mention("bosun, soup!");
   expect(await notified()).toEqual([]);
   await page.evaluate(() => (document.hasFocus = () => false));
-  await receive(page, "bosun, soup!!", { room: "room-galley" });
+  await mention("bosun, soup!!");
   expect(await notified()).toEqual(["cook in galley: bosun, soup!!"]);
   await page.evaluate(() => window.notified[0]?.onclick());
   await rendered(page);
@@ -162,7 +168,7 @@ test("a notification that replaces an earlier one alerts again", async () => {
         };
         window.Notification = Object.assign(Stub, { permission }) as unknown as typeof Notification;
         document.hasFocus = () => false;
-        window.fake.receive("cook", "soup?", { person: "account-cook" });
+        window.stub.notify({ person: "account-cook" });
       }),
   );
   expect(shown).toMatchObject({ tag: "@account-cook", renotify: true });
@@ -184,12 +190,10 @@ test("a service worker notification links to its message", async () => {
         };
         Object.defineProperty(navigator, "serviceWorker", { value: { ready: Promise.resolve(worker) } });
         document.hasFocus = () => false;
-        window.fake.receive("cook", "soup?", { person: "account-cook" });
+        window.stub.notify({ person: "account-cook" });
       }),
   );
-  const message = await page.evaluate(
-    () => window.fake.conversation({ person: "account-cook" })?.entries.at(-1)?.link,
-  );
+  const message = (await entriesOf(page, "cook")).at(-1)?.link;
   const link = `${chatty.address}/#${String(message)}`;
   expect(shown).toEqual({ go: { person: "account-cook" }, link, message, time_ms: NOW });
 });

@@ -2,8 +2,10 @@
 
 import type { Locator, Page } from "playwright-core";
 import { expect, test } from "vitest";
+import type { AuditItem, ManagedUser } from "../../types";
+import { AUDIT, accounts } from "../../dev/account-fixtures";
 import { ADMIN_PAGES, type AdminPage } from "../routing/route";
-import { button, rendered, sentActions, site, violations } from "./helpers";
+import { button, rendered, reply, sent, sentActions, site, update, violations } from "./helpers";
 
 const chatty = await site();
 
@@ -42,17 +44,36 @@ test("a page survives a reload, and Back returns to the conversation", async () 
 
 test("the owner appoints an administrator, unlinks a user, and sees a refusal", async () => {
   const page = await open("owner", "admin");
+  const administrators = (change: Partial<ManagedUser>) => {
+    const changes: Record<string, Partial<ManagedUser>> = {
+      bosun: {},
+      cook: { role: "administrator" },
+      radio: change,
+    };
+    const users = accounts().flatMap((user) =>
+      user.nick in changes ? { ...user, ...changes[user.nick] } : [],
+    );
+    return { account: { accounts: { users } } };
+  };
+  await reply(page, { account: { load_accounts: { filter: "administrators" } } }, administrators({}));
   await expand(page, "cook");
   await button(page, "Make administrator…").click();
   await confirm(page);
+  await sent(page, { account: { set_administrator: ["account-cook", true] } });
   await page.getByLabel("Show", { exact: true }).selectOption("Administrators");
   await expect.poll(() => page.locator(".admin-name").allTextContents()).toEqual(["bosun", "cook", "radio"]);
   // The provider decides both.
   expect((await expand(page, "radio")).join()).not.toMatch(/administrator|Reset/);
+  await reply(page, { account: { unlink_provider: "account-radio" } }, administrators({ is_linked: false }));
   await button(page, "Unlink from single sign-on…").click();
   await confirm(page);
+  await sent(page, { account: { unlink_provider: "account-radio" } });
   await expect.poll(() => button(page, "Reset password…").count()).toBe(2);
-  await page.evaluate(() => (window.fake.admin.refusal = "try again later"));
+  await reply(
+    page,
+    { account: { set_administrator: ["account-cook", false] } },
+    { account: { status: { failed: "try again later" } } },
+  );
   await button(page, "Remove as administrator").click();
   await page.getByRole("alert").getByText("try again later").waitFor();
 });
@@ -70,10 +91,7 @@ test("an administrator is offered only their own powers, until they lose the rol
   await button(page, "Settings").click();
   await page.getByLabel("Anyone can join").waitFor();
   expect(await page.getByLabel(/second factor|Days to keep/).count()).toBe(0);
-  await page.evaluate(() => {
-    window.fake.chat.can_administer = false;
-    window.fake.changed();
-  });
+  await update(page, { chat: { can_administer: false } });
   await page.getByText("Only the owner and administrators").waitFor();
 });
 
@@ -91,6 +109,14 @@ test("requiring a second factor asks first", async () => {
 test("the audit log loads older entries, and filters by category and person", async () => {
   const page = await open("administrator", "audit");
   const hasEntries = (count: number) => expect.poll(() => area(page).locator("ol li").count()).toBe(count);
+  const showing = (entries: AuditItem[]) => ({ account: { audit: { entries, has_more: false } } });
+  const moderation = AUDIT.filter(({ category }) => category === "moderation");
+  await reply(page, { account: "load_older_audit" }, showing(AUDIT));
+  for (const [user, entries] of [
+    [null, moderation],
+    ["account-cook", moderation.slice(1)],
+  ] as const)
+    await reply(page, { account: { load_audit: { category: "moderation", user } } }, showing(entries));
   await page.getByText("<b>no ticket</b>").waitFor();
   await button(page, "Load older entries").click();
   await hasEntries(4);
@@ -106,10 +132,7 @@ test("the audit log loads older entries, and filters by category and person", as
 test("without a connection no server is called healthy, and a list loads once it is back", async () => {
   const page = await open("owner", "servers");
   const connect = (isConnected: boolean) =>
-    page.evaluate((isConnected) => {
-      window.fake.connectionState = isConnected ? "connected" : { connecting: { elapsed_ms: 0, errors: [] } };
-      window.fake.changed();
-    }, isConnected);
+    update(page, { connection: isConnected ? "connected" : { connecting: { elapsed_ms: 0, errors: [] } } });
   await page.getByText("No problems").waitFor();
   await connect(false);
   await area(page).getByText("You're not connected").waitFor();
@@ -124,7 +147,7 @@ test.each([
   [320, "dark"],
 ] as const)("every page fits %i px and passes axe in the %s theme", async (width, colorScheme) => {
   const page = await chatty.open("/?scene=owner", { viewport: { width, height: 800 }, colorScheme });
-  await page.evaluate(() => (window.fake.problems = [{ summary: "The disk is full.", action: "Run `df`." }]));
+  await update(page, { problems: [{ summary: "The disk is full.", action: "Run `df`." }] });
   for (const name of ADMIN_PAGES) {
     await page.evaluate((name) => (location.hash = `/room/room-deck?dialog=${name}`), name);
     await rendered(page);

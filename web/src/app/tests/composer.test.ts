@@ -1,7 +1,8 @@
 // The composer: drafts, sending, input history and completion.
 
 import { expect, test } from "vitest";
-import { sentActions, composer, rendered, receive, site, texts } from "./helpers";
+import { entry } from "../../dev/conversation-fixtures";
+import { composer, receive, rendered, reply, sentActions, site, submitted, texts } from "./helpers";
 
 const chatty = await site();
 
@@ -46,7 +47,7 @@ test("text typed right after Enter starts a new draft", async () => {
   });
   await rendered(page);
   expect(await composer(page).inputValue()).toBe("two");
-  expect((await texts(page)).at(-1)).toMatch(/^one/);
+  expect(await submitted(page)).toEqual(["one"]);
 });
 
 test("updates don't interrupt IME composition", async () => {
@@ -55,7 +56,7 @@ test("updates don't interrupt IME composition", async () => {
   const browser = await page.context().newCDPSession(page);
   await browser.send("Input.imeSetComposition", { text: "にほ", selectionStart: 2, selectionEnd: 2 });
   await receive(page, "soup!");
-  await page.evaluate(() => window.fake.act({ set_draft: "from elsewhere" }));
+  await page.evaluate(() => window.stub.act({ set_draft: "from elsewhere" }));
   await receive(page, "soup!!");
   await rendered(page);
   await browser.send("Input.insertText", { text: "日本" });
@@ -85,7 +86,7 @@ test("a 100 KB draft is not synced on every keystroke, and is sent in full", asy
   expect((await drafts()) - before).toBeLessThan(4);
   await page.keyboard.press("Enter");
   await rendered(page);
-  expect((await texts(page)).at(-1)?.startsWith(long + "!".repeat(20))).toBe(true);
+  expect((await submitted(page)).at(-1) === long + "!".repeat(20)).toBe(true);
 });
 
 test("Ctrl and the arrow keys recall sent messages and return to the draft", async () => {
@@ -108,7 +109,7 @@ test("Enter doesn't send a draft that was replaced since the last render", async
   const page = await chatty.open();
   await composer(page).fill("for the cook");
   await page.evaluate(() => {
-    window.fake.act({ set_draft: "half said" });
+    window.stub.act({ set_draft: "half said" });
     const enter = new KeyboardEvent("keydown", { key: "Enter", bubbles: true });
     document.querySelector("textarea")?.dispatchEvent(enter);
   });
@@ -118,7 +119,9 @@ test("Enter doesn't send a draft that was replaced since the last render", async
 
 test("an invalid command stays out of the history, because it may contain a password", async () => {
   const page = await chatty.open();
-  await composer(page).fill("/logni ann correct horse");
+  const draft = "/logni ann correct horse";
+  await reply(page, "submit", { here: { draft }, add: [entry("error", "", "Unknown command /logni")] });
+  await composer(page).fill(draft);
   await page.keyboard.press("Enter");
   await page.getByText("Unknown command /logni").waitFor();
   await composer(page).fill("");
@@ -156,13 +159,18 @@ test("the composer grows to eight rows", async () => {
 
 test("a rejected message shows the reason and can be retried", async () => {
   const page = await chatty.open();
-  await page.evaluate(() => (window.fake.rejection = "you are muted here"));
+  const rejected = { ...entry("message", "bosun", "drop it"), delivery: { rejected: "you are muted here" } };
+  await reply(page, "submit", { add: [rejected] });
   await composer(page).fill("drop it");
   await page.keyboard.press("Enter");
   await page.getByText("not sent: you are muted here").waitFor();
-  await page.evaluate(() => (window.fake.rejection = ""));
+  await reply(
+    page,
+    { retry: rejected.id },
+    { entries: { [rejected.id]: null }, add: [entry("message", "bosun", "drop it")] },
+  );
   await page.getByRole("button", { name: "retry" }).click();
-  await rendered(page);
+  await page.getByText("not sent").waitFor({ state: "detached" });
   expect((await texts(page)).filter((text) => text.startsWith("drop it"))).toHaveLength(1);
 });
 

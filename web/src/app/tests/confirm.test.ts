@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { Action } from "../../types";
-import { sentActions, site } from "./helpers";
+import { idOf, reply, sentActions, site } from "./helpers";
 
 const chatty = await site();
 
@@ -40,6 +40,8 @@ test.each<[string, string, Action]>([
 test("an unsent message is discarded only after a confirmation", async () => {
   const page = await chatty.open("/?scene=errors");
   const message = page.getByText("Drop the anchor.");
+  const id = await idOf(page.locator(".message", { has: message }));
+  await reply(page, { dismiss: id }, { entries: { [id]: null } });
   await page.getByRole("button", { name: "discard…" }).first().click();
   expect(await message.count()).toBe(1);
   await page.getByRole("alertdialog").getByRole("button", { name: "Discard" }).click();

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { emojiData } from "../../../emoji-data.js";
 import { EMOJI } from "../../dev/test-site";
 import { type EmojiFile, EmojiList, QUICK_REACTIONS } from "../emoji/emoji";
-import { button, clickAction, composer, focused, message, site } from "./helpers";
+import { acceptReaction, button, clickAction, composer, focused, message, site, submitted } from "./helpers";
 
 const chatty = await site();
 const list = new EmojiList(JSON.parse(emojiData()) as EmojiFile);
@@ -48,6 +48,7 @@ test("the picker loads on demand, is searched by keyboard, and remembers the cho
     page.evaluate((path) => performance.getEntriesByName(location.origin + path).length, EMOJI);
   const row = message(page, "dinner is at");
   expect(await downloads()).toBe(0);
+  await acceptReaction(row, "👎");
   await clickAction(row, "Add reaction");
   await page.getByRole("listbox").waitFor();
   await page.keyboard.type("thumbs");
@@ -77,7 +78,7 @@ test("a name after a colon is completed, and a whole shortcode is sent as its em
   await page.keyboard.press("Enter");
   await page.keyboard.type(":anchor: `:anchor:` :D");
   await page.keyboard.press("Enter");
-  await message(page, "🎉 ⚓ :anchor: :D").waitFor();
+  await expect.poll(() => submitted(page)).toEqual(["🎉 ⚓ `:anchor:` :D"]);
 });
 
 test("the picker offers to try again if the download fails", async () => {

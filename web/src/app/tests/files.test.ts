@@ -5,23 +5,31 @@ import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import type { Page } from "playwright-core";
 import { afterAll, beforeEach, expect, test } from "vitest";
+import { fileSummary } from "../../dev/file-fixtures";
+import { entry } from "../../dev/conversation-fixtures";
 import { FakeFileServers } from "../../dev/fake-file-servers";
-import { fileSummary } from "../../dev/fake-files";
 import type { FileSummary } from "../../types";
 import { formatSize } from "../../i18n";
 import { isPlainImage } from "../files/metadata";
 import { PIECE_BYTES } from "../files/upload";
 import {
   PHONE,
+  acceptDeletion,
+  acceptReaction,
   button,
   clickAction,
   clickInPlusMenu,
   composer,
+  entriesOf,
+  idOf,
   message,
+  reply,
   sentActions,
   site,
-  timeline,
+  submitted,
   suspendLongTimers,
+  timeline,
+  update,
   violations,
 } from "./helpers";
 
@@ -55,7 +63,7 @@ const sentFiles = async (page: Page) =>
     typeof it === "object" && "send_file" in it ? it.send_file : [],
   );
 const receiveFile = (page: Page, summary: FileSummary) =>
-  page.evaluate((summary) => window.fake.files.receive("cook", "", summary), summary);
+  update(page, { add: [{ ...entry("message", "cook", ""), file: summary }] });
 const putParts = () => servers.served.filter(({ method }) => method === "PUT").map(({ part }) => part);
 
 async function send(page: Page, ...files: ReturnType<typeof file>[]): Promise<void> {
@@ -170,6 +178,8 @@ test("a photo that can't be stripped is sent only as the original, and a GIF sta
 
 test("a file over the limit is refused before anything is sent", async () => {
   const page = await open();
+  const status = { failed: "the file is 6 MB, but the limit is 5 MB" };
+  await reply(page, { check_upload: 6_000_000 }, { upload_checks: [{ size: 6_000_000, status }] });
   await send(page, file("film.bin", Buffer.alloc(6_000_000)));
   await dialog(page).getByText("The file is 6 MB, but the limit is 5 MB.").waitFor();
   expect([await sentFiles(page), servers.served]).toEqual([[], []]);
@@ -199,6 +209,8 @@ test("files can be pasted, dropped, chosen with /upload, and sent to a thread", 
   const choosing = page.waitForEvent("filechooser");
   await composer(page).fill("/upload");
   await composer(page).press("Enter");
+  expect(await submitted(page)).toEqual(["/upload"]);
+  await page.evaluate(() => window.stub.pickFile());
   await (await choosing).setFiles(file("command.txt", Buffer.of(1)));
   await button(dialog(page), "Send").click();
   await dialog(page).waitFor({ state: "detached" });
@@ -285,10 +297,7 @@ test("a thumbnail has its size before it arrives, and comes from the next server
   await receivePhotos(page, "deck.jpg");
   const before = await page.locator(".preview").boundingBox();
   expect([Math.round(before?.width ?? 0), Math.round(before?.height ?? 0)]).toEqual([213, 320]);
-  await page.evaluate(() => {
-    window.fake.fileOrigins.reverse();
-    window.fake.changed();
-  });
+  await update(page, { origins: servers.origins.toReversed() });
   await loaded(page, ".preview img");
   expect(await page.locator(".preview").boundingBox()).toEqual(before);
 });
@@ -321,10 +330,7 @@ test("the viewer follows the arrow keys, zooms, and closes with Escape, Back or 
 
   await button(page, "View two.jpg").click();
   await viewer("two.jpg").waitFor();
-  await page.evaluate(() => {
-    window.fake.conversation({ room: "room-deck" })?.entries.pop();
-    window.fake.changed();
-  });
+  await update(page, { here: { entries: (await entriesOf(page)).slice(0, -1) } });
   await viewer("two.jpg").waitFor({ state: "detached" });
 });
 
@@ -332,14 +338,14 @@ test("the viewer's route waits for the file's ticket", async () => {
   const page = await open();
   await receivePhotos(page, "one.jpg");
   await page.evaluate(async () => {
-    const { file, link } = window.fake.conversation({ room: "room-deck" })?.entries.at(-1) ?? {};
+    const { file, link } = window.stub.here.entries.at(-1) ?? {};
     if (!file || !link) return;
     const { ticket } = file;
     file.ticket = null;
     location.hash += `?viewer=${link}`;
     await new Promise((resolve) => addEventListener("hashchange", resolve));
     file.ticket = ticket;
-    window.fake.changed();
+    window.stub.update({});
   });
   await page.getByRole("dialog", { name: "one.jpg" }).waitFor();
 });
@@ -418,6 +424,8 @@ test("removing a file's caption doesn't offer to delete the message", async () =
   await composer(page).fill("the log");
   await send(page, file("log.pdf", Buffer.of(1)));
   await button(page, "Download log.pdf").waitFor();
+  const edit = await idOf(message(page, "the log"));
+  await reply(page, { start_edit: edit }, { here: { composer_mode: { edit }, draft: "the log" } });
   await clickAction(message(page, "the log"), "Edit");
   await page.getByLabel("Edit message").fill("");
   await page.keyboard.press("Enter");
@@ -505,6 +513,8 @@ test("photos that are sent together form an album, in which each is still a mess
   await page.getByRole("group", { name: "Album of 3 photos" }).waitFor();
   await message(page, "The pier").waitFor();
   const tile = (name: string) => page.locator(".tile", { has: button(page, `View ${name}`) });
+  await acceptReaction(tile("b.jpg"), "👍");
+  await acceptDeletion(tile("a.jpg"));
   await clickAction(tile("b.jpg"), "More actions");
   await button(page, "React with 👍").click();
   await clickAction(tile("a.jpg"), "More actions");

@@ -2,10 +2,12 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { entry } from "../../dev/fake-session";
+import { opened } from "../../dev/scenes";
+import { entry } from "../../dev/conversation-fixtures";
 import type { TextSpan, TimelineEntry } from "../../types";
 import { type Format, applyFormat } from "../composer/formatting";
 import {
+  acceptReaction,
   button,
   clickAction,
   clickInPlusMenu,
@@ -13,20 +15,20 @@ import {
   heading,
   message,
   receive,
+  reply,
   sentActions,
   site,
+  submitted,
   timeline,
+  update,
   violations,
 } from "./helpers";
 
 const chatty = await site();
 
-/** Adds entries, with IDs that the page doesn't use. */
-const put = (page: Page, ...entries: TimelineEntry[]): Promise<void> =>
-  page.evaluate(
-    (entries) => entries.forEach((it) => window.fake.put({ ...it, id: it.id + 50_000 })),
-    entries,
-  );
+const put = (page: Page, ...add: TimelineEntry[]): Promise<void> => update(page, { add });
+/** Shows the last submitted draft as a message. */
+const echo = async (page: Page) => put(page, entry("message", "bosun", (await submitted(page)).at(-1) ?? ""));
 const joined = (nick: string): TimelineEntry => ({ ...entry("event", nick, ""), membership: "joined" });
 const rich = (...spans: TextSpan[]): TimelineEntry => ({
   ...entry("message", "cook", "plain"),
@@ -121,6 +123,7 @@ test("a mention is completed by full name, shows that name, and opens the profil
   await page.keyboard.press("Enter");
   await page.keyboard.type("or @nobody, not a@pilot or `@pilot`");
   await page.keyboard.press("Enter");
+  await echo(page);
   await button(message(page, "ask @Eva Núñez or @nobody, not a@pilot or @pilot"), "@Eva Núñez").click();
   await page.getByText("Harbour pilot").waitFor();
 });
@@ -130,6 +133,8 @@ test("only the names of rooms become links, also of rooms that the user isn't in
   await composer(page).pressSequentially("#Deck's not #decks, #12 or `#deck`. See #car");
   await page.getByRole("option", { name: "#cargo" }).click();
   await page.keyboard.press("Enter");
+  await echo(page);
+  await reply(page, { open_by_name: "#cargo" }, opened("cargo"));
   const links = message(page, "#decks").locator(".reference");
   await expect.poll(() => links.allTextContents()).toEqual(["#Deck", "#cargo"]);
   await links.last().click();
@@ -140,6 +145,10 @@ test("a custom emoji is added, used in text and as a reaction, and removed", asy
   const page = await chatty.open(`/?files=${chatty.address}`, { acceptDownloads: false });
   await page.route("**/images/**", (route) => route.fulfill({ path: "static/icon-192.png" }));
   await receive(page, "Soup is ready");
+  const emoji = [{ name: "cook-hat", image: "emoji-cook-hat", can_remove: true }];
+  await reply(page, { people: { change: { add_emoji: ["cook-hat"] } } }, { people: { emoji } });
+  await reply(page, { people: { change: { remove_emoji: "cook-hat" } } }, { people: { emoji: [] } });
+  await acceptReaction(message(page, "Soup is ready"), ":cook-hat:");
   await clickAction(message(page, "Soup is ready"), "Add reaction");
   await button(page, "Custom emoji").click();
   const picker = page.getByRole("dialog").locator("[type=file]");
@@ -162,6 +171,7 @@ test("a custom emoji is added, used in text and as a reaction, and removed", asy
   await composer(page).pressSequentially("`:cook-hat:` :cook-h");
   await page.getByRole("option", { name: ":cook-hat:" }).click();
   await page.keyboard.press("Enter");
+  await echo(page);
   await put(page, rich({ text: ":" }, { mention: "cook" }, { text: "-hat:" }));
   await expect.poll(() => timeline(page).getByAltText(":cook-hat:").count()).toBe(3);
 
@@ -177,7 +187,7 @@ test("joins collapse into one line, and all of them count as read", async () => 
   await button(page, "Dana Weiß and 4 others joined").click();
   await page.getByText("Dana Weiß, Cid Moreau, mate, Ann Lee and Eva Núñez").waitFor();
   await page.getByText("mate left").waitFor();
-  expect(await sentActions(page)).toContainEqual({ mark_read: (joins.at(-1)?.id ?? 0) + 50_000 });
+  expect(await sentActions(page)).toContainEqual({ mark_read: joins.at(-1)?.id });
 });
 
 test("more joins than the window holds hide neither the newest message nor older ones", async () => {

@@ -3,17 +3,13 @@
 import axe from "axe-core";
 import { expect, test } from "vitest";
 import type { ServerProblem } from "../../types";
-import { PHONE, composer, site } from "./helpers";
+import { PHONE, composer, site, update } from "./helpers";
 
 const chatty = await site();
 
 test("the banner follows the problems, says what to do and leaves room to chat", async () => {
   const page = await chatty.open("/?scene=owner", PHONE);
-  const report = (problems: ServerProblem[]) =>
-    page.evaluate((problems) => {
-      window.fake.problems = problems;
-      window.fake.changed();
-    }, problems);
+  const report = (problems: ServerProblem[]) => update(page, { problems });
   await report(
     Array.from({ length: 20 }, (_, n) => ({
       summary: `s${String(n + 2)} is <b>unreachable</b>.`,

@@ -3,13 +3,13 @@
 import axe from "axe-core";
 import type { Locator, Page } from "playwright-core";
 import { afterAll, afterEach, expect } from "vitest";
-import type { ConversationId } from "../../types";
-import type { FakeSession } from "../../dev/fake-session";
+import type { Action, ConversationId, TimelineEntry } from "../../types";
+import type { Change, Pattern, StubSession } from "../../dev/stub-session";
 import { type Site, site as newSite } from "../../dev/test-site";
 
 declare global {
   interface Window {
-    fake: FakeSession;
+    stub: StubSession;
   }
 }
 
@@ -59,10 +59,41 @@ export async function violations(page: Page): Promise<string[][]> {
 /** Waits until an element has the focus. */
 export const focused = (element: Locator) => element.and(element.page().locator(":focus")).waitFor();
 /** The actions that the UI sent to the session. */
-export const sentActions = (page: Page) => page.evaluate(() => window.fake.sentActions);
+export const sentActions = (page: Page) => page.evaluate(() => window.stub.sentActions);
+/** The drafts that the UI submitted. */
+export const submitted = (page: Page) => page.evaluate(() => window.stub.submitted);
+/** The changes to profiles and emoji that the UI sent. */
+export const peopleChanges = async (page: Page) =>
+  (await sentActions(page)).flatMap((it) =>
+    typeof it === "object" && "people" in it && "change" in it.people ? it.people.change : [],
+  );
+/** Waits until the UI has sent this action. */
+export const sent = (page: Page, action: Action) =>
+  expect.poll(() => sentActions(page)).toContainEqual(action);
+/** Changes what the session shows. */
+export const update = (page: Page, change: Change) =>
+  page.evaluate((change) => window.stub.update(change as Change), change as unknown);
+/** Makes that change from now on whenever the UI sends a matching action. */
+export const reply = (page: Page, action: Pattern<Action>, change: Change) =>
+  page.evaluate((reply) => void window.stub.replies.push(reply as never), [action, change] as unknown);
+/** The loaded entries of a conversation. */
+export const entriesOf = (page: Page, name = "deck"): Promise<TimelineEntry[]> =>
+  page.evaluate((name) => window.stub.state.conversations[name]?.entries ?? [], name);
+/** The ID of a row's entry. */
+export const idOf = async (row: Locator) => Number(await row.getAttribute("data-entry"));
+/** Shows this reaction, as the only one, once the UI adds it to that row. */
+export async function acceptReaction(row: Locator, emoji: string): Promise<void> {
+  const [id, reactions] = [await idOf(row), [{ emoji, count: 1, is_mine: true, names: ["bosun"] }]];
+  await reply(row.page(), { toggle_reaction: [id, emoji] }, { entries: { [id]: { reactions } } });
+}
+/** Removes a row once the UI deletes its message. */
+export async function acceptDeletion(row: Locator): Promise<void> {
+  const id = await idOf(row);
+  await reply(row.page(), { delete_message: id }, { entries: { [id]: null } });
+}
 /** Delivers a message from the user `cook`. */
 export const receive = (page: Page, text: string, conversationId?: ConversationId) =>
-  page.evaluate(([text, conversationId]) => window.fake.receive("cook", text, conversationId), [
+  page.evaluate(([text, conversationId]) => window.stub.receive("cook", text, conversationId), [
     text,
     conversationId,
   ] as const);

@@ -2,7 +2,8 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { sentActions, composer, rendered, PHONE, site, texts } from "./helpers";
+import { entry } from "../../dev/conversation-fixtures";
+import { PHONE, composer, rendered, sentActions, site, submitted, update } from "./helpers";
 
 const chatty = await site();
 
@@ -40,7 +41,7 @@ test("on iOS Send works at the start of a sentence, and a real Shift-Enter adds 
   const SHIFT = 8;
   await pressEnter(page, { windowsVirtualKeyCode: 13, modifiers: SHIFT });
   expect(await composer(page).inputValue()).toBe("");
-  expect((await texts(page)).at(-1)).toMatch(/^One\.\nTwo\./);
+  expect((await submitted(page)).at(-1)).toMatch(/^One\.\nTwo\./);
 });
 
 test("the composer follows the direction of its text", async () => {
@@ -56,10 +57,7 @@ test("the composer follows the direction of its text", async () => {
 
 test("a www address is shown as written and opens with https", async () => {
   const page = await chatty.open();
-  await page.evaluate(() => {
-    const [entry] = window.fake.conversation({ room: "room-deck" })?.entries ?? [];
-    if (entry) window.fake.put({ ...entry, id: 9999, text: [{ link: "www.example.org/a" }] });
-  });
+  await update(page, { add: [entry("message", "skipper", [{ link: "www.example.org/a" }])] });
   const link = page.getByRole("link", { name: "www.example.org/a", exact: true });
   expect(await link.getAttribute("href")).toBe("https://www.example.org/a");
 });

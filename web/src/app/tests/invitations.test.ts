@@ -3,7 +3,7 @@
 import type { Page, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import type { Preview } from "../auth/invitation-screen";
-import { sentActions, heading, site } from "./helpers";
+import { heading, reply, sentActions, site, update } from "./helpers";
 
 const chatty = await site();
 
@@ -33,6 +33,7 @@ test("a new link has this tab's address, and is revoked after a confirmation", a
   expect(await sentActions(page)).toContainEqual({ account: { invite: ["room-deck", 2] } });
 
   await page.getByText("0 of 2 used").waitFor();
+  await reply(page, { account: { revoke_invitation: "000000000001" } }, { account: { invitations: [] } });
   await button(page, "Revoke").click();
   await button(page, "Revoke invitation").click();
   await page.getByText("Active invitations").waitFor({ state: "detached" });
@@ -43,16 +44,10 @@ test("without guests, the dialog promises no link that admits newcomers unless t
   const page = await chatty.open();
   await button(page, "Invite people").click();
   expect(await page.getByLabel("Invitation link").inputValue()).toBe(`${chatty.address}/`);
-  await page.evaluate(() => {
-    window.fake.guests = false;
-    window.fake.changed();
-  });
+  await update(page, { allowsGuests: false });
   await page.getByText("Only the owner and people chosen by the owner can invite newcomers.").waitFor();
   expect(await page.locator("dialog input").count()).toBe(0);
-  await page.evaluate(() => {
-    window.fake.role = "moderator";
-    window.fake.changed();
-  });
+  await update(page, { here: { role: "moderator" } });
   await page.getByText("Your link works for people who already have an account.").waitFor();
 });
 
@@ -60,6 +55,7 @@ test("the owner names the chat, and the sidebar and the title show the name", as
   const page = await chatty.open("/?scene=owner");
   await page.getByRole("button", { name: "Administration" }).click();
   await button(page, "Settings").click();
+  await reply(page, { account: { set_chat_name: "The Ship" } }, { chat: { name: "The Ship" } });
   await page.getByLabel("Chat name").fill("The Ship");
   await button(page, "Save").click();
   await button(page, "Close").click();

@@ -2,12 +2,14 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
+import { ANY } from "../../dev/stub-session";
 import { nickFor } from "../auth/names";
-import { button, focused, rendered, site } from "./helpers";
+import { button, focused, peopleChanges, rendered, reply, site, update } from "./helpers";
 
 const chatty = await site();
 
-const savedName = (page: Page) => page.evaluate(() => window.fake.people().me?.name);
+const savedName = async (page: Page) =>
+  (await peopleChanges(page)).flatMap((it) => ("update_profile" in it ? it.update_profile.name : [])).join();
 const pendingName = (page: Page) => page.evaluate(() => localStorage.getItem("chatty.pending_full_name"));
 
 async function join(page: Page, name: string): Promise<void> {
@@ -35,7 +37,7 @@ test("a newcomer whose nickname is taken chooses another, and keeps their name",
 
 test("the name survives a reload before the first connection", async () => {
   const page = await chatty.open("/?scene=welcome");
-  await page.evaluate(() => (window.fake.connectionState = { connecting: { elapsed_ms: 0, errors: [] } }));
+  await update(page, { connection: { connecting: { elapsed_ms: 0, errors: [] } } });
   await join(page, " Ann  Lee ");
   await rendered(page);
   expect(await savedName(page)).toBe("");
@@ -45,7 +47,7 @@ test("the name survives a reload before the first connection", async () => {
 
 test("a refused name is reported, with a way to change it", async () => {
   const page = await chatty.open("/?scene=welcome");
-  await page.evaluate(() => (window.fake.profiles.refusal = "it looks like a tag"));
+  await reply(page, { people: { change: ANY } }, { people: { change: { failed: "it looks like a tag" } } });
   await join(page, "Ann (bot)");
   await page.getByText("Your name “Ann (bot)” wasn't saved: it looks like a tag").waitFor();
   await button(page, "Change name").click();

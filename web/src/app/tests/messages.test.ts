@@ -2,18 +2,29 @@
 
 import type { Locator, Page } from "playwright-core";
 import { expect, test } from "vitest";
+import type { TimelineEntry } from "../../types";
+import { entry, quoteOf, room, thread } from "../../dev/conversation-fixtures";
 import {
   PHONE,
+  acceptDeletion,
+  acceptReaction,
   button,
   clickAction,
   composer,
+  entriesOf,
   focused,
+  idOf,
   message,
+  receive,
   rendered,
+  reply,
+  sent,
   sentActions,
   site,
-  texts,
+  submitted,
   suspendLongTimers,
+  texts,
+  update,
 } from "./helpers";
 
 const chatty = await site();
@@ -41,9 +52,17 @@ test("Arrow Up in the empty composer edits the last own message", async () => {
   await page.keyboard.press("ArrowUp");
   await page.getByText("Editing message").waitFor();
   expect(await page.locator(".editing .text").textContent()).toBe("Anchor is out.");
+  const edited = {
+    [await idOf(message(page, "Anchor is out"))]: {
+      text: [{ text: "Anchor is out. It holds." }],
+      is_edited: true,
+    },
+  };
+  await reply(page, "submit", { entries: edited, here: { composer_mode: null } });
   await page.keyboard.type(" It holds.");
   await page.keyboard.press("Enter");
   await composer(page).waitFor();
+  expect(await submitted(page)).toEqual(["Anchor is out. It holds."]);
   expect((await texts(page)).at(-1)).toBe("Anchor is out. It holds. (edited)");
   await page.keyboard.type("draft");
   await page.keyboard.press("ArrowUp");
@@ -56,13 +75,16 @@ test("Escape cancels an edit and restores the draft", async () => {
   await clickAction(message(page, "Sixty metres"), "Edit");
   await focused(editor(page));
   await page.keyboard.type("??");
+  await reply(page, "cancel_composer_mode", { here: { composer_mode: null, draft: "half a thought" } });
   await page.keyboard.press("Escape");
   expect(await composer(page).inputValue()).toBe("half a thought");
   expect(await texts(page)).toContain("Sixty metres of chain?");
+  expect(await submitted(page)).toEqual([]);
 });
 
 test("deleting asks first, also when an edit leaves no text", async () => {
   const page = await chatty.open(DISCUSSION);
+  for (const text of ["Anchor is out", "Sixty metres"]) await acceptDeletion(message(page, text));
   await page.keyboard.press("ArrowUp");
   await editor(page).fill("");
   await page.keyboard.press("Enter");
@@ -87,13 +109,13 @@ test("the menu offers only what is allowed, and closes if its message is deleted
     "Copy text",
     "Copy link",
   ]);
-  await page.evaluate(() => window.fake.own());
-  const id = Number(await message(page, "dinner is at").getAttribute("data-entry"));
+  await update(page, { here: { can_pin: true } });
+  const id = await idOf(message(page, "dinner is at"));
   await button(page, "Pin").click();
   expect(await sentActions(page)).toContainEqual({ pin: id });
   await clickAction(message(page, "dinner is at"), "More actions");
   await page.getByRole("dialog").waitFor();
-  await page.evaluate((id) => window.fake.act({ delete_message: id }), id);
+  await update(page, { entries: { [id]: null } });
   await page.getByRole("dialog").waitFor({ state: "detached" });
 });
 
@@ -101,6 +123,9 @@ test("a reply shows its parent in the composer, and its quote leads there", asyn
   const page = await chatty.open(DISCUSSION);
   await clickAction(message(page, "dinner is at"), "Reply");
   await page.getByText("Replying to cook").waitFor();
+  const parent = (await entriesOf(page)).slice(-2, -1).map(quoteOf);
+  const add = parent.map((quote) => ({ ...entry("message", "bosun", "Soup again?"), quote }));
+  await reply(page, "submit", { add, here: { composer_mode: null } });
   await composer(page).fill("Soup again?");
   await page.keyboard.press("Enter");
   await message(page, "Soup again?")
@@ -123,6 +148,9 @@ test("a reaction shows who reacted, and a click toggles it", async () => {
   });
   expect(tooltip).toEqual(["block", '"mate, cook and 10 others reacted with ⚓"']);
   expect(await button(page, /^👍 3/).getAttribute("aria-pressed")).toBe("true");
+  const id = await idOf(message(page, "Wind turns"));
+  const reactions = [{ emoji: "👍", count: 2, is_mine: false, names: ["cook", "radio"] }];
+  await reply(page, { toggle_reaction: [id, "👍"] }, { entries: { [id]: { reactions } } });
   await button(page, /^👍 3/).click();
   expect(await button(page, "👍 2: cook and radio").getAttribute("aria-pressed")).toBe("false");
   await focused(composer(page));
@@ -131,6 +159,7 @@ test("a reaction shows who reacted, and a click toggles it", async () => {
 test("the keyboard reaches every message and its actions, and returns to the composer", async () => {
   const page = await chatty.open(DISCUSSION);
   const row = message(page, "dinner is at");
+  for (const emoji of ["👍", "👀"]) await acceptReaction(row, emoji);
   await page.keyboard.press("Alt+s");
   await page.keyboard.press("ArrowUp");
   await button(row, "React with 👍").waitFor();
@@ -150,6 +179,7 @@ test("the keyboard reaches every message and its actions, and returns to the com
 test("a long press opens a message's menu or its reactions, and a tap does not", async () => {
   const page = await chatty.open(DISCUSSION, PHONE);
   const text = message(page, "Anchor is out").locator(".text");
+  await acceptReaction(message(page, "Anchor is out"), "🎉");
   await text.tap();
   await rendered(page);
   expect(await page.locator("dialog, .actions").count()).toBe(0);
@@ -185,8 +215,7 @@ test("a message's text and link can be copied, and the link opens in the same ta
   const link = await copy("Copy link", "Link copied");
   await page.keyboard.press("Alt+2");
   await page.getByRole("log", { name: "engine-room" }).waitFor();
-  await composer(page).fill(link);
-  await page.keyboard.press("Enter");
+  await receive(page, link, room("engine-room"));
   await page.getByRole("link", { name: link }).click();
   expect(await page.locator(".target .text").textContent()).toContain("Gale warning");
   expect(page.context().pages()).toHaveLength(1);
@@ -199,11 +228,8 @@ test("formatted text becomes elements, and a labelled link shows where it leads"
     ["strong", "blockquote em", "ul s", "ol[start='3'] li", "a + small"].map(shown),
   );
   expect(parts).toEqual([["south-west"], ["imminent"], ["Swim"], ["Close the hatches"], ["(example.org)"]]);
-  await page.evaluate(() => {
-    const [first] = window.fake.conversation({ room: "room-deck" })?.entries ?? [];
-    const labelled_link = { label: [{ text: "<img src=x>" }], url: "javascript:alert(1)" };
-    if (first) window.fake.put({ ...first, id: 9999, text: [{ labelled_link }] });
-  });
+  const labelled_link = { label: [{ text: "<img src=x>" }], url: "javascript:alert(1)" };
+  await update(page, { add: [entry("message", "skipper", [{ labelled_link }])] });
   expect(await message(page, "<img src=x>").locator(".text").textContent()).toBe("<img src=x>");
   expect(await page.locator("img, a[href^=javascript]").count()).toBe(0);
 });
@@ -216,10 +242,7 @@ test("the typing indicator moves nothing", async () => {
     [["cook", "mate"], "cook and mate are typing…"],
     [["cook", "mate", "radio"], "Several people are typing…"],
   ] as const) {
-    await page.evaluate((typing) => {
-      Object.assign(window.fake.conversation({ room: "room-deck" }) ?? {}, { typing });
-      window.fake.changed();
-    }, typing);
+    await update(page, { here: { typing: [...typing] } });
     await page.getByText(text).waitFor();
     expect(await composer(page).boundingBox()).toEqual(before);
   }
@@ -235,6 +258,28 @@ test("a thread has its own composer, which keeps its draft and edits in place", 
   expect(await replies()).toHaveLength(3);
   await page.keyboard.type("Seventy");
   await page.keyboard.press("Escape");
+  await sent(page, { in_thread: { set_draft: "Seventy" } });
+  const [root = entry("info", "", ""), ...others] = await entriesOf(page);
+  const earlier = others.filter(({ quote }) => quote).map((it) => ({ ...it, id: it.id + 1e6, quote: null }));
+  const own = entry("message", "bosun", "Seventy");
+  const showing = (...last: TimelineEntry[]) => ({ replies: [...earlier, ...last] });
+  await reply(
+    page,
+    { open_thread: root.id },
+    { here: { thread: { ...thread(root, earlier), draft: "Seventy" } } },
+  );
+  await reply(
+    page,
+    { in_thread: "submit" },
+    { here: { thread: showing(own) }, entries: { [root.id]: { reply_count: 3 } } },
+  );
+  const editing = { composer_mode: { edit: own.id }, draft: "Seventy" };
+  await reply(page, { in_thread: { start_edit: own.id } }, { here: editing });
+  await reply(page, { start_edit: own.id }, { here: editing });
+  const edited = { ...own, text: [{ text: "Seventy, then." }], is_edited: true };
+  await reply(page, "submit", {
+    here: { composer_mode: null, draft: "for the room", thread: showing(edited) },
+  });
   await button(page, "2 replies").click();
   await focused(field);
   await page.keyboard.press("Enter");
@@ -249,11 +294,21 @@ test("a thread has its own composer, which keeps its draft and edits in place", 
 
   await clickAction(page.locator(".thread .message", { hasText: "port winch" }), "Reply");
   await field.fill("Noted.");
+  await page.getByText("Replying to engineer").waitFor();
+  const noted = earlier
+    .slice(-1)
+    .map((it) => ({ ...entry("message", "bosun", "Noted."), quote: quoteOf(it) }));
+  await reply(
+    page,
+    { in_thread: "submit" },
+    { here: { thread: { ...showing(edited, ...noted), composer_mode: null } } },
+  );
   await page.keyboard.press("Enter");
   await page
     .locator(".thread")
     .getByRole("link", { name: /^In reply to engineer/ })
     .waitFor();
+  expect(await submitted(page)).toEqual(["Seventy", "Seventy, then.", "Noted."]);
 });
 
 test("on a phone a thread fills the screen, and Back closes it", async () => {
@@ -274,5 +329,5 @@ test("a password command in a thread opens the login form", async () => {
   await button(page, "2 replies").click();
   await page.getByRole("textbox", { name: "Reply in thread" }).fill("/login ann secret");
   await page.getByRole("dialog").waitFor();
-  expect(await page.evaluate(() => JSON.stringify(window.fake.sentActions))).not.toContain("secret");
+  expect(await page.evaluate(() => JSON.stringify(window.stub.sentActions))).not.toContain("secret");
 });

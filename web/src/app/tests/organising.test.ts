@@ -1,18 +1,35 @@
 // Favourites, archiving, default rooms, adding people, and the panel of pins and files.
 
-import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { PHONE, button, composer, focused, heading, sentActions, site } from "./helpers";
+import { ANY } from "../../dev/stub-session";
+import { opened } from "../../dev/scenes";
+import { directory } from "../../dev/account-fixtures";
+import { author, entry, room } from "../../dev/conversation-fixtures";
+import {
+  PHONE,
+  button,
+  composer,
+  entriesOf,
+  focused,
+  heading,
+  reply,
+  sentActions,
+  site,
+  update,
+} from "./helpers";
 
 const chatty = await site();
 const OWNER = "/?scene=owner";
 
-const refuse = (page: Page, reason: string): Promise<string> =>
-  page.evaluate((reason) => (window.fake.rooms.refusal = reason), reason);
-
 test("a favourite moves to the top, and so does its shortcut", async () => {
   const page = await chatty.open("/#/room/room-galley");
   const favourites = page.getByRole("list", { name: "Favourites" });
+  for (const is_favourite of [true, false])
+    await reply(
+      page,
+      { rooms: { set_favourite: [room("galley"), is_favourite] } },
+      { here: { is_favourite } },
+    );
   await button(page, "Favourite").click();
   await button(favourites, /^galley/).waitFor();
   for (const [key, name] of [
@@ -29,6 +46,10 @@ test("a favourite moves to the top, and so does its shortcut", async () => {
 
 test("an archived room leaves the sidebar, and returns from Browse with its draft", async () => {
   const page = await chatty.open(OWNER);
+  for (const is_archived of [true, false])
+    await reply(page, { rooms: { set_archived: is_archived } }, { here: { is_archived } });
+  const rooms = directory().map((one) => ({ ...one, is_archived: one.name === "deck" }));
+  await reply(page, { account: "load_directory" }, { account: { directory: { rooms, status: "done" } } });
   await composer(page).fill("half a sen");
   await button(page, "About deck").click();
   await page.getByText("Room settings").click();
@@ -48,13 +69,17 @@ test("an archived room leaves the sidebar, and returns from Browse with its draf
 
 test("a refusal to add people keeps the choice", async () => {
   const page = await chatty.open(OWNER);
-  await page.evaluate(() => window.fake.act({ open_by_name: "hold" }));
+  await update(page, { ...opened("hold"), add: [entry("event", "bosun", "bosun joined")] });
   await button(page, "Add people to this room").click();
   await page.getByRole("option", { name: /^cook/ }).click();
-  await refuse(page, "cook can't be added.");
+  await reply(
+    page,
+    { rooms: { add_people: ANY } },
+    { rooms: { status: { failed: "cook can't be added." } } },
+  );
   await button(page, "Add").click();
   await page.getByRole("alert").getByText("cook can't be added.").waitFor();
-  await refuse(page, "");
+  await reply(page, { rooms: { add_people: ANY } }, { rooms: { status: "done" } });
   await button(page, "Add").click();
   await page.getByRole("dialog").waitFor({ state: "detached" });
   const sent = (await sentActions(page)).filter((action) => typeof action === "object" && "rooms" in action);
@@ -73,15 +98,8 @@ test("a profile offers only the rooms that the user can add to", async () => {
 
 test("the offer to add people to a private room says what they could read", async () => {
   const page = await chatty.open(`${OWNER}#/room/room-watch-plan`);
-  await page.evaluate(() => {
-    window.fake.rooms.offer = ["cook", "mate"].map((nick) => ({
-      account: `account-${nick}`,
-      nick,
-      is_me: false,
-      tag: null,
-    }));
-    window.fake.changed();
-  });
+  await update(page, { here: { add_offer: ["cook", "mate"].map(author) } });
+  await reply(page, { rooms: "dismiss_add_offer" }, { here: { add_offer: [] } });
   await page.getByText(/cook and mate aren't in this room.*can read its earlier messages/).waitFor();
   await button(page, "Don't add").click();
   await focused(composer(page));
@@ -92,6 +110,12 @@ test("the owner chooses the rooms for newcomers", async () => {
   const page = await chatty.open(OWNER);
   await button(page, "About deck").click();
   await button(page, "Rooms for newcomers").click();
+  for (const [id, isOn, defaults] of [
+    ["room-tea-time", true, ["room-tea-time"]],
+    ["room-deck", true, ["room-tea-time", "room-deck"]],
+    ["room-tea-time", false, ["room-deck"]],
+  ] as const)
+    await reply(page, { rooms: { set_default: [id, isOn] } }, { rooms: { defaults: [...defaults] } });
   for (const name of ["tea-time", "deck"]) await page.getByRole("switch", { name }).check();
   await page.getByText("Newcomers start in tea-time.").waitFor();
   await page.getByRole("switch", { name: "tea-time" }).uncheck();
@@ -105,6 +129,9 @@ test("on a phone a pin leads to its message, and Back and a reload return to the
   await page.locator(".log .target").waitFor();
   expect(await sentActions(page)).toContainEqual({ rooms: "close_panel" });
   await page.goBack();
+  const pins = (await entriesOf(page)).slice(0, 2);
+  const panel = { entries: pins.slice(0, 1) };
+  await reply(page, { rooms: { unpin: pins[1]?.link ?? "" } }, { here: { panel } });
   await button(page, "Unpin").first().tap();
   await expect.poll(() => page.locator(".pins-item").count()).toBe(1);
   await button(page, "Files").tap();

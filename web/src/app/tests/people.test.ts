@@ -2,16 +2,27 @@
 
 import type { Locator, Page } from "playwright-core";
 import { expect, test } from "vitest";
-import type { PeopleChange, Profile } from "../../types";
-import { author, entry } from "../../dev/conversation-fixtures";
-import { button, heading, message, receive, sentActions, site } from "./helpers";
+import { ANY } from "../../dev/stub-session";
+import { opened } from "../../dev/scenes";
+import { author, profile as blankProfile, entry, person } from "../../dev/conversation-fixtures";
+import type { Profile } from "../../types";
+import {
+  button,
+  heading,
+  message,
+  peopleChanges,
+  receive,
+  reply,
+  sentActions,
+  site,
+  update,
+} from "./helpers";
 
 const chatty = await site();
 
 const open = (route = ""): Promise<Page> => chatty.open(`/?scene=people#/room/room-deck?${route}`);
-const changes = (page: Page): Promise<PeopleChange[]> => page.evaluate(() => window.fake.profiles.changes);
 const set = (page: Page, nick: string, fields: Partial<Profile>): Promise<void> =>
-  page.evaluate(([nick, fields]) => window.fake.profiles.set(nick, fields), [nick, fields] as const);
+  update(page, { people: { profiles: { [nick]: fields } } });
 const profile = (page: Page): Locator => page.getByRole("complementary", { name: "Profile" });
 const choosePhoto = (page: Page, bytes: number[]): Promise<void> =>
   page
@@ -47,10 +58,9 @@ test("an event names both of its people", async () => {
   const page = await open();
   const event = {
     ...entry("event", "skipper", [{ text: "skipper removed cook: overcooked" }]),
-    id: 9000,
     target: author("cook"),
   };
-  await page.evaluate((event) => window.fake.put(event), event);
+  await update(page, { add: [event] });
   await page.getByText("Ann Lee removed Cid Moreau: overcooked").waitFor();
 });
 
@@ -58,12 +68,12 @@ test("a profile is watched only while it is on screen", async () => {
   const page = await open("profile=account-pilot");
   await profile(page).getByText("@pilot · Harbour pilot").waitFor();
   await page.keyboard.press("Escape");
-  await page.waitForFunction(() => !window.fake.profiles.shown.accounts.includes("account-pilot"));
+  await page.waitForFunction(() => !window.stub.shown.accounts.includes("account-pilot"));
 });
 
 test("a profile shows the status and local time, and survives an unknown time zone", async () => {
   const page = await open("profile=account-cook");
-  const now = await page.evaluate(() => window.fake.show({ count: 0, last: null }).clock_ms);
+  const now = await page.evaluate(() => window.stub.show({ count: 0, last: null }).clock_ms);
   const inTokyo = new Date(now + 9 * 3_600_000).toISOString().slice(11, 16);
   await profile(page).getByText(`Online · ${inTokyo} local time`).waitFor();
   await profile(page).getByText("🌴 Back on Monday").waitFor();
@@ -79,6 +89,10 @@ test("a deleted account's profile offers nothing", async () => {
 
 test("a blocked user can be found in the directory and unblocked", async () => {
   const page = await open("people=");
+  for (const blocked of [["account-pilot"], []]) {
+    const change = { set_blocked: ["account-pilot", blocked.length > 0] as [string, boolean] };
+    await reply(page, { people: { change } }, { people: { blocked } });
+  }
   await button(page.locator(".panel"), /^Eva/).click();
   await button(page, "Block Eva Núñez").click();
   await page.keyboard.press("Escape");
@@ -86,14 +100,23 @@ test("a blocked user can be found in the directory and unblocked", async () => {
   await button(page.locator(".panel details"), /^Eva/).click();
   await button(page, "Unblock Eva Núñez").click();
   await button(page, "Block Eva Núñez").waitFor();
-  expect(await changes(page)).toEqual([true, false].map((to) => ({ set_blocked: ["account-pilot", to] })));
+  expect(await peopleChanges(page)).toEqual(
+    [true, false].map((to) => ({ set_blocked: ["account-pilot", to] })),
+  );
 });
 
 test("the directory pages and searches", async () => {
   const page = await open("people=");
-  await page.evaluate(() => {
-    for (let nth = 0; nth < 60; nth++) window.fake.profiles.set(`sailor${String(nth)}`, {});
+  const nicks = Array.from({ length: 67 }, (_, nth) => `sailor${String(nth)}`);
+  const profiles = Object.fromEntries(nicks.map((nick) => [nick, blankProfile(nick)]));
+  await update(page, {
+    people: { profiles, searches: { "": { nicks: nicks.slice(0, 50), has_more: true } } },
   });
+  await reply(
+    page,
+    { people: { search_more: "" } },
+    { people: { searches: { "": { nicks, has_more: false } } } },
+  );
   const rows = (): Promise<number> => page.locator(".person-row").count();
   await expect.poll(rows).toBe(50);
   await button(page, "Show more").click();
@@ -113,6 +136,7 @@ test.each([
   ["moreau", "Cid Moreau"],
 ])("Ctrl-K finds a person by %s, once", async (typed, name) => {
   const page = await open("dialog=switcher");
+  await reply(page, { open: person("pilot") }, opened("pilot", person("pilot")));
   await page.getByRole("combobox", { name: "Room or person" }).fill(typed);
   await page.getByRole("option", { name }).waitFor();
   await page.keyboard.press("Enter");
@@ -125,16 +149,7 @@ test.each([
   [["dana", "eva"], { open: { room: "room-watch-plan" } }],
 ])("New message to %j reuses or starts a conversation", async (names, action) => {
   const page = await open("dialog=group");
-  await page.evaluate(() => {
-    const group = ["pilot", "radio"].map((nick) => ({
-      account: `account-${nick}`,
-      nick,
-      is_me: false,
-      tag: null,
-    }));
-    window.fake.rooms.groups.set("watch-plan", group);
-    window.fake.changed();
-  });
+  await update(page, { conversations: { "watch-plan": { group: ["pilot", "radio"].map(author) } } });
   await page.locator(".sidebar").getByText("Eva, Dana").waitFor();
   expect(await page.getByRole("option", { name: "Bob Okafor" }).count()).toBe(0);
   for (const name of names) {
@@ -147,21 +162,24 @@ test.each([
 
 test("the editor sends only what was changed, and loses nothing after a refusal", async () => {
   const page = await open("dialog=edit_profile");
-  await page.evaluate(() => (window.fake.profiles.refusal = "That name is too long."));
+  await reply(
+    page,
+    { people: { change: ANY } },
+    { people: { change: { failed: "That name is too long." } } },
+  );
   await page.getByLabel("Full name").fill("Robert Okafor");
   await page.keyboard.press("Enter");
   await page.getByRole("alert").getByText("That name is too long.").waitFor();
-  await page.evaluate(() => (window.fake.profiles.refusal = ""));
+  await reply(page, { people: { change: ANY } }, {});
   await page.getByLabel("Nickname").fill("@rob");
   await save(page);
-  const update = { update_profile: { name: "Robert Okafor", title: null, time_zone: null } };
-  expect(await changes(page)).toEqual([update, { set_nick: "rob" }, update]);
+  const renaming = { update_profile: { name: "Robert Okafor", title: null, time_zone: null } };
+  expect(await peopleChanges(page)).toEqual([renaming, { set_nick: "rob" }, renaming]);
 });
 
 test("with an old server, only the nickname can be edited", async () => {
   const page = await open("dialog=edit_profile");
-  await page.evaluate(() => (window.fake.profiles.isSupported = false));
-  await set(page, "bosun", {});
+  await update(page, { people: { is_supported: false } });
   await expect.poll(() => page.locator("dialog label").allTextContents()).toEqual(["Nickname"]);
 });
 
@@ -189,7 +207,7 @@ test("a malformed or oversized photo is refused, and a noisy one is cropped to 1
   await choosePhoto(page, [...Buffer.from(png, "base64")]);
   await page.getByRole("application").dragTo(page.getByRole("button", { name: "Choose a photo" }));
   await save(page);
-  const bytes = (await changes(page)).flatMap((change) =>
+  const bytes = (await peopleChanges(page)).flatMap((change) =>
     "set_photo" in change ? (change.set_photo ?? []) : [],
   );
   expect(bytes.length).toBeLessThanOrEqual(16 * 1024);
@@ -210,7 +228,7 @@ test("a photo comes from the next server if the first fails", async () => {
     () => '<svg xmlns="http://www.w3.org/2000/svg" width="7" height="7"/>',
   );
   const page = await open("profile=account-pilot");
-  await page.evaluate(() => (window.fake.fileOrigins = [`${location.origin}/broken`, location.origin]));
+  await update(page, { origins: [`${chatty.address}/broken`, chatty.address] });
   await set(page, "pilot", { photo: "photo.svg" });
   await page.waitForFunction(
     () => document.querySelector<HTMLImageElement>(".profile img")?.naturalWidth === 7,
@@ -219,6 +237,13 @@ test("a photo comes from the next server if the first fails", async () => {
 
 test("a status gets an end in the future, and can be cleared", async () => {
   const page = await open("profile=account-bosun");
+  const now = await page.evaluate(() => window.stub.show({ count: 0, last: null }).clock_ms);
+  const status = { emoji: "📅", text: "In a meeting", expires_ms: now + 4 * 3_600_000 };
+  await reply(
+    page,
+    { people: { change: { set_status: status } } },
+    { people: { profiles: { bosun: { status } } } },
+  );
   await button(page, "Set a status").click();
   await button(page, /In a meeting/).click();
   await page.getByLabel("Clear after").selectOption("custom");
@@ -228,9 +253,7 @@ test("a status gets an end in the future, and can be cleared", async () => {
   await save(page);
   await button(page, "Set a status").click();
   await button(page, "Clear status").click();
-  const now = await page.evaluate(() => window.fake.show({ count: 0, last: null }).clock_ms);
-  const status = { emoji: "📅", text: "In a meeting", expires_ms: now + 4 * 3_600_000 };
-  expect(await changes(page)).toEqual([{ set_status: status }, { set_status: null }]);
+  expect(await peopleChanges(page)).toEqual([{ set_status: status }, { set_status: null }]);
 });
 
 test("a notification has the full name of someone who is not on screen", async () => {
@@ -243,7 +266,8 @@ test("a notification has the full name of someone who is not on screen", async (
         };
         Object.assign(window, { Notification: Object.assign(Stub, { permission: "granted" }) });
         document.hasFocus = () => false;
-        window.fake.receive("pilot", "bosun, I'm aboard", { room: "room-galley" });
+        window.stub.receive("pilot", "bosun, I'm aboard", { room: "room-galley" });
+        window.stub.notify({ room: "room-galley" });
       }),
   );
   expect(title).toBe("Eva Núñez in galley");

@@ -2,11 +2,12 @@
 
 import type { Page } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
-import { fileSummary } from "../../dev/fake-files";
+import { fileSummary } from "../../dev/file-fixtures";
+import { entry } from "../../dev/conversation-fixtures";
 import { shownTexts } from "../../dev/shown-texts.js";
 import { PSEUDO_LOCALE, accent } from "../../i18n/messages";
 import { DIALOGS, PANELS } from "../routing/route";
-import { rendered, site } from "./helpers";
+import { rendered, site, update } from "./helpers";
 
 const chatty = await site();
 
@@ -27,11 +28,11 @@ beforeAll(() => {
 /** What the session supplies, longest first. Users wrote it, or the real session would have translated it. */
 const sessionTexts = (page: Page) =>
   page.evaluate(() => {
-    const { fake } = window;
+    const { stub } = window;
     const texts = new Set<string>();
     const enums = /^(kind|role|status|state|presence|delivery|tag|history|filter|connection|pending)$/;
     JSON.stringify(
-      [fake.show({ count: 200, last: null }), fake.accountState(), fake.people()],
+      [stub.show({ count: 200, last: null }), stub.accountState(), stub.people()],
       (key, value: unknown) => {
         if (typeof value === "string" && !enums.test(key)) texts.add(value.trim());
         return value;
@@ -53,7 +54,7 @@ async function problemsOn(page: Page): Promise<string[]> {
   const isSupplied = (text: string) =>
     supplied.some((whole) => whole === text || whole.replace(/^\S+ /, "") === text);
   const asksForDetails = /dialog=(connection|servers)/.test(page.url());
-  // The fake's error for a mistyped command may name commands.
+  // The scene's error for a mistyped command may name commands.
   const isJargon = (text: string) =>
     !asksForDetails && !text.includes("/jion") && JARGON.test(unaccent(text));
   return [
@@ -121,7 +122,7 @@ test("attachments, the viewer and the dialog that sends files", async () => {
     ...fileSummary({ name, size: 2000, dimensions: [192, 192] }),
     has_thumbnail: name.endsWith("png"),
   }));
-  await page.evaluate((files) => files.forEach((file) => window.fake.files.receive("cook", "", file)), files);
+  await update(page, { add: files.map((file) => ({ ...entry("message", "cook", ""), file })) });
   await page.getByRole("button", { name: `${accent("View")} 5.png` }).click();
   expect(await problemsOn(page)).toEqual([]);
   await page.keyboard.press("Escape");

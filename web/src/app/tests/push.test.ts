@@ -2,7 +2,8 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { PHONE, button, heading, rendered, sentActions, site } from "./helpers";
+import type { PushState } from "../../types";
+import { PHONE, button, heading, rendered, sentActions, site, update } from "./helpers";
 
 const chatty = await site();
 
@@ -50,11 +51,8 @@ function stubInstalled() {
 }
 
 /** Sets what the view reports about push. */
-async function report(page: Page, push: Partial<Window["fake"]["push"]>): Promise<void> {
-  await page.evaluate((push) => {
-    Object.assign(window.fake.push, push);
-    window.fake.changed();
-  }, push);
+async function report(page: Page, push: Partial<PushState>): Promise<void> {
+  await update(page, { push });
   await rendered(page);
 }
 

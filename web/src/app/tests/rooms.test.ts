@@ -1,7 +1,8 @@
 // Finding, joining and creating rooms, and moving between them.
 
 import { expect, test } from "vitest";
-import { sentActions, rendered, heading, receive, timeline, PHONE, site } from "./helpers";
+import { opened } from "../../dev/scenes";
+import { PHONE, heading, receive, rendered, reply, sentActions, site, timeline, update } from "./helpers";
 
 const chatty = await site();
 
@@ -22,6 +23,9 @@ test("a private room is created by name, and a refusal keeps the form as it is",
   await page.getByRole("button", { name: "Conversations" }).tap();
   await page.getByRole("button", { name: "Browse or create" }).tap();
   await page.getByRole("radio", { name: "Private" }).check();
+  const status = { failed: "The name cargo is taken. Choose another one." };
+  await reply(page, { account: { create_room: { name: "cargo" } } }, { account: { status } });
+  await reply(page, { account: { create_room: { name: "plans" } } }, opened("plans"));
   await page.getByLabel("Room name").fill("cargo");
   await page.getByRole("button", { name: "Create room" }).tap();
   await page.getByRole("alert").getByText("The name cargo is taken.").waitFor();
@@ -49,18 +53,12 @@ test("on a phone the sidebar button shows unread messages and new rooms", async 
     const button = page.locator(".open-sidebar");
     return [await button.getAttribute("aria-label"), await button.locator(".dot").isVisible()];
   };
-  await page.evaluate(() => {
-    for (const { id } of window.fake.show({ count: 0, last: null }).conversations)
-      Object.assign(window.fake.conversation(id) ?? {}, { unread: 0, mentions: 0 });
-    window.fake.changed();
-  });
+  const read = { sidebar: { unread: 0, mentions: 0 } };
+  await update(page, { conversations: { "engine-room": read, "watch-plan": read, radio: read } });
   expect(await badge()).toEqual(["Conversations", false]);
-  await page.evaluate(() => {
-    window.fake.added = ["watch-plan"];
-    window.fake.changed();
-  });
+  await update(page, { conversations: { "watch-plan": { sidebar: { is_new: true } } } });
   expect(await badge()).toEqual(["Conversations, a new room", true]);
-  await receive(page, "soup!", { room: "room-engine-room" });
+  await update(page, { conversations: { "engine-room": { sidebar: { unread: 1 } } } });
   expect(await badge()).toEqual(["Conversations, unread messages", true]);
 });
 
@@ -79,7 +77,7 @@ test("on a phone Back leads from a conversation to the list, and from there out 
 });
 
 test("a room keeps its scroll position while another one is open", async () => {
-  const page = await chatty.open("/?history=400&delay=0");
+  const page = await chatty.open("/?history=400");
   const position = () =>
     timeline(page).evaluate((timeline) => {
       const { top } = timeline.getBoundingClientRect();

@@ -2,9 +2,10 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
+import { opened } from "../../dev/scenes";
 import { type Route, formatRoute, parseRoute } from "../routing/route";
 import { linkOf } from "../util/links";
-import { PHONE, button, composer, heading, sentActions, site } from "./helpers";
+import { PHONE, button, composer, heading, reply, sentActions, site, update } from "./helpers";
 
 const chatty = await site();
 
@@ -46,6 +47,7 @@ test("Back and Forward visit conversations however they were opened, with their 
   const page = await chatty.open();
   await composer(page).fill("half a sen");
   await button(page, /^galley/).click();
+  await reply(page, "submit", { active: "cook" });
   await composer(page).fill("/msg cook");
   await page.keyboard.press("Enter");
   await expectShown(page, "cook");
@@ -129,9 +131,7 @@ test("a phone's tabs return with Back and a reload, and their dialogs close firs
 test("a route waits for its conversation to be listed", async () => {
   const page = await chatty.open("/#/room/room-hold?dialog=shortcuts");
   await expectShown(page, "deck");
-  await page.evaluate(() => {
-    for (const name of ["hold", "deck"]) window.fake.act({ open_by_name: name });
-  });
+  await update(page, { ...opened("hold"), active: "deck" });
   await expectShown(page, "hold", "Keyboard shortcuts");
 });
 

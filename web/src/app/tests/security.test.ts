@@ -2,9 +2,12 @@
 
 import type { Page } from "playwright-core";
 import { beforeEach, expect, test } from "vitest";
-import { APPROVAL_CODE, FACTOR_CODE } from "../../dev/fake-security";
-import type { LoginSummary } from "../../types";
-import { button, composer, focused, rendered, sentActions, site, violations } from "./helpers";
+import { ANY, type Change, type Pattern } from "../../dev/stub-session";
+import { APPROVAL_CODE, FACTOR_CODE } from "../../dev/scenes";
+import { passwordLogin } from "../../dev/account-fixtures";
+import { NOW } from "../../dev/conversation-fixtures";
+import type { LoginSummary, SecurityAction } from "../../types";
+import { button, composer, focused, rendered, reply, sentActions, site, update, violations } from "./helpers";
 
 const chatty = await site();
 const NARROW = { viewport: { width: 320, height: 640 }, colorScheme: "dark" } as const;
@@ -22,9 +25,15 @@ chatty.answer("/provider", () => {
   return '<link rel="icon" href="/icon.svg">';
 });
 
+/** Changes how the user logs in. */
+const setLogin = (page: Page, login: Partial<LoginSummary>) =>
+  update(page, { account: { is_guest: false, security: { status: { ...passwordLogin(), ...login } } } });
+const answer = (page: Page, security: Pattern<SecurityAction>, account: NonNullable<Change["account"]>) =>
+  reply(page, { account: { security } }, { account });
+
 async function openAccount(login: Partial<LoginSummary> = {}): Promise<Page> {
   const page = await chatty.open("/?scene=owner#/room/room-deck?dialog=account");
-  await page.evaluate((login) => window.fake.setLogin(login), login);
+  await setLogin(page, login);
   return page;
 }
 
@@ -50,7 +59,12 @@ test("the button stays away from a provider that is down, and keeps an invitatio
 
 test("linking at the first login asks for a code only if the account needs one", async () => {
   const page = await chatty.open("/?scene=first_login");
-  await page.evaluate(() => window.fake.setLogin({ has_second_factor: true }));
+  await setLogin(page, { has_second_factor: true });
+  await answer(
+    page,
+    { log_in: { code: "" } },
+    { status: { failed: "wrong code" }, security: { refusal: "code_required" } },
+  );
   await button(page, "I already have an account").click();
   await page.getByLabel("Nickname").fill("@bosun");
   await submit(page, "Password", "hardtack");
@@ -78,6 +92,24 @@ test.each(["code", "enrol", "first_login", "approval", "expired"])(
 
 test("a second factor is set up after a wrong code, and removed unless it is required", async () => {
   const page = await openAccount();
+  const isOn = { has_second_factor: true, recovery_codes_left: 10 };
+  const wrong = { status: { failed: "wrong code" } };
+  await answer(page, { log_in: ANY }, wrong);
+  await answer(
+    page,
+    { log_in: { change: { enrol: { code: FACTOR_CODE } } } },
+    { security: { status: isOn } },
+  );
+  await answer(
+    page,
+    { log_in: { change: "remove_factor", code: "" } },
+    { ...wrong, security: { refusal: "code_required" } },
+  );
+  await answer(
+    page,
+    { log_in: { change: "remove_factor", code: FACTOR_CODE } },
+    { security: { status: passwordLogin(), refusal: null } },
+  );
   await button(page, "Two-factor authentication").click();
   await button(page, "Set up").click();
   await button(page, "I have saved them").click();
@@ -90,9 +122,9 @@ test("a second factor is set up after a wrong code, and removed unless it is req
   await page.getByText("On. Recovery codes left: 10.").waitFor();
   expect(new Set(JSON.stringify(await sentActions(page)).match(/"seed":"\w{64}"/g)).size).toBe(1);
 
-  await page.evaluate(() => window.fake.setLogin({ requires_second_factor: true }));
+  await setLogin(page, { ...isOn, requires_second_factor: true });
   await button(page, "Turn off").waitFor({ state: "detached" });
-  await page.evaluate(() => window.fake.setLogin({ requires_second_factor: false }));
+  await setLogin(page, isOn);
   await button(page, "Turn off").click();
   await submit(page, "Password", "hardtack");
   await submit(page, "Authentication code or recovery code", FACTOR_CODE);
@@ -102,13 +134,15 @@ test("a second factor is set up after a wrong code, and removed unless it is req
 test("registering leads on to a second factor if one is required", async () => {
   const page = await chatty.open("/#/room/room-deck?dialog=account");
   await button(page, "Register").waitFor();
-  await page.evaluate(() => window.fake.setLogin({ requires_second_factor: true }));
+  await setLogin(page, { requires_second_factor: true });
   await page.getByText("This chat requires a code").waitFor();
   await button(page, "I have saved them").waitFor();
 });
 
 test("a device is named before it can be approved", async () => {
   const page = await openAccount();
+  await answer(page, { find_device: ANY }, { status: { failed: "no device is waiting with that code" } });
+  await answer(page, { find_device: APPROVAL_CODE }, { security: { waiting_device: "Firefox on Android" } });
   await button(page, "Approve a device").click();
   await submit(page, "Code", "0000");
   await page.getByText("no device is waiting").waitFor();
@@ -127,6 +161,13 @@ test("a provider's account has app passwords, but no password or second factor",
   const page = await openAccount({ is_linked: true, has_password: false });
   await page.getByText("You log in with ACME.").waitFor();
   expect(await page.getByText(/Change password|Set a password|Two-factor/).count()).toBe(0);
+  const irssi = { id: "irssi", name: "irssi", app_name: "irssi", since_ms: NOW, is_current: false };
+  await answer(
+    page,
+    { create_app_password: "irssi" },
+    { devices: [irssi], security: { app_password: "secret-of-irssi" } },
+  );
+  await reply(page, { account: { revoke_device: "irssi" } }, { account: { devices: [] } });
   await button(page, "App passwords").click();
   await submit(page, "Name of the program", "irssi");
   expect(await page.getByLabel("Password", { exact: true }).inputValue()).toBe("secret-of-irssi");

@@ -2,7 +2,9 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { button, message, sentActions, site } from "./helpers";
+import { identities } from "../../dev/account-fixtures";
+import { NOW } from "../../dev/conversation-fixtures";
+import { button, message, reply, sentActions, site } from "./helpers";
 
 const chatty = await site();
 
@@ -15,6 +17,28 @@ async function openWebhooks(page: Page): Promise<void> {
 async function openFromProfile(page: Page, name: string): Promise<void> {
   await page.getByRole("button", { name: "profile and settings" }).click();
   await button(page, name).click();
+}
+
+/** Lists a credential when the UI creates it or loads the list, and no more once the UI revokes it. */
+async function acceptCredential(page: Page, room: string | null, name: string, secrets: string[]) {
+  const id = "000000000001";
+  const credentials = {
+    room,
+    items: [{ id, name, creator: room && "bosun", created_ms: NOW, is_paused: false }],
+  };
+  const new_credential = { room, id, secrets, warning: room && "A URL works only while its server is up." };
+  await reply(
+    page,
+    { account: { create_credential: [room, name] } },
+    { account: { credentials, new_credential } },
+  );
+  await reply(
+    page,
+    { account: { load_credentials: room } },
+    { account: { credentials, new_credential: null } },
+  );
+  const none = { credentials: { items: [] }, new_credential: null };
+  await reply(page, { account: { revoke_credential: [room, id] } }, { account: none });
 }
 
 test("a bot or an imported user is tagged, not grouped with their namesake, and has no card", async () => {
@@ -34,6 +58,10 @@ test("a webhook's URLs are shown once, with the warning, and revoking it asks fi
   const page = await chatty.open("/?scene=owner");
   await openWebhooks(page);
   await page.getByText("No webhooks.").waitFor();
+  const status = { failed: "a webhook's name can't contain spaces" };
+  await reply(page, { account: { create_credential: ["room-deck", "two words"] } }, { account: { status } });
+  const urls = ["s1", "s2"].map((server) => `https://${server}.example.org/hooks/secret`);
+  await acceptCredential(page, "room-deck", "alerts", urls);
   await page.getByLabel("Name on its messages").fill("two words");
   await button(page, "Create webhook").click();
   expect(await page.getByRole("alert").textContent()).toContain("can't contain spaces");
@@ -55,6 +83,8 @@ test("a revoked token's secret disappears", async () => {
   const page = await chatty.open();
   await openFromProfile(page, "My account");
   await button(page, "API tokens").click();
+  await page.getByText("No tokens.").waitFor();
+  await acceptCredential(page, null, "weather bot", ["chatty_secret"]);
   await page.getByLabel("What it is for").fill("weather bot");
   await button(page, "Create token").click();
   expect(await page.getByLabel("New token").inputValue()).toMatch(/^chatty_/);
@@ -78,6 +108,11 @@ test("the owner finds an imported identity, and assigns it to a named account af
   await nickname.fill("@Skipper");
   await nickname.press("Enter");
   expect(await page.getByRole("alertdialog").textContent()).toMatch(/1 private room.*It has no password/);
+  for (const holder of ["skipper", null]) {
+    const assigned = identities().map((one) => (one.name === "captain" ? { ...one, holder } : one));
+    const assign_identity: [string, string | null] = ["imported-captain", holder && `account-${holder}`];
+    await reply(page, { account: { assign_identity } }, { account: { identities: assigned } });
+  }
   await button(page, "Assign identity").click();
   await page.getByText("assigned to skipper").waitFor();
   await button(page, "Unassign…").click();

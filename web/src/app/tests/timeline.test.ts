@@ -2,7 +2,19 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { sentActions, composer, rendered, receive, timeline, site, texts } from "./helpers";
+import { entry } from "../../dev/conversation-fixtures";
+import {
+  composer,
+  entriesOf,
+  receive,
+  rendered,
+  sent,
+  sentActions,
+  site,
+  texts,
+  timeline,
+  update,
+} from "./helpers";
 
 const chatty = await site();
 
@@ -16,21 +28,20 @@ const topmost = (page: Page) =>
   });
 
 test("the scroll position holds while messages are added above and below", async () => {
-  const page = await chatty.open("/?history=500&delay=150");
-  // The first pages of history load without scrolling.
+  const page = await chatty.open("/?history=100");
+  const all = await entriesOf(page);
+  await update(page, { here: { entries: all.slice(50), history: "unloaded" } });
   await page.waitForFunction(() => (document.querySelector("[role=log]")?.scrollTop ?? 0) > 1000);
-  const here = await page.evaluate(
-    () => window.fake.conversation({ room: "room-deck" })?.entries.length ?? 0,
-  );
   await timeline(page).evaluate((timeline) => (timeline.scrollTop = 300));
+  await sent(page, "load_older");
   await rendered(page);
   const before = await topmost(page);
   await receive(page, "soup!");
-  // Wait for older messages, in addition to the one just received.
-  await page.waitForFunction(
-    (here) => (window.fake.conversation({ room: "room-deck" })?.entries.length ?? 0) > here + 1,
-    here,
-  );
+  await rendered(page);
+  await update(page, {
+    here: { entries: [...all.slice(0, 50), ...(await entriesOf(page))], history: "complete" },
+  });
+  await page.locator(`[data-entry="${String(all[40]?.id)}"]`).waitFor();
   await rendered(page);
   const after = await topmost(page);
   expect(after.text).toBe(before.text);
@@ -39,7 +50,7 @@ test("the scroll position holds while messages are added above and below", async
 });
 
 test("the scroll position holds when the topmost visible message is deleted", async () => {
-  const page = await chatty.open("/?history=300&delay=0");
+  const page = await chatty.open("/?history=300");
   await page.waitForFunction(() => (document.querySelector("[role=log]")?.scrollTop ?? 0) > 1000);
   await timeline(page).evaluate((timeline) => (timeline.scrollTop -= 500));
   await rendered(page);
@@ -50,7 +61,7 @@ test("the scroll position holds when the topmost visible message is deleted", as
   );
   const top = async () => (await page.locator(`[data-entry="${String(second)}"]`).boundingBox())?.y ?? NaN;
   const before = await top();
-  await page.evaluate((id) => window.fake.act({ delete_message: id }), first ?? 0);
+  await update(page, { entries: { [first ?? 0]: null } });
   await rendered(page);
   expect(Math.abs((await top()) - before)).toBeLessThanOrEqual(1);
 });
@@ -71,7 +82,7 @@ test("scrolling up just as a message arrives doesn't jump back down", async () =
   const page = await chatty.open("/?history=100");
   await timeline(page).evaluate((timeline) => {
     timeline.scrollTop -= 300;
-    window.fake.receive("cook", "soup!");
+    window.stub.receive("cook", "soup!");
   });
   await page.getByRole("button", { name: /more below/ }).waitFor();
   expect(
@@ -82,7 +93,7 @@ test("scrolling up just as a message arrives doesn't jump back down", async () =
 });
 
 test("scrolling through hundreds of messages renders at most 200 at a time", async () => {
-  const page = await chatty.open("/?history=600&delay=0");
+  const page = await chatty.open("/?history=600");
   /** Scrolls until the text `end` appears. Returns the most messages that were rendered at once. */
   const scroll = (by: number, end: string) =>
     timeline(page).evaluate(
@@ -121,13 +132,11 @@ test("a button jumps to the first unread message, and disappears once that was s
   const page = await chatty.open("/?history=300");
   const above = page.getByRole("button", { name: "Jump to first unread" });
   expect(await above.count()).toBe(0);
-  await page.evaluate(() => {
-    const deck = window.fake.conversation({ room: "room-deck" });
-    for (const entry of [...(deck?.unloaded ?? []), ...(deck?.entries ?? [])])
-      entry.is_first_unread = entry === deck?.unloaded[120];
-    window.fake.changed();
-  });
+  const all = (await entriesOf(page)).map((entry, n) => ({ ...entry, is_first_unread: n === 120 }));
+  await update(page, { here: { entries: all.slice(250), history: "unloaded", has_unread_above: true } });
   await above.click();
+  await sent(page, "load_first_unread");
+  await update(page, { here: { entries: all, history: "complete", has_unread_above: false } });
   await above.waitFor({ state: "detached" });
   expect(await page.locator(".unread-marker + .entry .text").textContent()).toMatch(/^120:/);
   await page.keyboard.press("Escape");
@@ -140,16 +149,14 @@ test("only messages that were visible are marked as read", async () => {
   const page = await chatty.open("/", { viewport: { width: 1280, height: 420 } });
   await page.getByRole("button", { name: /^engine-room/ }).click();
   await rendered(page);
-  const entries = await page.evaluate(() =>
-    window.fake.conversation({ room: "room-engine-room" })?.entries.map((l) => l.id),
-  );
+  const entries = (await entriesOf(page, "engine-room")).map(({ id }) => id);
   const shown = async () =>
     (await sentActions(page)).findLast((act) => typeof act === "object" && "mark_read" in act);
   // Twelve are unread, so the room opens at the first of them.
-  expect(entries?.slice(0, 8)).toContain(((await shown()) as { mark_read: number }).mark_read);
+  expect(entries.slice(0, 8)).toContain(((await shown()) as { mark_read: number }).mark_read);
   await page.keyboard.press("Escape");
   await rendered(page);
-  expect(await shown()).toEqual({ mark_read: entries?.at(-1) });
+  expect(await shown()).toEqual({ mark_read: entries.at(-1) });
 });
 
 test("messages that arrive in a hidden tab are marked as read when it becomes visible", async () => {
@@ -173,18 +180,16 @@ test("messages that arrive in a hidden tab are marked as read when it becomes vi
 test("user content is never interpreted as HTML", async () => {
   const page = await chatty.open();
   const evil = `<img src=x onerror="document.title='got you'"><script>alert(1)</script>`;
-  await page.evaluate((evil) => {
-    const { fake } = window;
-    fake.me = evil;
-    fake.receive(evil, evil);
-    fake.receive("cook", "javascript:alert(1) \u202egnp.exe");
-    const conversation = fake.conversation({ room: "room-deck" });
-    if (conversation) [conversation.topic, conversation.name] = [evil, evil];
-    conversation?.people.push({ account: evil, nick: evil, role: "moderator", presence: "online" });
-    const [entry] = conversation?.entries ?? [];
-    if (entry) fake.put({ ...entry, id: 9999, text: [{ link: "javascript:alert(1)" }] });
-    fake.changed();
-  }, evil);
+  const people = [{ account: evil, nick: evil, role: "moderator", presence: "online" } as const];
+  await update(page, {
+    me: evil,
+    here: { topic: evil, name: evil, members: { people } },
+    add: [
+      entry("message", evil, evil),
+      entry("message", "cook", "javascript:alert(1) \u202egnp.exe"),
+      entry("message", "skipper", [{ link: "javascript:alert(1)" }]),
+    ],
+  });
   await rendered(page);
   expect(await page.locator("img, main script, aside script, a[href^=javascript]").count()).toBe(0);
   expect(await page.locator("bdi", { hasText: evil }).count()).toBeGreaterThan(5);

@@ -1,10 +1,9 @@
 // Unit tests that need no browser.
 
 import { expect, test, vi } from "vitest";
+import { sampleSession } from "../../dev/scenes";
 import type { ConversationSummary } from "../../types";
 import { commonPrefix, applyCompletion } from "../composer/completion";
-import { PLAIN_ROOM } from "../../dev/fake-rooms";
-import { FakeSession } from "../../dev/fake-session";
 import { search } from "../dialogs/quick-switcher-search";
 import { linkOf } from "../util/links";
 import { ClusterLogo } from "../components/cluster-logo";
@@ -14,7 +13,7 @@ import { NOW, entry } from "../../dev/conversation-fixtures";
 import { directionOf } from "../timeline/message-text";
 import { offsetsOf } from "../util/time-zone";
 
-vi.stubGlobal("document", { hidden: true });
+vi.stubGlobal("requestAnimationFrame", () => 0);
 
 test("before any server has answered, the dots are hollow, unlike those of the logo", () => {
   const rendered = (mark: unknown) => JSON.stringify(mark, ["props", "children", "class", "aria-label"]);
@@ -24,10 +23,10 @@ test("before any server has answered, the dots are hollow, unlike those of the l
 });
 
 test("the message window holds its anchor through a flood, and scrolling down skips nothing", () => {
-  const fake = new FakeSession();
-  const messageWindow = new MessageWindow(fake);
+  const stub = sampleSession();
+  const messageWindow = new MessageWindow(stub);
   const anchor = messageWindow.update(null).active?.entries[2]?.id ?? 0;
-  for (let n = 0; n < 500; n++) fake.receive("cook", String(n));
+  for (let n = 0; n < 500; n++) stub.receive("cook", String(n));
   const seen = new Set<number>();
   let conversation = messageWindow.update(anchor).active;
   expect(conversation?.entries.map((entry) => entry.id)).toContain(anchor);
@@ -61,7 +60,7 @@ test("the quick switcher ranks matches like the terminal client", () => {
       is_muted: false,
       is_active: false,
       has_draft: false,
-      ...PLAIN_ROOM,
+      ...{ is_favourite: false, is_archived: false, is_dormant: false, can_add_people: false, group: null },
       is_new: false,
       is_private: false,
     },
