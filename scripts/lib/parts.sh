@@ -5,7 +5,7 @@
 not_run=77 # a part returns this when the machine cannot run it
 wanted=() allow_missing='' failed=() left_out=() took=()
 
-# Selects the parts named in the arguments, or by default every part in `all`.
+# Selects the parts named in the arguments, or by default every part in `all`. Those in `optional` have to be named.
 choose_parts() { # [--allow-missing] [PART…]
   if [[ ${1-} == --allow-missing ]]; then
     allow_missing=yes
@@ -13,7 +13,7 @@ choose_parts() { # [--allow-missing] [PART…]
   fi
   wanted=("$@")
   (($# > 0)) || wanted=("${all[@]}")
-  local part known=" ${all[*]} "
+  local part known=" ${all[*]} ${optional[*]-} "
   for part in "${wanted[@]}"; do
     [[ $known == *" $part "* ]] || usage_error "unknown part '$part'; there are ${all[*]}"
   done
