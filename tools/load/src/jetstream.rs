@@ -29,14 +29,21 @@ pub async fn connect(servers: &[String], home: usize) -> Result<Client> {
 pub async fn make_stream(client: &Client, replicas: usize) -> Result<()> {
     let js = jetstream::new(client.clone());
     let _ = js.delete_stream(STREAM).await;
-    js.create_stream(stream::Config {
+    let config = stream::Config {
         name: STREAM.into(),
         subjects: vec!["chat.>".into()],
         num_replicas: replicas,
         storage: stream::StorageType::File,
         ..Default::default()
-    })
-    .await?;
+    };
+    // A new leader refuses until it has heard from its followers.
+    for _ in 0..100 {
+        if js.create_stream(config.clone()).await.is_ok() {
+            return Ok(());
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+    js.create_stream(config).await?;
     Ok(())
 }
 
