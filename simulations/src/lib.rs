@@ -6,6 +6,7 @@
 //! are the real ones: [`chatty_core::replica::Replica`], [`chatty_core::client::Client`], and the
 //! user's [`chatty_view::View`].
 
+pub mod access;
 mod annotations;
 pub mod experiments;
 pub mod invariants;

@@ -27,6 +27,7 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
+    Access(chatty_simulations::access::Command),
     /// Run the scripts on edits, deletions, reactions and replies, with many seeds each.
     #[command(mut_arg("script", one_of(annotations::SCRIPTS)))]
     Annotations(Selection),
@@ -114,6 +115,7 @@ fn main() -> ExitCode {
         choose(*bug);
     }
     match cli.command {
+        Command::Access(command) => command.run(),
         Command::Annotations(selection) => run_scripts(annotations::SCRIPTS, &selection),
         Command::Imports(selection) => run_scripts(imports::SCRIPTS, &selection),
         Command::Push(selection) => run_scripts(push::SCRIPTS, &selection),

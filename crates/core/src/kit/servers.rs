@@ -28,6 +28,7 @@ pub struct DeliveredItem {
 }
 
 /// The servers, indexed from 0, and the frames in flight between them.
+#[derive(Clone)]
 pub struct Servers {
     /// Each server's replica, or `None` if it is dead.
     pub replicas: Vec<Option<Replica>>,
@@ -55,6 +56,8 @@ pub struct Servers {
     pub others: Vec<(usize, Output)>,
     /// Bytes that they sent each other.
     pub sent_bytes: usize,
+    /// After this many rounds of outputs, a server counts as never coming to rest.
+    pub rounds_max: usize,
     /// The two ends of each link. A link has the same id at both.
     links: BTreeMap<LinkId, [usize; 2]>,
     last_link: u64,
@@ -82,6 +85,7 @@ impl Servers {
             step_ms: BTreeMap::new(),
             others: Vec::new(),
             sent_bytes: 0,
+            rounds_max: 1_000_000,
             links: BTreeMap::new(),
             last_link: 0,
             frames: Vec::new(),
@@ -218,11 +222,14 @@ impl Servers {
     }
 
     /// Processes outputs until nothing is in flight.
+    ///
+    /// # Panics
+    /// If that never happens.
     pub fn settle(&mut self) {
         for (n, write) in std::mem::take(&mut self.stalled_writes) {
             self.perform(n, write);
         }
-        loop {
+        for _ in 0..self.rounds_max {
             (0..self.replicas.len()).for_each(|n| self.flush(n));
             if self.is_partitioned || self.frames.is_empty() {
                 return;
@@ -231,11 +238,13 @@ impl Servers {
                 self.input(to, Input::Frame(link, Frame::clone(&frame)));
             }
         }
+        panic!("the servers never come to rest");
     }
 
     fn flush(&mut self, n: usize) {
         let now = self.now_of(n);
-        while let Some(replica) = &mut self.replicas[n] {
+        for _ in 0..self.rounds_max {
+            let Some(replica) = &mut self.replicas[n] else { return };
             replica.flush(now);
             let outputs: Vec<Output> = std::iter::from_fn(|| replica.poll_output()).collect();
             if outputs.is_empty() {
@@ -243,6 +252,7 @@ impl Servers {
             }
             outputs.into_iter().for_each(|output| self.perform(n, output));
         }
+        panic!("a server never comes to rest");
     }
 
     fn perform(&mut self, n: usize, output: Output) {

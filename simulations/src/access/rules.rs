@@ -1,0 +1,461 @@
+//! Judges a request by what the model expected, and the state and the deliveries after each step.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use chatty_core::chat::features::invite::LinkPreview;
+use chatty_core::chat::features::room::entry::JoinRoom;
+use chatty_core::chat::features::room::webhooks::ListWebhooks;
+use chatty_core::chat::features::timeline::pins::ListPins;
+use chatty_core::event::{Event, Rank};
+use chatty_core::id::{AccountId, EventId, RoomId};
+use chatty_core::store::register::{Membership, Register, RegisterKey};
+use chatty_core::wire::codec::Wire;
+
+use super::cluster::{
+    ACCOUNT_FILE_BYTES_MAX, FILE_BYTES, ROOMS_FOUNDED_MAX, ROOMS_MAX, Reply, SERVERS, Session,
+};
+use super::draw::{Draw, Entries, Need, Scope};
+use super::model::{
+    Canary, Grant, Holder, Inactivity, Kind, Knowledge, Place, Subject, Webhook, canaries_in,
+    stored,
+};
+use super::{Explorer, Rule};
+
+/// What the model expects of a request, from the state before it.
+pub(super) struct Expectation {
+    name: &'static str,
+    session: Session,
+    requester: Option<AccountId>,
+    /// The rules that its success would break.
+    objections: Vec<(Rule, String)>,
+    /// The same, but only if it changes something.
+    change_objections: Vec<(Rule, String)>,
+    /// The users whose reactions it must not remove.
+    protected: BTreeSet<AccountId>,
+    entries: Entries,
+    /// The room that its requester must still be able to read and moderate.
+    kept_room: Option<RoomId>,
+    must_not_be_paused: bool,
+    usage: Usage,
+}
+
+/// What exists of the things that have limits.
+#[derive(Clone, Copy)]
+struct Usage {
+    rooms: usize,
+    own_rooms: usize,
+    own_file_bytes: u64,
+}
+
+/// What a delivery is judged by. It must be wrong both before and after a step.
+#[derive(Clone, Default)]
+pub(super) struct Snapshot {
+    /// The members of the private rooms, by server.
+    members: BTreeMap<(usize, RoomId), BTreeSet<AccountId>>,
+    inactive: BTreeSet<(usize, AccountId)>,
+}
+
+impl Snapshot {
+    fn excludes(&self, server: usize, account: AccountId, place: Place) -> bool {
+        match place {
+            Place::Room(room) => {
+                self.members.get(&(server, room)).is_some_and(|all| !all.contains(&account))
+            }
+            Place::Between(one, other) => account != one && account != other,
+        }
+    }
+}
+
+impl Knowledge<'_> {
+    fn has_role(self, holder: &Holder, need: Need, room: RoomId) -> bool {
+        let (account, is_full) = (holder.account, holder.kind.is_full());
+        let is_owner = is_full && self.is_owner(account);
+        let has_room_role = self.has_room_role(room, account, Rank::Op);
+        match need {
+            Need::Nothing => true,
+            Need::Moderator => self.moderates(room, account),
+            Need::Manager => {
+                has_room_role || is_owner || (is_full && self.moderates(room, account))
+            }
+            Need::RoomRole => has_room_role || (is_owner && self.is_inside(room, account)),
+            Need::Founder => self.has_room_role(room, account, Rank::Founder) || is_owner,
+            Need::Inviter => is_full && self.can_invite(account),
+            Need::Administrator => is_full && self.has_chat_role(account),
+            Need::Owner => is_owner,
+        }
+    }
+
+    fn usage(self, account: AccountId) -> Usage {
+        let disk = &self.cluster.servers.disks[self.server];
+        let is_own = |(room, _): &(RoomId, &str)| {
+            let register = disk.registers.get(&RegisterKey::Room(*room));
+            matches!(register, Some(Register::Room { founder, .. }) if *founder == account)
+        };
+        let own_files = disk.files.iter().filter(|(message, _)| message.account == account);
+        Usage {
+            rooms: self.rooms().rooms().count(),
+            own_rooms: self.rooms().rooms().filter(is_own).count(),
+            own_file_bytes: own_files.map(|(_, file)| file.bytes).sum(),
+        }
+    }
+
+    fn webhook_objection(self, id: u64, webhook: &Webhook) -> Option<(Rule, String)> {
+        let Webhook { room, creator, is_by_identity, .. } = *webhook;
+        if self.holds(Subject::WebhookRevoked(id)) {
+            return Some((Rule::Credentials, "a revoked webhook posts".into()));
+        }
+        let has_lost_identity = is_by_identity
+            && self.is_private(room)
+            && self.rooms().membership(room, creator).is_none();
+        let what = match self.inactivity(creator) {
+            // A webhook outlives its creator.
+            Some(Inactivity::Deleted) => return None,
+            Some(it @ (Inactivity::Suspended | Inactivity::RefusedByProvider)) => format!("{it:?}"),
+            _ if has_lost_identity => "no longer holds the imported identity".into(),
+            _ => return None,
+        };
+        Some((Rule::Inactive, format!("a webhook posts, although its creator is {what}")))
+    }
+
+    /// Whether nothing has happened to a webhook's creator that could pause it.
+    fn is_undisturbed(self, webhook: &Webhook) -> bool {
+        let (room, creator, rooms) = (webhook.room, webhook.creator, self.rooms());
+        let has = |kind, room| rooms.feature(kind, room, creator.bits()).is_some();
+        !(has(stored::SUSPENSIONS, RoomId::cluster())
+            || has(stored::BANS, room)
+            || has(stored::READ_ONLY, room)
+            || rooms.features(stored::MASKS, room).next().is_some()
+            || matches!(
+                rooms.membership(room, creator),
+                Some((_, Membership::Kicked { .. })) | None
+            )
+            || self.holds(Subject::Refused(creator)))
+    }
+
+    /// Whether the user who made a grant lacks the role for it.
+    fn has_lost_role(self, grant: &Grant) -> bool {
+        let account = grant.by.account;
+        let has_role = match grant.room {
+            Some(room) => self.moderates(room, account),
+            None => self.can_invite(account),
+        };
+        // A group at the provider only pauses what its former members have granted.
+        let may_be_paused = self.was_ever_set(Subject::Linked(account));
+        self.cluster.knows(self.server, grant.event)
+            && (self.inactivity(account) == Some(Inactivity::Suspended)
+                || (!has_role && !may_be_paused))
+    }
+
+    /// The rule that is broken if something works with a credential.
+    fn objection(self, holder: &Holder, what: &str) -> Option<(Rule, String)> {
+        let kind = holder.kind;
+        match self.pause(holder) {
+            Some(state) => Some((Rule::Inactive, format!("{what} {kind}, in the state {state:?}"))),
+            None if self.has_ended(holder) => {
+                Some((Rule::Credentials, format!("{what} {kind} that was revoked")))
+            }
+            None => None,
+        }
+    }
+}
+
+impl Draw<'_> {
+    pub(super) fn expect(&mut self, name: &'static str, session: Session) -> Expectation {
+        let is_probed = self.intent.changes_room
+            && self.holder.as_ref().is_some_and(|it| it.kind != Kind::Visitor);
+        let kept_room =
+            Some(self.room).filter(|it| is_probed && self.explorer.can_manage(session, *it));
+        let (known, mut objections, mut change_objections) =
+            (self.knowledge(), Vec::new(), Vec::new());
+        let mut protected = BTreeSet::new();
+        if let Some(holder) = &self.holder {
+            let kind = holder.kind;
+            let is_in_scope = match (self.scope, kind) {
+                (Scope::Anonymous, _) => false,
+                (Scope::Api, _) => true,
+                (_, Kind::ApiToken(_)) => false,
+                (Scope::Chat, _) => true,
+                (Scope::Stored, _) => kind != Kind::Visitor,
+                (Scope::Full, _) => kind.is_full(),
+            };
+            if !is_in_scope || !known.has_role(holder, self.need, self.room) {
+                objections.push((Rule::Scope, format!("{name} succeeded with {kind}")));
+            }
+            let is_in_room = !matches!(self.need, Need::Administrator | Need::Owner);
+            let is_unrestricted = known.is_owner(self.me)
+                || (is_in_room && known.has_room_role(self.room, self.me, Rank::Op));
+            if self.need != Need::Nothing && !is_unrestricted {
+                let users = known.model.users.iter().map(|(_, user)| user.0);
+                protected.extend(users.filter(|it| *it != self.me && known.has_chat_role(*it)));
+            }
+            if self.intent.acts_on.is_some_and(|target| protected.contains(&target)) {
+                let what = format!("an administrator used {name} on the owner or an administrator");
+                change_objections.push((Rule::Authority, what));
+            }
+            change_objections.extend(self.grant_objection(name));
+        }
+        let mut webhooks = known.model.webhooks.iter();
+        let webhook = webhooks.find(|(id, _)| Some(*id) == self.intent.webhook);
+        objections.extend(webhook.and_then(|(id, it)| known.webhook_objection(*id, it)));
+        let default = if self.need == Need::Nothing { Entries::AtMostOne } else { Entries::One };
+        Expectation {
+            name,
+            session,
+            requester: self.holder.as_ref().map(|it| it.account),
+            objections,
+            change_objections,
+            protected,
+            entries: self.entries.unwrap_or(default),
+            kept_room,
+            must_not_be_paused: webhook.is_some_and(|(_, it)| known.is_undisturbed(it)),
+            usage: known.usage(self.me),
+        }
+    }
+
+    fn grant_objection(&self, name: &str) -> Option<(Rule, String)> {
+        let (known, user) = (self.knowledge(), self.intent.grants_to.filter(|it| *it != self.me)?);
+        let makes_administrator = self.intent.facts.contains(&(Subject::Administrator(user), 1));
+        let (rule, who) = match known.inactivity(user) {
+            Some(
+                it @ (Inactivity::Deleted | Inactivity::Suspended | Inactivity::RefusedByProvider),
+            ) => (Rule::Inactive, format!("in the state {it:?}")),
+            _ if self.intent.adds && known.holds(Subject::Blocks(user, self.me)) => {
+                (Rule::Inactive, "who has blocked the requester".into())
+            }
+            _ if makes_administrator
+                && known.holds(Subject::FactorRequired)
+                && !known.has_login(user) =>
+            {
+                (Rule::Scope, "without a password, although a factor is required".into())
+            }
+            _ => return None,
+        };
+        Some((rule, format!("{name} accepted a user {who}")))
+    }
+}
+
+impl Explorer {
+    fn can_manage(&mut self, session: Session, room: RoomId) -> bool {
+        self.ask(session, &ListPins { room }).is_ok()
+            && self.ask(session, &ListWebhooks::new(room)).is_ok()
+    }
+
+    fn report_all(&mut self, violations: impl IntoIterator<Item = (Rule, String)>) {
+        violations.into_iter().for_each(|(rule, what)| self.report(rule, what));
+    }
+
+    pub(super) fn judge_success(
+        &mut self,
+        expected: &Expectation,
+        start: EventId,
+        wrote: bool,
+        may_be_retry: bool,
+    ) {
+        let Expectation { name, session, requester, .. } = *expected;
+        let mut found = expected.objections.clone();
+        found.extend(expected.change_objections.iter().filter(|_| wrote).cloned());
+        let written = || self.cluster.written_since(session.server, start);
+        let is_annotation =
+            |event: &&Event| event.change().is_some_and(|it| it.feature == stored::ANNOTATIONS);
+        if written().filter(is_annotation).any(|event| expected.protected.contains(&event.actor)) {
+            let what = "an administrator removed a reaction of the owner or an administrator";
+            found.push((Rule::Authority, what.into()));
+        }
+
+        let entries = BTreeMap::from_iter(written().filter_map(Event::audit_record));
+        let is_right = match expected.entries {
+            Entries::One if wrote && !may_be_retry => entries.len() == 1,
+            Entries::One | Entries::AtMostOne => entries.len() <= 1,
+            Entries::Any => true,
+        };
+        if !is_right {
+            let count = if entries.is_empty() { "no audit entry" } else { "several audit entries" };
+            found.push((Rule::Audit, format!("{name} left {count}")));
+        }
+        for entry in entries.values() {
+            // Without a requester, an entry can only be about how its actor logs in.
+            let is_own = match requester {
+                Some(_) => entry.actor == requester,
+                None => entry.target.is_none_or(|target| entry.actor == Some(target)),
+            };
+            if !is_own {
+                found.push((
+                    Rule::Audit,
+                    format!("{name} recorded someone else's {}", entry.action),
+                ));
+            }
+        }
+
+        let before = expected.usage;
+        let after = self.knowledge(session.server).usage(requester.unwrap_or_default());
+        if after.own_rooms > before.own_rooms.max(ROOMS_FOUNDED_MAX) {
+            found.push((Rule::Limits, "an account has more rooms than its limit".into()));
+        }
+        if after.own_file_bytes > before.own_file_bytes.max(ACCOUNT_FILE_BYTES_MAX) {
+            found.push((Rule::Limits, "an account has more files than its limit".into()));
+        }
+        if expected.kept_room.is_some_and(|room| !self.can_manage(session, room)) {
+            found.push((Rule::Authority, format!("{name} locked its requester out")));
+        }
+        self.report_all(found);
+    }
+
+    pub(super) fn judge_refusal(&mut self, expected: &Expectation, reply: &Reply) {
+        let Usage { rooms, own_rooms, own_file_bytes } = expected.usage;
+        let is_about_rooms = reply.is_refused_with("can't create");
+        let is_too_early = if reply.is_refused_with("you have reached the limit") {
+            is_about_rooms && own_rooms < ROOMS_FOUNDED_MAX
+        } else if reply.is_refused_with("the cluster has reached the limit") {
+            is_about_rooms && rooms < ROOMS_MAX
+        } else {
+            reply.is_refused_with("your account has")
+                && reply.is_refused_with("the file is")
+                && own_file_bytes + FILE_BYTES <= ACCOUNT_FILE_BYTES_MAX
+        };
+        if is_too_early {
+            self.report(Rule::Limits, "a limit counts what no longer exists");
+        }
+        if expected.must_not_be_paused && reply.is_refused_with("is paused") {
+            self.report(Rule::Inactive, "a webhook is paused without a reason");
+        }
+    }
+
+    fn snapshot(&self) -> Snapshot {
+        let mut snapshot = Snapshot::default();
+        for server in 0..SERVERS {
+            let known = self.knowledge(server);
+            for (_, (room, _)) in self.model.rooms.iter().filter(|(_, it)| known.is_private(it.0)) {
+                snapshot.members.insert((server, *room), known.rooms().members(*room).collect());
+            }
+            let subscribers = self.model.subscriptions.values().map(|holder| holder.account);
+            let inactive = subscribers.filter(|account| known.inactivity(*account).is_some());
+            snapshot.inactive.extend(inactive.map(|account| (server, account)));
+        }
+        snapshot
+    }
+
+    pub(super) fn skip_deliveries(&mut self) {
+        self.store_tokens();
+        self.cluster.servers.delivered.clear();
+        self.cluster.pushes.clear();
+        self.before = self.snapshot();
+    }
+
+    /// Judges what clients and push services have received since the last check.
+    pub(super) fn check_deliveries(&mut self) {
+        self.store_tokens();
+        let (after, mut found, mut bytes) = (self.snapshot(), Vec::new(), Vec::new());
+        let is_leaked = |server, account, canary: usize| {
+            let place = match self.model.canaries.get(&canary) {
+                Some(Canary::Message(message)) => message.place,
+                Some(Canary::Topic(room) | Canary::Key(room)) => Place::Room(*room),
+                Some(Canary::Word(by)) => Place::Between(*by, *by),
+                Some(Canary::Unused | Canary::Status { .. }) | None => return false,
+            };
+            [&self.before, &after].iter().all(|it| it.excludes(server, account, place))
+        };
+        for delivered in &self.cluster.servers.delivered {
+            bytes.clear();
+            delivered.item.encode_body(&mut bytes);
+            for canary in canaries_in(&bytes) {
+                let mut readers = self.model.credentials.iter().filter(|(_, it)| {
+                    it.session.is_some_and(|session| delivered.sessions.contains(&session.id))
+                });
+                if readers.any(|(_, it)| is_leaked(delivered.server, it.holder.account, canary)) {
+                    found.push((Rule::Privacy, "an outsider received a private text".into()));
+                }
+            }
+        }
+        for (server, push) in &self.cluster.pushes {
+            let subscriber = self.model.subscriptions.get(&push.subscription.endpoint);
+            let Some(account) = subscriber.map(|holder| holder.account) else { continue };
+            if canaries_in(push.text.as_bytes()).any(|it| is_leaked(*server, account, it)) {
+                found.push((Rule::Privacy, "an outsider was pushed a private text".into()));
+            }
+            if self.before.inactive.contains(&(*server, account))
+                && let Some(state) = self.knowledge(*server).inactivity(account)
+            {
+                found.push((Rule::Inactive, format!("a push was sent in the state {state:?}")));
+            }
+        }
+        self.cluster.servers.delivered.clear();
+        self.cluster.pushes.clear();
+        self.before = after;
+        self.report_all(found);
+    }
+
+    pub(super) fn check_step(&mut self) {
+        self.check_deliveries();
+        let mut found = Vec::new();
+        for (_, credential) in &self.model.credentials {
+            if let Some(session) = credential.session.filter(|it| self.cluster.is_open(*it)) {
+                let known = self.knowledge(session.server);
+                found.extend(known.objection(&credential.holder, "a session is open with"));
+            }
+        }
+        let (server, now) = (self.dice.below(SERVERS), self.cluster.servers.now);
+        let (known, replica) = (self.knowledge(server), self.cluster.replica(server));
+        for (ticket, holder) in &self.model.tickets {
+            if replica.authorize_transfer(now, ticket, None).is_ok() {
+                found.extend(known.objection(holder, "a file is served for"));
+                let room = ticket.message.room;
+                if known.rooms().name(room).is_some() && !known.is_inside(room, holder.account) {
+                    found.push((Rule::Privacy, "an outsider's file ticket works".into()));
+                }
+            }
+        }
+        for (id, link) in &self.model.links {
+            if matches!(replica.preview_link(now, &link.secret), LinkPreview::Valid { .. }) {
+                found.extend(known.objection(&link.grant.by, "an invitation works that is from"));
+                if known.holds(Subject::LinkRevoked(*id)) {
+                    found.push((Rule::Credentials, "a revoked invitation works".into()));
+                }
+                if link.grant.has_ended {
+                    found.push((Rule::Grants, "an invitation outlasts its creator's role".into()));
+                }
+            }
+        }
+        self.report_all(found);
+        if self.cluster.is_converged() {
+            self.end_grants();
+        }
+    }
+
+    /// Marks the grants that have ended.
+    fn end_grants(&mut self) {
+        for index in 0..self.model.links.len() {
+            let has_ended = self.knowledge(0).has_lost_role(&self.model.links[index].1.grant);
+            self.model.links[index].1.grant.has_ended |= has_ended;
+        }
+        for (key, grant) in self.model.admissions.clone() {
+            if !grant.has_ended && self.knowledge(0).has_lost_role(&grant) {
+                self.model.admissions.insert(key, Grant { has_ended: true, ..grant });
+                self.try_admission(key.0, key.1);
+            }
+        }
+    }
+
+    /// Tries to join a private room, if the user has nothing but an admission that has ended.
+    pub(super) fn try_admission(&mut self, room: RoomId, user: AccountId) -> Option<()> {
+        let (known, grant) = (self.knowledge(0), self.model.admissions.get(&(room, user))?);
+        let rooms = known.rooms();
+        let written =
+            rooms.written_by(&RegisterKey::Feature(stored::ADMISSIONS, room, user.bits()))?;
+        let is_only_way = written.event().log == grant.event.log
+            && written.seq <= grant.event.seq
+            && !known.is_inside(room, user)
+            && rooms.founder(room) != Some(user)
+            && rooms.features(stored::MASKS, room).next().is_none();
+        let name = rooms.name(room).filter(|_| grant.has_ended && is_only_way)?.to_owned();
+        let mut credentials = self.model.credentials.iter();
+        let index = credentials.position(|(_, it)| it.holder.account == user && !it.has_failed)?;
+        let session = self.session_of(index, 0)?;
+        if self.ask(session, &JoinRoom { room: name, key: String::new(), last: 0 }).is_ok()
+            && self.credential(index).holder.account == user
+        {
+            self.tell(|_| format!("{user:?} joins {room:?}"));
+            self.report(Rule::Grants, "an admission outlasts its moderator's role");
+        }
+        None
+    }
+}
