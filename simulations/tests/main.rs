@@ -1,5 +1,6 @@
 //! Tests of the simulator and of the core in it. They are one program, so that they are linked once.
 
+mod access;
 mod annotations;
 mod load_balancing;
 mod clock_reset;

@@ -107,6 +107,8 @@ pub enum EndReason {
     Stranger(String),
     /// The token is no longer valid. The user must log in with their password.
     Locked(String),
+    /// The user must log in, but the token is kept, because it may work again.
+    Unrecorded(String),
     /// The token's account was deleted.
     Deleted(String),
     /// No account was made, because another one has the name.
@@ -456,6 +458,7 @@ impl Machine {
             (Code::BadToken, Some(cause)) if cause.is_account_deletion() => {
                 EndReason::Deleted(shown)
             }
+            (Code::BadToken, Some(Cause::LoginNotRecorded)) => EndReason::Unrecorded(shown),
             (Code::BadToken, _) => EndReason::Locked(shown),
             (_, Some(Cause::NameInUse)) => EndReason::NameTaken(shown),
             (Code::Conflict, _) if self.view.client().login_refusal().is_none() => {

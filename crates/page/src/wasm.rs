@@ -30,7 +30,7 @@ export type Step =
     | ["changed"]
     | ["pick_file"]
     | ["call", string]
-    | ["ended", "goodbye" | "refused" | "stranger" | "locked" | "deleted" | "name_taken" | "expired" | "factor_required", string];
+    | ["ended", "goodbye" | "refused" | "stranger" | "locked" | "unrecorded" | "deleted" | "name_taken" | "expired" | "factor_required", string];
 "#;
 
 #[wasm_bindgen]
@@ -221,6 +221,7 @@ impl Machine {
                     EndReason::Refused(reason) => ("refused", reason),
                     EndReason::Stranger(reason) => ("stranger", reason),
                     EndReason::Locked(reason) => ("locked", reason),
+                    EndReason::Unrecorded(reason) => ("unrecorded", reason),
                     EndReason::Deleted(reason) => ("deleted", reason),
                     EndReason::NameTaken(reason) => ("name_taken", reason),
                     EndReason::Expired(reason) => ("expired", reason),

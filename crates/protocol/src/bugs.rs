@@ -461,6 +461,24 @@ mod chosen {
         ProviderAccountPerServer = "provider-account-per-server",
         /// A revoked device can approve another on a server that lacks the revocation.
         RevokedDeviceApproves = "revoked-device-approves",
+        /// A token without a scope counts as a full login while its device is unknown.
+        UnknownDeviceIsFull = "unknown-device-is-full",
+        /// A webhook posts although the provider has refused its creator.
+        RefusedUsersWebhookPosts = "refused-users-webhook-posts",
+        /// A search covers private rooms that the user is not in.
+        SearchInAllRooms = "search-in-all-rooms",
+        /// An unused admission works after its moderator has lost the role.
+        AdmissionOutlastsRole = "admission-outlasts-role",
+        /// The owner makes a room private without joining it.
+        OwnerLockedOut = "owner-locked-out",
+        /// A login works although its record is lost.
+        UnrecordedLoginWorks = "unrecorded-login-works",
+        /// Admitting a user leaves no audit entry.
+        AdmissionUnaudited = "admission-unaudited",
+        /// An expired status is never erased.
+        StatusOutlastsPurge = "status-outlasts-purge",
+        /// Deleted rooms count towards their founder's limit.
+        DeletedRoomsCount = "deleted-rooms-count",
     }
 
     static CHOSEN: OnceLock<Bug> = OnceLock::new();

@@ -27,6 +27,7 @@ use chatty_protocol::features::account::password::ChangePassword;
 use chatty_protocol::features::account::provider::UnlinkProvider;
 use chatty_protocol::features::account::register::RegisterAccount;
 use chatty_protocol::features::account::reset::{MakeResetLink, ResetPassword};
+use chatty_protocol::features::account::second_factor::WrongCodes;
 use chatty_protocol::features::admin::account_list::{AccountPage, ListAccounts};
 use chatty_protocol::features::admin::administrators::{AdministratorStatus, SetAdministrator};
 use chatty_protocol::features::admin::appoint::Appoint;
@@ -123,6 +124,8 @@ pub(crate) struct Account {
     /// What the server has said so far about the directory that is loading.
     directory_marks: DirectoryMarks,
     administration: Administration,
+    /// The last warning that was shown. Every server sends it again.
+    warned: Option<WrongCodes>,
 }
 
 impl Account {
@@ -170,6 +173,17 @@ impl Account {
             self.fail_login(text, session.client().login_refusal());
         } else if !self.login_step.lacks_code(session) {
             conversations.show_in_active(EntryKind::Error, text, session);
+        }
+    }
+
+    pub(crate) fn on_wrong_codes(
+        &mut self,
+        warning: WrongCodes,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        if self.warned.replace(warning) != Some(warning) {
+            conversations.show_in_active(EntryKind::Error, translate(&warning.to_text()), session);
         }
     }
 

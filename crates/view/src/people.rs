@@ -230,7 +230,7 @@ impl People {
 
     pub(crate) fn render(
         &self,
-        is_owner: bool,
+        can_administer: bool,
         preferences: &Preferences,
         conversations: &Conversations,
         session: &Session,
@@ -246,7 +246,7 @@ impl People {
                 session,
             ),
             blocked: preferences.ignored().collect(),
-            emoji: self.images.render_emoji(is_owner, session),
+            emoji: self.images.render_emoji(can_administer, session),
             image_ticket: self.images.ticket(),
             change: self.change.status(),
         }

@@ -18,6 +18,9 @@ use super::{Explorer, Rule};
 /// How soon a deleted room's texts must be gone without a purge.
 const ERASED_WITHIN_S: u64 = 20;
 
+/// How long a login whose record was lost with a disk may still work.
+const LOGIN_LOST_AFTER: Duration = Duration::from_secs(601);
+
 impl Explorer {
     pub(super) fn close(&mut self, seed: u64) {
         self.dice = Dice::new(!seed, seed);
@@ -33,6 +36,8 @@ impl Explorer {
         }
         self.check_step();
         self.check_erasure(false);
+        self.cluster.advance(LOGIN_LOST_AFTER);
+        self.wait(2);
 
         let all = 0..self.model.credentials.len();
         let has_token = |index: &usize| self.credential(*index).holder.kind != Kind::Visitor;

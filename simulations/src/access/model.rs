@@ -96,6 +96,8 @@ pub(super) struct Holder {
     pub(super) devices: Vec<DeviceId>,
     /// How many passwords the account had had when it was issued.
     pub(super) password: usize,
+    /// A server that lacks this event can't tell whether the login is newer than a password that it knows.
+    pub(super) login: EventId,
 }
 
 #[derive(Clone, Debug)]
@@ -322,7 +324,8 @@ impl<'a> Knowledge<'a> {
         let is_revoked = |id: &DeviceId| self.holds(Subject::DeviceRevoked(holder.account, *id));
         matches!(holder.kind, Kind::ApiToken(id) if self.holds(Subject::TokenRevoked(id)))
             || holder.devices.iter().any(is_revoked)
-            || self.last(Subject::Password(holder.account)).1 > holder.password
+            || (self.last(Subject::Password(holder.account)).1 > holder.password
+                && self.cluster.knows(self.server, holder.login))
     }
 
     pub(super) fn is_private(self, room: RoomId) -> bool {

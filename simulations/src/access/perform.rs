@@ -73,7 +73,13 @@ impl Explorer {
     }
 
     pub(super) fn add_newcomer(&mut self, server: usize, kind: Kind, name: &str) -> Option<usize> {
-        let holder = Holder { account: AccountId::new(0), kind, devices: Vec::new(), password: 0 };
+        let holder = Holder {
+            account: AccountId::new(0),
+            kind,
+            devices: Vec::new(),
+            password: 0,
+            login: self.cluster.position(server),
+        };
         let index = self.add_credential(holder, Vec::new());
         if self.attach_as(index, server, Some(name)).is_none() {
             self.model.credentials.pop();
@@ -329,7 +335,13 @@ impl Explorer {
     fn new_login(&self, server: usize, account: AccountId, login: Option<LoginClaims>) -> Holder {
         let password = self.knowledge(server).last(Subject::Password(account)).1;
         let devices = Vec::from_iter(login.map(|it| it.device));
-        Holder { account, kind: Kind::Login, devices, password }
+        Holder {
+            account,
+            kind: Kind::Login,
+            devices,
+            password,
+            login: self.cluster.position(server),
+        }
     }
 
     /// Adds the credentials, links and messages in a response.
@@ -417,7 +429,7 @@ impl Explorer {
             // An approved device stays when the one that approved it is revoked.
             let sources = by.devices.iter().copied().filter(|_| kind != Kind::Login);
             let devices = claims(&token).map(|it| it.device).into_iter().chain(sources).collect();
-            self.add_credential(Holder { account, kind, devices, password: by.password }, token);
+            self.add_credential(Holder { account, kind, devices, ..by.clone() }, token);
         }
     }
 }

@@ -177,7 +177,7 @@ generators! { d;
         Self { request: d.request, nick }
     };
     Stored Nothing ChangeSetting => d.setting();
-    Chat Nothing SetFavourite => Self::new(d.room, d.flip());
+    Stored Nothing SetFavourite => Self::new(d.room, d.flip());
     Stored Nothing SetNotificationPreferences => Self::new(NotificationPreferences::default());
     Stored Nothing SetNotifyAll => Self::new(d.room, d.switch());
     Chat Nothing GetPushKey => Self::default();
@@ -240,7 +240,7 @@ generators! { d;
     Chat Nothing ListInvitedRooms => Self;
     Api Nothing FindRoom => Self { name: d.name() };
     Chat Nothing MakeRoom => Self { name: format!("room{}", d.number() % 1000) };
-    Chat Nothing CreateGroup => Self { name: None, people: vec![d.newcomer()] };
+    Stored Nothing CreateGroup => Self { name: None, people: vec![d.newcomer()] };
     Api Nothing Open =>
         Self { request: d.request, room: d.name(), last: 20, mode: d.among(&[Mode::Join, Mode::Watch]) };
     Chat Nothing JoinRoom => Self { room: d.name(), key: String::new(), last: 20 };

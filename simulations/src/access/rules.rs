@@ -111,7 +111,7 @@ impl Knowledge<'_> {
             // A webhook outlives its creator.
             Some(Inactivity::Deleted) => return None,
             Some(it @ (Inactivity::Suspended | Inactivity::RefusedByProvider)) => format!("{it:?}"),
-            _ if has_lost_identity => "no longer holds the imported identity".into(),
+            _ if has_lost_identity => "without the imported identity".into(),
             _ => return None,
         };
         Some((Rule::Inactive, format!("a webhook posts, although its creator is {what}")))

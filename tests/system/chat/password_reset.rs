@@ -89,4 +89,11 @@ fn owner_can_get_reset_link_on_server() {
     ann.ok(&["people"]);
     let devices = ann.run_with_input(&["devices"], b"");
     assert!(String::from_utf8_lossy(&devices.stdout).contains("from a server operator"));
+
+    let link = first_line(&operate(&cluster, &["reset-password", "bob"]));
+    first_line(&operate(&cluster, &["config", "set", "require_second_factor", "yes"]));
+    assert_eq!(
+        first_line(&accept(&cluster.user("bob"), &link, "battery staple")),
+        r#"{"type":"password-reset","nick":"bob"}"#
+    );
 }

@@ -2,6 +2,7 @@
 
 mod activity;
 mod bots;
+mod credentials;
 mod events;
 mod privacy;
 mod refusals;

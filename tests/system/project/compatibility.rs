@@ -12,6 +12,7 @@ use chatty_tests::{
 use serde_json::Value;
 
 mod browser_storage;
+mod credentials;
 mod http_api;
 
 const ROOM: &str = "lobby";

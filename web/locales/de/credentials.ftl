@@ -33,6 +33,8 @@ reset-user-linked = { $nick } nutzt Single Sign-on. Hebe zuerst die Verknüpfung
 
 device-revoked = dieses Gerät wurde abgemeldet; melde dich erneut an
 devices-need-login = lege zuerst ein Passwort fest, um dein Konto auf anderen Geräten zu nutzen
+login-not-recorded = der Chat kennt diese Anmeldung nicht, weil er aus einer Sicherung wiederhergestellt wurde oder ein Server seine Daten verloren hat; melde dich erneut an
+login-not-here = dieser Server hat deine Anmeldung noch nicht erhalten; versuche es später oder melde dich erneut an
 approval-pending = dieses Gerät wurde noch nicht bestätigt
 approval-unknown = kein Gerät wartet mit diesem Code; prüfe ihn und lass das neue Gerät verbunden
 limit-approvers = melde zuerst die Geräte ab, die du nicht mehr nutzt

@@ -33,6 +33,8 @@ reset-user-linked = { $nick } uses single sign-on. To give them a password, unli
 
 device-revoked = this device was logged out; log in again
 devices-need-login = set a password first, to use your account on other devices
+login-not-recorded = the chat has no record of this login, because it was restored from a backup or a server lost its data; log in again
+login-not-here = this server has not received your login yet; try again later, or log in again
 approval-pending = this device has not been approved yet
 approval-unknown = no device is waiting with that code; check it, and keep the new device connected
 limit-approvers = log out the devices that you no longer use first

@@ -33,6 +33,8 @@ reset-user-linked = { $nick } usa el inicio de sesión único. Para darle una co
 
 device-revoked = se cerró la sesión en este dispositivo; vuelve a iniciar sesión
 devices-need-login = crea primero una contraseña para usar tu cuenta en otros dispositivos
+login-not-recorded = el chat no tiene constancia de este inicio de sesión, porque se restauró desde una copia de seguridad o un servidor perdió sus datos; vuelve a iniciar sesión
+login-not-here = este servidor aún no ha recibido tu inicio de sesión; inténtalo más tarde o vuelve a iniciar sesión
 approval-pending = este dispositivo aún no se ha aprobado
 approval-unknown = ningún dispositivo espera con ese código; revísalo y mantén conectado el dispositivo nuevo
 limit-approvers = cierra primero la sesión en los dispositivos que ya no usas

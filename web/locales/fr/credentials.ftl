@@ -33,6 +33,8 @@ reset-user-linked = { $nick } utilise l’authentification unique. Pour lui donn
 
 device-revoked = cet appareil a été déconnecté ; reconnectez-vous
 devices-need-login = définissez d’abord un mot de passe pour utiliser votre compte sur d’autres appareils
+login-not-recorded = le chat n’a aucune trace de cette connexion, car il a été restauré à partir d’une sauvegarde ou un serveur a perdu ses données ; reconnectez-vous
+login-not-here = ce serveur n’a pas encore reçu votre connexion ; réessayez plus tard ou reconnectez-vous
 approval-pending = cet appareil n’a pas encore été approuvé
 approval-unknown = aucun appareil n’attend avec ce code ; vérifiez-le et laissez le nouvel appareil en ligne
 limit-approvers = déconnectez d’abord les appareils que vous n’utilisez plus

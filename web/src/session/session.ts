@@ -473,6 +473,7 @@ export class Session {
       case "ended":
         if (step[1] === "stranger") void this.#restart_as_guest();
         else if (step[1] === "locked" || step[1] === "deleted") void this.#renew_token(step[2], step[1]);
+        else if (step[1] === "unrecorded") this.#require_login(step[2], "refused");
         else if (step[1] === "expired" || step[1] === "factor_required")
           this.#require_login(step[2], this.#token.length === 0 ? "refused" : step[1]);
         else if (step[1] !== "goodbye" && this.#token.length === 0) this.#require_login(step[2], step[1]);

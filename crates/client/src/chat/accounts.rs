@@ -11,6 +11,7 @@ use chatty_protocol::id::DeviceId;
 
 pub use chatty_protocol::features::account::devices::{Device, Whose};
 pub use chatty_protocol::features::account::reset::{PasswordReset, ResetLink};
+pub use chatty_protocol::features::account::second_factor::WrongCodes;
 pub use chatty_protocol::types::secret::Secret;
 
 use super::logins::Credentials;
@@ -116,6 +117,15 @@ impl Chat {
     pub async fn password_resets(&self) -> Result<Vec<PasswordReset>, Failure> {
         let updates: Vec<PasswordResets> = self.query_updates(ListDevices {}).await?;
         Ok(updates.into_iter().next_back().map(|updates| updates.resets).unwrap_or_default())
+    }
+
+    /// The warning that someone recently gave the account's password with a wrong code, if they did.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn wrong_codes(&self) -> Result<Option<WrongCodes>, Failure> {
+        let mut updates: Vec<WrongCodes> = self.query_updates(ListDevices {}).await?;
+        Ok(updates.pop())
     }
 
     /// Registers the account with a name and a password. If it is already registered, this renames

@@ -2,12 +2,13 @@
 //! replication: it has [`crate::node`] write events, and is told what has been persisted.
 //!
 //! `registers`, `accounts` and `rooms` are the stored state, and import from nothing else here. `access` decides from
-//! that state who may do what. The other folders build on both, and share `Chat`.
+//! that state who may do what, and `gate` applies that to every session and request. The other folders build on both, and share `Chat`.
 
 pub(crate) mod registers;
 pub(crate) mod accounts;
 pub mod rooms;
 pub mod access;
+pub(crate) mod gate;
 pub(crate) mod sessions;
 pub mod features;
 pub mod presence;
@@ -22,6 +23,7 @@ pub use notifications::push;
 use std::time::Duration;
 
 use crate::bugs::bug;
+use crate::chat::features::admin::audit::AuditFilter;
 use crate::config::Limits;
 use crate::node::Node;
 use crate::store::{Batch, Committed, LoadedState, Outcome, Rows};
@@ -81,6 +83,8 @@ pub(crate) struct Chat {
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) public_urls: Vec<String>,
     pub(crate) pushes: Pushes,
+    /// What the request that is being executed may record.
+    pub(crate) audit_filter: Option<AuditFilter>,
     /// Ephemeral events to broadcast at the end of the tick.
     pub(crate) ephemeral_outbox: Vec<RawEphemeral>,
 }
@@ -118,6 +122,7 @@ impl Chat {
             salts: Salts::default(),
             site_batch: SiteBatch::default(),
             public_urls: Vec::new(),
+            audit_filter: None,
             ephemeral_outbox: Vec::new(),
         }
     }

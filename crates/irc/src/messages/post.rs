@@ -204,10 +204,16 @@ impl Author {
     }
 }
 
-/// A name as one word. A webhook chooses its name freely, so it is marked and can't pass for a user.
+/// A name as one word. Webhooks and imported authors can have a user's name, so they are marked.
 fn plain_name(name: &str, account: AccountId) -> String {
     let name = name.replace(|c: char| c.is_whitespace() || c.is_control(), "_");
-    if account.is_webhook() { name + "[bot]" } else { name }
+    if account.is_webhook() {
+        name + "[bot]"
+    } else if account.is_imported() {
+        name + "[imported]"
+    } else {
+        name
+    }
 }
 
 fn nick_of(name: &str, account: AccountId) -> String {
@@ -227,4 +233,15 @@ fn client_tags(tags: &str) -> Vec<(String, String)> {
     });
     // A space or a line ending would have been escaped, and would grow.
     fitting.filter(|tag| !tag.contains([' ', '\r', '\n'])).flat_map(parse_tags).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn imported_author_cannot_pass_for_a_user() {
+        let accounts = [AccountId::new(7), AccountId::imported("slack", "U1")];
+        assert_eq!(accounts.map(|account| nick_of("ann", account)), ["ann", "ann[imported]"]);
+    }
 }

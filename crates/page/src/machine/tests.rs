@@ -328,9 +328,11 @@ fn slow_link_is_kept_when_tab_becomes_visible() {
 
 #[test]
 fn foreign_token_is_distinguished_from_other_rejections() {
+    let unrecorded: &str = String::from(Cause::LoginNotRecorded.text()).leak();
     for (code, reason, end) in [
         (Code::BadToken, FOREIGN_TOKEN, EndReason::Stranger(FOREIGN_TOKEN.into())),
         (Code::BadToken, "taken back", EndReason::Locked("taken back".into())),
+        (Code::BadToken, unrecorded, EndReason::Unrecorded(unrecorded.into())),
         (Code::Forbidden, "no", EndReason::Refused("no".into())),
     ] {
         let page = Page { refusal: Some((code, reason)), token: vec![9], ..Page::default() };

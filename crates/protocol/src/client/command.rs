@@ -12,9 +12,14 @@ use crate::text;
 use crate::types::id::{Mid, RequestId};
 use crate::types::message::{Extras, Reply};
 use crate::types::time::Time;
+use crate::types::to_bytes;
 use crate::wire::session::{
-    ACTIVITY_SINCE, ANNOTATIONS_SINCE, Code, Level, Refused, Request, Target, Why,
+    ACTIVITY_SINCE, ANNOTATIONS_SINCE, Code, Level, REQUEST_BYTES_MAX, Refused, Request, Target,
+    Why,
 };
+
+/// Room for a request's kind and ids.
+const HEADER_BYTES_MAX: usize = 128;
 
 impl Client {
     pub(super) fn on_command(&mut self, now: Time, command: Command) {
@@ -34,8 +39,9 @@ impl Client {
                     OutgoingRequest::Ask(legacy_request)
                 };
                 let deadline = now + self.patience();
-                if let Err(failure) =
-                    self.requests.submit(request, ticket, outgoing, room, deadline)
+                if let Err(failure) = self
+                    .check_size(outgoing.size())
+                    .and_then(|()| self.requests.submit(request, ticket, outgoing, room, deadline))
                 {
                     return self.emit(ClientEvent::Failed { ticket, failure });
                 }
@@ -108,11 +114,21 @@ impl Client {
             Target::Room(name) => self.rooms.resolve(name),
             Target::Nick(_) | Target::Account(_) => None,
         };
-        if let Err(failure) =
+        let size = text.len() + extras.tags.len() + to_bytes(&(&to, &extras)).len();
+        if let Err(failure) = self.check_size(size).and_then(|()| {
             self.outbox.submit(now, ticket, Destination { to, room }, text, level, extras)
-        {
+        }) {
             self.emit(ClientEvent::Failed { ticket, failure });
         }
+    }
+
+    /// Refuses a request for which every server would close the connection.
+    fn check_size(&mut self, bytes: usize) -> Result<(), Failure> {
+        if bytes + HEADER_BYTES_MAX <= REQUEST_BYTES_MAX {
+            return Ok(());
+        }
+        let reason = text!("request-too-large", "that is too long to send; shorten it");
+        Err(Failure::Refused(Code::Invalid, self.texts.note(reason)))
     }
 
     /// Sends a feature request. It is answered like [`Command::Ask`].
@@ -139,7 +155,10 @@ impl Client {
         let mid = id.unwrap_or_else(|| self.new_mid(now));
         let (request, outgoing) = (self.request_id(), OutgoingRequest::feature(feature, mid));
         let deadline = now + self.patience();
-        if let Err(failure) = self.requests.submit(request, ticket, outgoing, None, deadline) {
+        if let Err(failure) = self
+            .check_size(outgoing.size())
+            .and_then(|()| self.requests.submit(request, ticket, outgoing, None, deadline))
+        {
             return self.emit(ClientEvent::Failed { ticket, failure });
         }
         if id.is_some() {

@@ -11,9 +11,10 @@ use crate::features::{
 use crate::types::event::{Rank, Retention};
 use crate::types::id::{Mid, RequestId, RoomId};
 use crate::types::time::Key;
+use crate::wire::Wire as _;
 use crate::wire::session::{
-    AUTHORS_SINCE, Asked, CloseMode, FEATURES_SINCE, JOINS_SINCE, Mode, Named, Page, Participants,
-    Plain, Request, RoomList, RoomOpened, Status, Target, TopicIs,
+    AUTHORS_SINCE, Asked, CLIENT_MINOR, CloseMode, FEATURES_SINCE, JOINS_SINCE, Mode, Named, Page,
+    Participants, Plain, Request, RoomList, RoomOpened, Status, Target, TopicIs,
 };
 
 use super::room_ref::RoomRef;
@@ -161,6 +162,13 @@ impl OutgoingRequest {
                 Request::Feature(Asked { request, mid, number, what: payload })
             }
         }
+    }
+
+    /// The size of its body in bytes.
+    pub(super) fn size(&self) -> usize {
+        let mut body = Vec::new();
+        self.request(RequestId(0), None, CLIENT_MINOR).encode_body(&mut body);
+        body.len()
     }
 
     pub(super) fn is_mutation(&self) -> bool {

@@ -29,10 +29,12 @@ pub enum Cause {
     StoredAtSite,
     /// The server has the whole file, but can't reach a majority.
     StoredWithoutMajority,
+    /// The chat has lost the login's record. The token works again if a returning site brings it.
+    LoginNotRecorded,
 }
 
 impl Cause {
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 8] = [
         Self::ForeignToken,
         Self::AccountDeleted,
         Self::AccountErased,
@@ -40,6 +42,7 @@ impl Cause {
         Self::RoomDeleted,
         Self::StoredAtSite,
         Self::StoredWithoutMajority,
+        Self::LoginNotRecorded,
     ];
 
     /// What a server sends.
@@ -52,6 +55,10 @@ impl Cause {
             Self::RoomDeleted => DELETED_REASON.into(),
             Self::StoredAtSite => STORED_AT_SITE.into(),
             Self::StoredWithoutMajority => STORED_WITHOUT_MAJORITY.into(),
+            Self::LoginNotRecorded => text!(
+                "login-not-recorded",
+                "the chat has no record of this login, because it was restored from a backup or a server lost its data; log in again"
+            ),
         }
     }
 
@@ -94,6 +101,7 @@ mod tests {
             "the room was deleted",
             "it has the file, and will pass it on to the main site",
             "it has the file, but can't reach a majority of the servers",
+            "the chat has no record of this login, because it was restored from a backup or a server lost its data; log in again",
         ];
         assert_eq!(released.map(|english| Cause::of(&english.into())), Cause::ALL.map(Some));
         assert_eq!(Cause::of(&"that message was deleted".into()), None);

@@ -28,6 +28,9 @@ pub struct Setting {
     pub description: &'static str,
 }
 
+/// The highest value of [`FILES`].
+pub const FILES_LIMIT_MAX: u64 = 10_000_000;
+
 macro_rules! settings {
     ($($name:ident = $key:literal, $kind:expr, $default:literal, $label:expr, $description:literal;)*) => {
         $(
@@ -58,6 +61,8 @@ settings! {
         "The maximum size of all files of one account.";
     CLUSTER_FILES_SIZE = "limits.cluster_files_size", Size(u64::MAX), "", Some("Total file storage"),
         "The maximum size of all files. Every server stores all of them.";
+    FILES = "limits.files", Number(1, FILES_LIMIT_MAX), "250000", Some("Number of files"),
+        "The maximum number of files, of which one account can have a fifth. Each takes about 500 bytes of every server's memory.";
     PASSWORD_LENGTH = "limits.password_length", Number(1, 64), "", Some("Shortest password"),
         "The minimum number of characters in a new password.";
     REQUIRE_SECOND_FACTOR = "require_second_factor", Switch, "no", Some("Require a second factor"),

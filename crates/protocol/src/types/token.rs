@@ -106,6 +106,41 @@ pub struct LoginClaims {
     pub device: DeviceId,
 }
 
+/// What a login's token says about its device since 0.4.0. It follows the [`LoginClaims`], and older servers drop it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+#[doc(hidden)]
+pub struct DeviceClaims {
+    pub scope: DeviceScope,
+    /// When a server last saw the device's record, in Unix milliseconds.
+    pub known_ms: u64,
+}
+
+/// What a device can do.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[doc(hidden)]
+pub enum DeviceScope {
+    /// Only its record can tell.
+    #[default]
+    Unknown,
+    Full,
+    /// It is an app password or a certificate.
+    App,
+}
+
+impl DeviceClaims {
+    pub const fn new(scope: DeviceScope, known_ms: u64) -> Self {
+        Self { scope, known_ms }
+    }
+
+    /// Reads them from a token whose MAC was checked.
+    pub fn in_token(token: &[u8]) -> Option<Self> {
+        let body = token.get(..token.len().checked_sub(MAC_BYTES)?)?;
+        let (.., device): (Token, LoginClaims, Self) = postcard::from_bytes(body).ok()?;
+        Some(device)
+    }
+}
+
 /// The maximum size of a token, in bytes.
 pub const TOKEN_BYTES_MAX: usize = 256 * 1024;
 const MAC_BYTES: usize = 32;
@@ -118,9 +153,15 @@ pub const FOREIGN_TOKEN: &str =
 impl Token {
     /// Encodes the token and appends its MAC.
     pub fn seal(&self, key: &TokenKey) -> Vec<u8> {
+        self.seal_with(key, None)
+    }
+
+    #[doc(hidden)]
+    pub fn seal_with(&self, key: &TokenKey, device: Option<DeviceClaims>) -> Vec<u8> {
         let mut bytes = crate::types::to_bytes(self);
         if let Some(given) = &self.given {
             bytes.extend(crate::types::to_bytes(given));
+            bytes.extend(device.iter().flat_map(crate::types::to_bytes));
         }
         let mac = blake3::keyed_hash(&key.0, &bytes);
         bytes.extend_from_slice(mac.as_bytes());

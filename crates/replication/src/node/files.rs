@@ -19,13 +19,15 @@ use chatty_protocol::types::event::Identity;
 use chatty_protocol::types::file::FileKey;
 use chatty_protocol::types::id::{AccountId, EventId, LinkId, Mid, RoomId, Slot};
 use chatty_protocol::types::message::MessageRef;
+use chatty_protocol::types::setting_table::FILES;
 use chatty_protocol::types::time::Time;
 use chatty_protocol::wire::frame::{FileClaims, FileRange};
 
+use super::Node;
 use crate::io::Peer;
 use crate::store::files::FileRow;
 
-/// The maximum number of files in a cluster. On every server, each takes about 400 bytes of memory
+/// The default of the setting `limits.files`. On every server, each takes about 400 bytes of memory
 /// and 30 more for each peer.
 pub const FILES_MAX: usize = 250_000;
 /// How often an upload in progress is announced.
@@ -96,8 +98,8 @@ pub struct FileLedger {
     by_room: BTreeSet<(RoomId, MessageRef)>,
     /// The live files that are not whole here.
     missing: BTreeSet<FileKey>,
-    /// The bytes of each account's live files in each room, and of all.
-    usage: BTreeMap<(AccountId, RoomId), u64>,
+    /// The number and the bytes of each account's live files, and the bytes of all.
+    usage: BTreeMap<AccountId, (usize, u64)>,
     total_bytes: u64,
     /// The files in this server's log that are not on disk yet, by sequence number.
     reserved: BTreeMap<u64, (AccountId, u64)>,
@@ -156,14 +158,14 @@ impl FileLedger {
                 self.live.remove(&key)
             }
         };
+        let (count, bytes) = self.usage.entry(message.account).or_default();
+        *count = *count + usize::from(row.is_some()) - usize::from(old.is_some());
         let (old, new) = (old.map_or(0, |(_, row)| row.bytes), row.map_or(0, |row| row.bytes));
-        for sum in
-            [self.usage.entry((message.account, message.room)).or_default(), &mut self.total_bytes]
-        {
+        for sum in [bytes, &mut self.total_bytes] {
             *sum = sum.saturating_add(new).saturating_sub(old);
         }
-        if self.usage.get(&(message.account, message.room)) == Some(&0) {
-            self.usage.remove(&(message.account, message.room));
+        if *count == 0 {
+            self.usage.remove(&message.account);
         }
         self.changed(key);
     }
@@ -193,17 +195,17 @@ impl FileLedger {
     #[doc(hidden)]
     pub fn used_bytes(&self, account: Option<AccountId>) -> u64 {
         let stored = account.map_or(self.total_bytes, |account| {
-            self.usage_by_room(account).map(|(_, bytes)| bytes).fold(0, u64::saturating_add)
+            self.usage.get(&account).map_or(0, |(_, bytes)| *bytes)
         });
         let reserved = self.reserved.values().filter(|(of, _)| account.is_none_or(|it| it == *of));
         reserved.map(|(_, bytes)| *bytes).fold(stored, u64::saturating_add)
     }
 
-    /// The bytes of an account's stored files in each room.
+    /// The number of an account's files.
     #[doc(hidden)]
-    pub fn usage_by_room(&self, account: AccountId) -> impl Iterator<Item = (RoomId, u64)> {
-        let all = (account, RoomId::new(0))..=(account, RoomId::new(u128::MAX));
-        self.usage.range(all).map(|((_, room), bytes)| (*room, *bytes))
+    pub fn count_of(&self, account: AccountId) -> usize {
+        let reserved = self.reserved.values().filter(|(of, _)| *of == account).count();
+        self.usage.get(&account).map_or(0, |(count, _)| *count) + reserved
     }
 
     /// The messages and events of a conversation's files, newest first.
@@ -417,5 +419,13 @@ impl FileLedger {
             incomplete: self.missing.len() - held,
             elsewhere,
         }
+    }
+}
+
+impl Node {
+    /// The maximum number of files in the cluster.
+    #[doc(hidden)]
+    pub fn files_limit(&self) -> usize {
+        self.settings.effective().number(FILES).unwrap_or(FILES_MAX)
     }
 }

@@ -25,9 +25,9 @@ pub struct AuditQuery {
     pub category: Option<AuditCategory>,
     #[doc(hidden)]
     pub user: Option<AccountId>,
-    /// The rooms whose private records the reader can see.
+    /// The rooms whose private records the reader can see, unless they see all.
     #[doc(hidden)]
-    pub moderated: BTreeSet<RoomId>,
+    pub moderated: Option<BTreeSet<RoomId>>,
     #[doc(hidden)]
     pub before: Key,
     #[doc(hidden)]
@@ -53,7 +53,8 @@ impl AuditQuery {
         let category = AuditAction::from_code(&record.action).map(AuditAction::category);
         (self.category.is_none() || self.category == category)
             && (self.user.is_none() || [record.actor, record.target].contains(&self.user))
-            && record.private_room().is_none_or(|room| self.moderated.contains(&room))
+            && (record.private_room().zip(self.moderated.as_ref()))
+                .is_none_or(|(room, moderated)| moderated.contains(&room))
     }
 
     pub(super) fn answer<V: View>(&self, view: &V) -> Result<FoundRecords, V::Error> {

@@ -9,7 +9,7 @@ use chatty_core::chat::features;
 use chatty_core::config::Members;
 use chatty_core::id::{RequestId, SessionId, Slot};
 use chatty_core::io::{ClientSource, GuestPolicy, Input};
-use chatty_core::session::{Code, Item, Refused, Request};
+use chatty_core::session::{Code, Item, REQUEST_BYTES_MAX, Refused, Request};
 use chatty_core::wire::{DecodeError, Wire};
 use chatty_net::FrameReader;
 use chatty_net::frame::FrameError;
@@ -26,8 +26,6 @@ use crate::transport::encode::encode;
 use crate::transport::send_queue::{EncodedFrame, Queued, SendQueue};
 use crate::transport::session_queue::SessionQueue;
 
-/// The largest request, in bytes. Leaves room for the longest message.
-const REQUEST_BYTES_MAX: usize = 64 << 10;
 /// The largest first request, in bytes. Its cursor lists the runs of all servers, up to 20,000.
 const ATTACH_BYTES_MAX: usize = 512 << 10;
 /// The maximum number of clients sending such a large attach at once: 128 MiB in total.

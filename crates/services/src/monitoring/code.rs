@@ -79,8 +79,8 @@ codes! {
     /// - What to do: Watch `chatty status`. If the number doesn't fall, read the server's log, and check its disk
     ///   and network.
     FilesBehind = "files_behind",
-    /// Files take over 90% of `cluster_files_size`, or there are over 225,000 of the 250,000 possible.
-    /// - What to do: Delete files, shorten retention, or raise `cluster_files_size`.
+    /// Files take over 90% of `cluster_files_size`, or number over 90% of `limits.files`.
+    /// - What to do: Delete files, shorten retention, or raise the limit.
     FileLimitNear = "file_limit_near",
     /// The server's certificate expires within 30 days, or has expired. This only happens with an offline
     /// authority.

@@ -8,7 +8,6 @@ use std::time::Duration;
 use chatty_core::id::Slot;
 use chatty_core::io::Standing;
 use chatty_core::node::clock::Fence;
-use chatty_core::node::files::FILES_MAX;
 use chatty_core::node::observation::Observation;
 use chatty_core::node::settings::Settings;
 use chatty_core::types::file::{PIECE_BYTES, format_size};
@@ -186,13 +185,14 @@ impl Search<'_> {
             self.add(Code::FilesBehind, summary, action).grace = TRANSFER_GRACE;
         }
         let is_near = |used: u64, limit: u64| used > limit - limit / 10;
-        if is_near(files.files as u64, FILES_MAX as u64) {
+        let count_limit = host.files_limit;
+        if is_near(files.files as u64, count_limit as u64) {
             let summary =
-                format!("{me} has over 90% of the {FILES_MAX} files that a cluster can hold.");
+                format!("{me} has over 90% of the {count_limit} files that the cluster can hold.");
             self.add(
                 Code::FileLimitNear,
                 summary,
-                "Delete files, or shorten the rooms' retention.",
+                "Delete files, shorten the rooms' retention, or raise the setting `limits.files`.",
             );
         } else if limit > 0 && is_near(files.bytes, limit) {
             let limit = format_size(limit);

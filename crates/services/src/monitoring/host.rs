@@ -12,6 +12,8 @@ pub(super) struct Host {
     pub(super) disk: Option<DiskSpace>,
     pub(super) web_certificate: WebCertificate,
     pub(super) settings: Settings,
+    /// The setting `limits.files`.
+    pub(super) files_limit: usize,
     /// The number of events that the search index lacks, unless it is turned off.
     pub(super) search_index_lag: Option<u64>,
     pub(super) are_pushes_rejected: bool,

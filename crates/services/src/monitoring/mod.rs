@@ -13,6 +13,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use chatty_core::node::files::FILES_MAX;
+use chatty_core::node::setting_table::FILES;
 use chatty_core::node::settings::Settings;
 use chatty_core::types::problem::Problem;
 use chatty_runtime::inbox::InboxSender;
@@ -110,6 +112,7 @@ impl Monitor {
                 disk: disk.ok().flatten(),
                 web_certificate: web_certificate(),
                 settings: self.settings.overridden_by(&stored),
+                files_limit: stored.number(FILES).unwrap_or(FILES_MAX),
                 search_index_lag: self.search.lag(),
                 are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
                 is_sso_failing: *self.is_sso_failing.borrow(),

@@ -154,6 +154,7 @@ async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std
             }
         }
         Command::Purge => {
+            context.audit(AuditAction::PurgeStarted, "").await;
             let done = context.purge.execute(&mut link.stream).await;
             link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
         }

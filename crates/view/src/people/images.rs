@@ -75,11 +75,11 @@ impl Images {
         self.ticket.clone()
     }
 
-    pub(super) fn render_emoji(&self, is_owner: bool, session: &Session) -> Vec<CustomEmoji> {
+    pub(super) fn render_emoji(&self, can_administer: bool, session: &Session) -> Vec<CustomEmoji> {
         let render = |emoji: &profiles::CustomEmoji| CustomEmoji {
             name: emoji.name.clone(),
             image: emoji.image.to_string(),
-            can_remove: is_owner || emoji.creator == session.me(),
+            can_remove: can_administer || emoji.creator == session.me(),
         };
         self.emoji.iter().map(render).collect()
     }

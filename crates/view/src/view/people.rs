@@ -15,8 +15,8 @@ impl View {
     /// The results of [`PeopleAction`](crate::PeopleAction)s. Read them after each one, and after
     /// [`Output::Changed`](super::Output::Changed).
     pub fn people(&self) -> PeopleState {
-        let is_owner = self.account.state().chat.is_owner;
-        self.people.render(is_owner, &self.preferences, &self.conversations, &self.session)
+        let can_administer = self.account.state().chat.can_administer;
+        self.people.render(can_administer, &self.preferences, &self.conversations, &self.session)
     }
 
     /// [`Self::people`] stays the same until this changes.

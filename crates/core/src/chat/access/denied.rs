@@ -8,7 +8,7 @@ use crate::chat::rooms::Refusal;
 use crate::chat::rooms::Rooms;
 use crate::text;
 use crate::types::id::{RoomId, Slot};
-use crate::types::translatable::{Arg, ToArg};
+use crate::types::translatable::{Arg, Text, ToArg};
 use crate::wire::session::Why;
 
 /// The details of a kick or ban.
@@ -85,6 +85,8 @@ pub(crate) enum Denied {
     SteppedDown,
     /// The room is archived.
     Archived,
+    /// Only the user's role in the chat allows it, and their credential doesn't have that.
+    LimitedLogin,
 }
 
 /// The refusal for a room that does not exist.
@@ -231,6 +233,7 @@ impl Denied {
                 name
             ),
             Self::Archived => archived_reason(),
+            Self::LimitedLogin => limited_login(),
             Self::SteppedDown => {
                 text!(
                     "stepped-down",
@@ -252,7 +255,11 @@ impl Denied {
             Self::Unjoined => Why::JoinFirst,
             Self::AddressBanned => Why::AddressBanned,
             Self::BelowLevel(_) | Self::Writers(Writers::Ops) | Self::SteppedDown => Why::OpsOnly,
-            Self::Archived | Self::Quiet | Self::Silenced | Self::Writers(_) => Why::Forbidden,
+            Self::Archived
+            | Self::LimitedLogin
+            | Self::Quiet
+            | Self::Silenced
+            | Self::Writers(_) => Why::Forbidden,
             Self::MaskBanned => Why::Banned,
             Self::NeedsKey | Self::WrongKey => Why::WrongKey,
             Self::Full => Why::RoomFull,
@@ -275,4 +282,12 @@ impl Denied {
             (_, Some(name)) => self.to_refusal(name, permission),
         }
     }
+}
+
+/// Why an app password or a certificate is refused what its account could do.
+pub(crate) fn limited_login() -> Text {
+    text!(
+        "app-login-restricted",
+        "an app password or a certificate can't do that; use a device on which you logged in"
+    )
 }

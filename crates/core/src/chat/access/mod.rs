@@ -13,8 +13,11 @@
 //! to create a room of that name do they learn that the name is taken, and nothing more: see
 //! `access/denied.rs`.
 
+mod account_state;
 mod denied;
+mod grants;
 mod modes;
+mod scope;
 
 use chatty_protocol::features::room::modes::MaskList;
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
@@ -31,11 +34,15 @@ use crate::chat::rooms::rules::is_archived;
 use crate::store::register::Membership;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
+pub(crate) use account_state::{Inactivity, check_active, factor_required, is_removed, suspension};
 pub use chatty_protocol::features::room::flags::archived_reason;
 pub(crate) use denied::{
-    BanRemaining, Denied, Removal, no_such_room, no_such_room_id, room_not_replicated,
+    BanRemaining, Denied, Removal, limited_login, no_such_room, no_such_room_id,
+    room_not_replicated,
 };
+pub(crate) use grants::{Grantor, is_admitted};
 pub(crate) use modes::{check_entry, is_banned_by_mask};
+pub(crate) use scope::{Credential, Scope};
 
 /// A user's relationship to a room, from least to most privileged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -80,6 +87,11 @@ macro_rules! permissions {
         }
 
         impl Permission {
+            #[cfg(test)]
+            pub(crate) const fn description(self) -> &'static str {
+                match self { $(Self::$permission => $description,)+ }
+            }
+
             /// The lowest access level that grants this permission.
             const fn least(self, door: Door) -> AccessLevel {
                 match (self, door) {
@@ -221,11 +233,7 @@ pub(crate) fn check_permission(
         }
         return Err(denial_reason(rooms, by, room, rules, level(), required, removal));
     }
-    // Administrators can't change retention, or get a role that can and that would outlast theirs.
-    if matches!(permission, Permission::Keep | Permission::Appoint)
-        && level() == AccessLevel::Op
-        && rooms.rank(room, by) < Rank::Op
-    {
+    if !role_suffices(rooms, room, by, permission) && level() == AccessLevel::Op {
         return Err(Denied::BelowLevel(required));
     }
     // A founder who has stepped down can only appoint moderators, including themselves.
@@ -270,11 +278,43 @@ pub(crate) fn check_permission(
     if writes { Ok(()) } else { Err(Denied::Writers(rules.writers)) }
 }
 
+/// Whether a permission is one that administrators have, or the user's own role in the room gives it.
+///
+/// Administrators can't change retention, or get a role that can and that would outlast theirs. Nor can the owner's
+/// app password.
+pub(crate) fn role_suffices(
+    rooms: &Rooms,
+    room: RoomId,
+    by: AccountId,
+    permission: Permission,
+) -> bool {
+    match permission {
+        Permission::Keep | Permission::Appoint => has_room_role(rooms, room, by, Rank::Op),
+        Permission::HandOver | Permission::Delete => has_room_role(rooms, room, by, Rank::Founder),
+        _ => true,
+    }
+}
+
+/// Whether roles count for a user in a room.
+fn is_inside(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    rooms.is_member(room, account) || RoomRules::of(rooms, room).door == Door::Open
+}
+
+/// Whether a user has this role in the room itself, not only through one in the chat.
+pub(crate) fn has_room_role(rooms: &Rooms, room: RoomId, account: AccountId, rank: Rank) -> bool {
+    rooms.rank(room, account) >= rank && is_inside(rooms, room, account)
+}
+
+/// Whether a user moderates a room through any role, unless they were removed from it.
+pub(crate) fn moderates(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    role_level(rooms, room, account) >= AccessLevel::Op && is_inside(rooms, room, account)
+}
+
 /// Whether moderators have barred this user in particular from posting in a room, short of removing
 /// them.
 pub(crate) fn is_silenced(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     let is_masked = masks::is_banned(rooms, room, account)
-        && rooms.rank(room, account) < Rank::Op
+        && !moderates(rooms, room, account)
         && !is_voiced(rooms, room, account);
     (is_masked || members::is_quiet(rooms, room, account)) && !is_founder(rooms, room, account)
 }
@@ -325,8 +365,7 @@ pub(crate) fn rank(rooms: &Rooms, room: RoomId, member: AccountId, join_policy: 
 
 /// Whether a user was admitted to a room, or matches one of its invitation masks.
 fn is_invited(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    members::is_admitted(rooms, room, account)
-        || masks::is_matched(rooms, room, MaskList::Invited, account)
+    is_admitted(rooms, room, account) || masks::is_matched(rooms, room, MaskList::Invited, account)
 }
 
 fn access_level(
@@ -350,12 +389,16 @@ fn access_level(
         let can_join = is_admitted() || rooms.is_unjoined_founder(room, by);
         return if can_join { AccessLevel::Admitted } else { AccessLevel::Outside };
     }
+    role_level(rooms, room, by)
+}
+
+fn role_level(rooms: &Rooms, room: RoomId, by: AccountId) -> AccessLevel {
     match rooms.rank(room, by) {
         _ if owner(rooms) == Some(by) => AccessLevel::Founder,
         Rank::Founder => AccessLevel::Founder,
         Rank::Op => AccessLevel::Op,
         Rank::Member if administers(rooms, room, by) => AccessLevel::Op,
-        Rank::Member if is_in => AccessLevel::Member,
+        Rank::Member if rooms.is_member(room, by) => AccessLevel::Member,
         Rank::Member => AccessLevel::Outside,
     }
 }
@@ -407,7 +450,7 @@ pub(crate) fn directory_visibility(
         (Door::Open, _) if rooms.founder(room) == Some(by) => DirectoryVisibility::All,
         _ if rooms.is_unjoined_founder(room, by) => DirectoryVisibility::Name,
         (_, Listing::Listed) => DirectoryVisibility::Name,
-        (Door::Invited, Listing::Hidden) if members::is_admitted(rooms, room, by) => {
+        (Door::Invited, Listing::Hidden) if is_admitted(rooms, room, by) => {
             DirectoryVisibility::Name
         }
         (_, Listing::Hidden) => DirectoryVisibility::Nothing,

@@ -1,14 +1,14 @@
 //! What a room's key, member limit, ban masks and topic lock prevent.
 
-use super::{AccessLevel, Denied, Permission, is_founder};
+use super::{AccessLevel, Denied, Permission, is_admitted, moderates};
 use crate::bugs::bug;
-use crate::chat::rooms::{Rooms, masks, members, modes};
+use crate::chat::rooms::{Rooms, masks, modes};
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 
 /// Whether a user moderates a room or can resume doing so. No mode locks them out.
 fn is_exempt(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    rooms.rank(room, account) >= Rank::Op || is_founder(rooms, room, account)
+    rooms.rank(room, account) >= Rank::Op || moderates(rooms, room, account)
 }
 
 /// Whether a ban mask keeps a user out of a room.
@@ -26,10 +26,7 @@ pub(super) fn check(
     permission: Permission,
     level: impl Fn() -> AccessLevel,
 ) -> Result<(), Denied> {
-    // An administrator can remove a mask that excludes them.
-    if permission == Permission::Find
-        || (permission == Permission::Ban && super::administers(rooms, room, account))
-    {
+    if permission == Permission::Find {
         return Ok(());
     }
     if !rooms.is_member(room, account) {
@@ -66,7 +63,7 @@ pub(crate) fn check_entry(
     presented: &str,
 ) -> Result<(), Denied> {
     if rooms.is_member(room, account)
-        || members::is_admitted(rooms, room, account)
+        || is_admitted(rooms, room, account)
         || is_exempt(rooms, room, account)
     {
         return Ok(());

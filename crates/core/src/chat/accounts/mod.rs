@@ -11,6 +11,8 @@ pub(crate) mod nicknames;
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::account::app_passwords::APP_PASSWORD_PREFIX;
+use chatty_protocol::features::account::certificate::DEVICE_PREFIX;
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
@@ -25,7 +27,7 @@ use crate::types::event::Merge;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::time::Hlc;
-use crate::types::token::LoginClaims;
+use crate::types::token::{DeviceScope, LoginClaims};
 use crate::types::translatable::Text;
 
 /// The subkey of the registered name under [`ACCOUNT`].
@@ -74,7 +76,8 @@ pub(crate) struct StoredDevice {
 pub(crate) struct DeviceOrigin {
     /// Those that added a certificate or an app password. Revoking any of them revokes it.
     pub(crate) sources: BTreeSet<DeviceId>,
-    /// Those that approved it or one of the others. It is revoked if one of them already was at the time.
+    /// Those that approved it or one of the others. It is revoked if one of them already was at the time, or is an app
+    /// password or a certificate, which a server of 0.3.0 accepted while it lacked that record.
     pub(crate) approvers: BTreeSet<DeviceId>,
 }
 
@@ -84,11 +87,6 @@ impl DeviceOrigin {
         let mut origin = rooms.device_origin(account, from);
         origin.approvers.retain(|approver| rooms.revoked_at(account, *approver).is_none());
         origin
-    }
-
-    /// Whether the device is an app password or a certificate.
-    pub(crate) fn is_for_app(&self) -> bool {
-        !self.sources.is_empty()
     }
 }
 
@@ -143,10 +141,51 @@ impl Rooms {
         if sources.into_iter().find_map(revoked_at).is_some()
             || (approvers.into_iter().filter_map(revoked_at).any(|at| at < key.hlc)
                 && !bug!(RevokedDeviceApproves))
+            || self.approvers(account, device).into_iter().any(|it| self.is_app(account, it))
         {
             stored.access = DeviceAccess::TakenBack;
         }
         Some((key.hlc, stored))
+    }
+
+    /// Whether a device is an app password or a certificate.
+    fn is_app(&self, account: AccountId, device: DeviceId) -> bool {
+        self.get(registers::device(account, device)).is_some_and(|(stored, sources, _)| {
+            // Servers before 0.4.0 drop the sources when they revoke a device.
+            let has_app_name =
+                [APP_PASSWORD_PREFIX, DEVICE_PREFIX].iter().any(|it| stored.name.starts_with(it));
+            !sources.or_default().is_empty()
+                || (stored.access == DeviceAccess::TakenBack && has_app_name)
+        })
+    }
+
+    /// All devices whose approval a device depends on.
+    fn approvers(&self, account: AccountId, device: DeviceId) -> BTreeSet<DeviceId> {
+        let (mut approvers, mut visited, mut next) =
+            (BTreeSet::new(), BTreeSet::new(), vec![device]);
+        while let Some(device) = next.pop() {
+            let origin = self.device_origin(account, device);
+            next.extend(origin.approvers.union(&origin.sources).filter(|it| visited.insert(**it)));
+            approvers.extend(origin.approvers);
+        }
+        approvers
+    }
+
+    /// What a device can do, if this server has its record and those of the devices that approved it.
+    pub(crate) fn device_scope(&self, account: AccountId, device: DeviceId) -> DeviceScope {
+        let mut chain = self.approvers(account, device).into_iter().chain([device]);
+        if self.is_app(account, device) {
+            DeviceScope::App
+        } else if chain.all(|it| self.has(registers::device(account, it))) {
+            DeviceScope::Full
+        } else {
+            DeviceScope::Unknown
+        }
+    }
+
+    /// Whether the chat was restored from a backup after this Unix millisecond.
+    pub(crate) fn is_restored_since(&self, ms: u64) -> bool {
+        Some(ms) < self.restored_ms
     }
 
     /// When a device itself was revoked.
@@ -227,7 +266,7 @@ impl Rooms {
         }
         // Such a password was lost, and so was whatever may have revoked the token.
         let is_lost = |given: &LoginClaims| {
-            Some(given.set_at.ms()) < self.restored_ms
+            self.is_restored_since(given.set_at.ms())
                 && self.generation(account).is_none_or(|known: Generation| {
                     known.id != given.password && known.since < given.set_at
                 })

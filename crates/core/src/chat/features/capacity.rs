@@ -5,9 +5,9 @@
 
 use super::account::api_tokens;
 use super::account::settings::Switch;
-use super::admin::suspend::suspension;
 use super::timeline::pins;
 use super::{Refusal, RequestContext};
+use crate::chat::access::suspension;
 use crate::chat::registers as kinds;
 use crate::chat::registers::TypedKey;
 use crate::chat::rooms::bans::StoredBan;
@@ -20,7 +20,7 @@ use crate::wire::session::Why;
 
 /// How long an ended register counts.
 pub(crate) const RECENT_MS: u64 = 30 * 86_400_000;
-/// The maximum number of recently ended registers of one kind in a room or account.
+/// The maximum number of recently ended registers of one kind in a room, or by one account.
 pub(crate) const ENDED_MAX: usize = 10_000;
 
 fn is_in_effect(
@@ -48,7 +48,7 @@ fn is_in_effect(
         kinds::SETTINGS => matches!(kinds::setting(by, about).decode(value), Some((_, Switch::On))),
         kinds::SUSPENDED => suspension(rooms, now_ms, account).is_some(),
         kinds::INVITED => {
-            members::is_admitted(rooms, room, account) || rooms.is_member(room, account)
+            members::has_unused_admission(rooms, room, account) || rooms.is_member(room, account)
         }
         kinds::BANS => {
             StoredBan::of(rooms, room, account).is_some_and(|ban| !ban.is_expired(now_ms))
@@ -70,6 +70,7 @@ fn is_in_effect(
 pub(crate) fn check(
     rooms: &Rooms,
     now_ms: u64,
+    requester: AccountId,
     register: FeatureKey,
     max: usize,
     full: Text,
@@ -88,20 +89,23 @@ pub(crate) fn check(
         if is_in_effect(rooms, now_ms, FeatureKey::new(feature, room, about), value, by) {
             active += 1;
         } else if now_ms.saturating_sub(written_ms(about)) < RECENT_MS {
-            ended += 1;
+            // One user must not use up what the whole chat shares.
+            ended += usize::from(by == requester || room != RoomId::cluster());
         }
     }
     if ended >= ENDED_MAX {
-        return Err((
-            Why::Full,
-            text!(
-                "limit-recent-changes",
-                "{max} of these were added and removed within 30 days; try again later",
-                max = ENDED_MAX
-            ),
-        ));
+        return Err(too_many_changes(ENDED_MAX));
     }
     if active >= max { Err((Why::Full, full)) } else { Ok(()) }
+}
+
+pub(crate) fn too_many_changes(max: usize) -> Refusal {
+    let reason = text!(
+        "limit-recent-changes",
+        "{max} of these were added and removed within 30 days; try again later",
+        max
+    );
+    (Why::Full, reason)
 }
 
 impl RequestContext<'_> {
@@ -112,6 +116,6 @@ impl RequestContext<'_> {
         max: usize,
         full: Text,
     ) -> Result<(), Refusal> {
-        check(self.rooms(), self.clock_ms(), register.key, max, full)
+        check(self.rooms(), self.clock_ms(), self.account(), register.key, max, full)
     }
 }

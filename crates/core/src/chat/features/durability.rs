@@ -4,8 +4,11 @@
 pub use chatty_protocol::features::durability::{ChangeStatus, STORED_WARNING, WatchChange};
 
 use super::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 
 impl FeatureHandler for WatchChange {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }

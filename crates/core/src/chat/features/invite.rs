@@ -27,18 +27,20 @@ pub use chatty_protocol::features::invite::{
 };
 use chatty_protocol::features::invite::{CreatedInvitationFields, SECRET_BYTES};
 
-use super::admin::owner::can_invite;
 use super::moderation::admit::{admit_user, was_admitted};
 use super::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::bugs::bug;
-use crate::chat::access::Permission;
+use crate::chat::access::{Permission, has_room_role};
 use crate::chat::features::invite::list::invitation_info;
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
 use crate::chat::registers::values::{Invitation, InvitationAudience};
 use crate::chat::rooms::Rooms;
 use crate::store::register::Membership;
 use crate::text;
+use crate::types::audit::AuditAction;
+use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId, Slot};
 use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, SECRET_BYTES_MAX};
@@ -149,26 +151,14 @@ fn check_terms(request: &Invite, now_ms: u64) -> Result<(), Refusal> {
     Err((Why::Invalid, reason))
 }
 
-/// Determines the audience. Only the owner, administrators and inviters can invite users
-/// without an account. Only a room's moderators can invite to it.
-fn audience_of(
-    request: &Invite,
-    context: &RequestContext<'_>,
-) -> Result<InvitationAudience, Refusal> {
-    let invites_all = can_invite(context.rooms(), context.account());
-    match request.room {
-        Some(room) => context.authorize(room, Permission::LetIn)?,
-        None if invites_all => {}
-        None => {
-            let reason = text!(
-                "inviters-only",
-                "only the owner and inviters can invite people to the cluster; \
-                       moderators can invite people to their rooms"
-            );
-            return Err((Why::Forbidden, reason));
-        }
+fn authorize_invitation(request: &Invite, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    let Some(room) = request.room else { return context.require_rank(ChatRank::Inviter) };
+    context.authorize(room, Permission::LetIn)?;
+    // Inviting through a role in the chat is administration.
+    if has_room_role(context.rooms(), room, context.account(), Rank::Op) {
+        return Ok(());
     }
-    Ok(if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts })
+    context.require_rank(ChatRank::Administrator)
 }
 
 /// Checks that the limits allow another invitation.
@@ -218,13 +208,21 @@ fn check_capacity(
 }
 
 impl FeatureHandler for Invite {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::Rule("Inviter, or the room's moderator", authorize_invitation),
+        Audit::One(&[AuditAction::InvitationCreated, AuditAction::RoomInvitationCreated]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_terms(self, context.clock_ms())?;
-        let audience = audience_of(self, context)?;
+        let invites_all = context.chat_rank() >= ChatRank::Inviter;
+        let audience =
+            if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts };
         if !list::pay_scan(context) {
             return Ok(());
         }
@@ -312,6 +310,9 @@ fn check_not_banned(context: &RequestContext<'_>, id: u128, room: RoomId) -> Res
 }
 
 impl FeatureHandler for UseInvitation {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::Secret, Audit::One(&[AuditAction::InvitationUsed]));
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }

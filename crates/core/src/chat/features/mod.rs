@@ -1,6 +1,6 @@
 //! The handlers of the requests that [`chatty_protocol::features`] declares, in files of the same names.
 //!
-//! A handler states the request's cost, checks its permissions, writes its registers and responds. It reaches the rest of
+//! A handler declares who may send the request and what it costs, writes its registers and responds. It reaches the rest of
 //! the server only through its `RequestContext`. Once a change is on a server's disk, `changed` applies its effects there,
 //! only through its `CommitContext`.
 //!
@@ -44,6 +44,7 @@ pub(crate) use chatty_protocol::features::{effect, fixed_texts, request_id, unre
 use serde::de::DeserializeOwned;
 
 use crate::chat::Chat;
+use crate::chat::gate::{Access, Handler};
 use crate::chat::registers as kinds;
 #[cfg(any(test, feature = "kit"))]
 pub use crate::chat::registers::FUTURE_FEATURE;
@@ -60,7 +61,7 @@ use crate::wire::{DecodeError, Raw, Wire};
 
 macro_rules! dispatch {
     ($($request:ty),*) => {
-        fn numbered(request: &Asked) -> Option<Box<dyn FeatureHandler>> {
+        fn numbered(request: &Asked) -> Option<Box<dyn Handler>> {
             match request.number {
                 $(<$request>::NUMBER => read::<$request>(&request.what),)*
                 _ => None,
@@ -77,7 +78,7 @@ macro_rules! dispatch_legacy {
     ($($kind:ident $(or $number:literal)? => $request:ty,)*) => {
         /// Decodes a request into its feature's handler. Returns `None` for session requests and
         /// those this version cannot decode.
-        pub(crate) fn feature(request: &Request) -> Option<Box<dyn FeatureHandler>> {
+        pub(crate) fn feature(request: &Request) -> Option<Box<dyn Handler>> {
             match request {
                 $(Request::$kind(Raw(body)) => read::<$request>(body),)*
                 Request::Feature(request) => match request.number {
@@ -130,9 +131,10 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::PUSH_SUBSCRIPTION => context.add_push_subscriber(),
         kinds::NOTIFY_ALL => context.changed_push_settings(),
         kinds::PROFILE | kinds::PHOTO | kinds::CUSTOM_EMOJI => profiles::changed(context),
-        kinds::API_TOKEN => context.end_old_logins(),
+        kinds::API_TOKEN => context.review_sessions(context.event.actor),
         _ => {}
     }
+    context.erase_if_room_is_deleted();
     for audience in RegisterKind::of(context.change.feature).map_or(&[][..], |kind| kind.notifies) {
         context.notify(*audience);
     }
@@ -158,6 +160,7 @@ follow_up! {
     Kick => moderation::kick::changed,
     Role => moderation::roles::changed,
     Nick => account::nick::changed,
+    Topic => room::topic::changed,
     // All others have numbers: see `chat/registers`.
     Change => changed,
 }
@@ -195,7 +198,7 @@ pub(crate) fn conversation_updates(chat: &Chat, room: RoomId, account: AccountId
 
 /// The state sent to an account's followers besides its conversations. A feature that adds to it
 /// needs an entry here, and its register notifies the `Author`.
-pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
+pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> Vec<Fact> {
     let mut updates = vec![account::settings::settings_of(&chat.rooms, account).to_fact()];
     updates.extend(account::push::notify_all_rooms(&chat.rooms, account).map(|it| it.to_fact()));
     updates.extend(admin::identities::own_identities(&chat.rooms, account).map(|it| it.to_fact()));
@@ -215,12 +218,17 @@ pub(crate) fn account_updates(chat: &Chat, account: AccountId) -> Vec<Fact> {
     updates.extend(
         account::login::status::login_status_if_in_use(&chat.rooms, account).map(|it| it.to_fact()),
     );
+    let warning = account::second_factor::wrong_codes(&chat.rooms, now_ms, account);
+    updates.extend(warning.map(|it| it.to_fact()));
     updates.extend(admin::offline::offline_policy(&chat.rooms).map(|it| it.to_fact()));
     updates
 }
 
 /// The server-side handler of a request.
-pub(crate) trait FeatureHandler {
+pub(crate) trait FeatureHandler: Sized {
+    /// Who may send it, and how it is recorded. The gate enforces this before either `execute` method runs.
+    const ACCESS: Access<Self>;
+
     /// The tokens that it takes from the account's rate-limit bucket; see [`cost`].
     fn cost(&self) -> u64;
 
@@ -264,9 +272,9 @@ pub(crate) trait FeatureHandler {
 
 fn read<A: FeatureHandler + DeserializeOwned + 'static>(
     payload: &[u8],
-) -> Option<Box<dyn FeatureHandler>> {
+) -> Option<Box<dyn Handler>> {
     let (handler, rest) = postcard::take_from_bytes::<A>(payload).ok()?;
-    rest.is_empty().then(|| Box::new(handler) as Box<dyn FeatureHandler>)
+    rest.is_empty().then(|| Box::new(handler) as Box<dyn Handler>)
 }
 
 /// Checks that a request's body matches its kind, which the wire layer cannot do for a [`Raw`]

@@ -7,15 +7,18 @@
 //! with a majority. Older messages are hidden from then on. They are erased once the cutoff is on a
 //! majority of disks; any earlier, its disk could be lost, leaving a message erased here but shown
 //! elsewhere. Superseded register writes are compacted at the same interval (`store/compaction.rs`),
-//! and as soon as a deletion is replicated. A deleted room's topic and key are replaced by empty
-//! ones, so that they are compacted too.
+//! and as soon as a deletion is replicated. A deleted room's topic and key, and an expired status, are
+//! replaced by empty ones, so that they are compacted too.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::bugs::bug;
 use crate::chat::features::admin::audit;
-use crate::chat::rooms::modes;
+use crate::chat::features::profiles::UserStatus;
+use crate::chat::registers::STATUS_FIELD;
+use crate::chat::rooms::{Rooms, modes};
 use crate::chat::sessions::request::write::Author;
 use crate::chat::{Chat, registers};
 use crate::io::{Output, Severity};
@@ -146,6 +149,7 @@ impl Chat {
             self.free_names(node, now);
             clear_deleted_topics(self, node, now);
             clear_deleted_keys(self, node, now);
+            clear_expired_statuses(self, node, now);
             if !std::mem::replace(&mut self.retention.compacting, true) {
                 node.broadcast.compact(None);
             }
@@ -155,6 +159,13 @@ impl Chat {
     /// Handles a cutoff that has reached this disk.
     pub(crate) fn on_cutoff(&mut self, now: Now) {
         self.retention.replication_check_at.get_or_insert(now.time + REPLICATION_CHECK);
+    }
+
+    /// Makes the periodic check due if a deleted room still has a topic or a key.
+    pub(crate) fn clear_soon(&mut self, now: Now, room: RoomId) {
+        if has_topic(&self.rooms, room) || modes::key(&self.rooms, room).is_some() {
+            self.retention.check_now(now);
+        }
     }
 
     /// Schedules a compaction for when this deletion is replicated.
@@ -358,13 +369,38 @@ pub(crate) fn pending_cutoffs(chat: &Chat) -> impl Iterator<Item = (Log, u64)> {
     chat.rooms.cutoffs().filter(is_pending).map(|(.., key)| (key.event().log, key.seq))
 }
 
+fn has_topic(rooms: &Rooms, room: RoomId) -> bool {
+    !(rooms.topic(room).is_empty() && rooms.imported_topic(room).is_empty())
+}
+
+/// Replaces expired statuses by empty ones. Not while a server is unreachable, where a newer status would lose.
+fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
+    if !node.unreachable().is_empty() || bug!(StatusOutlastsPurge) {
+        return;
+    }
+    let now_ms = node.clock.client_time_ms(now);
+    let is_expired = |(room, about, value, by): &(RoomId, u128, &[u8], AccountId)| {
+        *about == u128::from(STATUS_FIELD)
+            && registers::status(*by)
+                .decode(value)
+                .and_then(|it| it.expires_ms)
+                .is_some_and(|ms| ms <= now_ms)
+            && chat.is_cutoff_setter(node, now, *room)
+    };
+    let expired = chat.rooms.features_everywhere(registers::PROFILE).filter(is_expired);
+    for user in Vec::from_iter(expired.map(|(.., by)| by)) {
+        let (by, status) = (Author::without_session(user), registers::status(user));
+        // After a failure, the next check tries again.
+        _ = chat.write_change(node, now, by, status, &UserStatus::default());
+    }
+}
+
 /// Replaces the topics of deleted rooms by empty ones, as events with no author.
 fn clear_deleted_topics(chat: &mut Chat, node: &mut Node, now: Now) {
     // Deleting a room sets its cutoff.
-    let has_topic =
-        |room| !(chat.rooms.topic(room).is_empty() && chat.rooms.imported_topic(room).is_empty());
+
     let rooms: Vec<RoomId> = (chat.rooms.cutoffs().map(|(room, ..)| room))
-        .filter(|room| chat.rooms.is_deleted(*room) && has_topic(*room))
+        .filter(|room| chat.rooms.is_deleted(*room) && has_topic(&chat.rooms, *room))
         .filter(|room| chat.is_cutoff_setter(node, now, *room))
         .collect();
     let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });

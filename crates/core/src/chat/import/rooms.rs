@@ -200,7 +200,7 @@ impl Importer<'_> {
     ) -> Result<String, ImportError> {
         let pending = self.chat.sessions.uncommitted.creating.len() + preview.names.len();
         let max = self.node.config.limits.rooms;
-        if self.chat.rooms.count() + pending >= max {
+        if self.chat.rooms.existing_count() + pending >= max {
             let reason = format!(
                 "the import exceeds the limit of {max} rooms; the server operator can raise the limit"
             );

@@ -247,7 +247,7 @@ registers! {
     }
     PROFILE = 51 since 5, revokes Nothing, notifies [] {
         profile_text(user: AccountId, field: ProfileField) at (own(user), field as u128) => String, Last;
-        status(user: AccountId) at (own(user), 3) => UserStatus, Last;
+        status(user: AccountId) at (own(user), STATUS_FIELD as u128) => UserStatus, Last;
     }
     // An image is written with a header, and only the header stays in its register: see `types/image.rs`.
     PHOTO = 52 since 5, revokes Nothing, notifies [] {
@@ -280,7 +280,7 @@ registers! {
         second_factor(user: AccountId) at (own(user), CURRENT) => (Mid, Option<StoredFactor>), Last;
     }
     CODE_USE = 61 since 5, revokes Nothing, notifies [Author] {
-        /// The last use of the authenticator app (0), or of a recovery code (from 1).
+        /// The last use of the authenticator app (0), of a recovery code (from 1), or of a wrong code (the highest).
         code_use(user: AccountId, code: u128) at (own(user), code) => CodeUse, Last;
     }
     PROVIDER_LINK = 62 since 5, revokes TokensIfSubject(CURRENT), notifies [] {
@@ -322,6 +322,9 @@ registers! {
         direct_resumed(room: RoomId) at (room, 1) => bool, First;
     }
 }
+
+/// The subkey of the status, which follows those of the [`ProfileField`]s.
+pub(crate) const STATUS_FIELD: u8 = 3;
 
 /// The login with which something was created, and whose end ends it.
 type MadeWith = Trailing<Option<LoginClaims>>;

@@ -101,7 +101,7 @@ impl Rooms {
     }
 
     /// Since when an account's identities make it a member of a room. Earlier messages count as read.
-    pub(super) fn joined_by_identity(&self, room: RoomId, account: AccountId) -> Option<Key> {
+    pub(crate) fn joined_by_identity(&self, room: RoomId, account: AccountId) -> Option<Key> {
         let since = |(identity, assigned): (&AccountId, &Key)| {
             Some(*self.identities.rooms.get(&(*identity, room))?.max(assigned))
         };

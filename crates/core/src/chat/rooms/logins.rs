@@ -89,6 +89,18 @@ pub(crate) struct Lapse {
     pub(crate) extended_to_ms: u64,
 }
 
+impl Lapse {
+    /// For a user whom the provider has refused. No extension overrides it.
+    pub(crate) const fn refusal(confirmed_by_ms: u64) -> Self {
+        Self { confirmed_by_ms, extended_to_ms: u64::MAX }
+    }
+
+    /// A lapse that covers all confirmations is that of an account that another has replaced.
+    const fn is_refusal(self) -> bool {
+        self.extended_to_ms == u64::MAX && self.confirmed_by_ms != u64::MAX
+    }
+}
+
 impl Rooms {
     pub(crate) fn credential_changes(&self, account: AccountId) -> CredentialChanges {
         // The link with which a provider account is created has no ID, so that all servers agree without a write.
@@ -136,6 +148,13 @@ impl Rooms {
             && !self.has_second_factor(account)
     }
 
+    /// Whether a second factor is required, and an account has neither a password nor a provider that could ask for one.
+    pub(crate) fn lacks_required_login(&self, account: AccountId) -> bool {
+        self.requires_second_factor()
+            && self.password(account).is_none()
+            && !self.is_linked(account)
+    }
+
     /// The subject that an account is linked to. The outer option says whether it ever was.
     pub(crate) fn link(&self, account: AccountId) -> Option<Option<Subject>> {
         self.get(registers::provider_link(account)).map(|(_, subject, _)| subject)
@@ -176,6 +195,12 @@ impl Rooms {
                 && self.owner != Some(account)
                 && self.password(account).is_none()
         })
+    }
+
+    /// Whether it is paused because the provider has refused its user.
+    pub(crate) fn is_refused_by_provider(&self, account: AccountId) -> bool {
+        self.get(registers::lapse(account)).is_some_and(Lapse::is_refusal)
+            && self.is_login_expired(account)
     }
 
     /// Whether a group at the provider makes an account an administrator.

@@ -12,8 +12,8 @@ pub(crate) fn was_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> b
     rooms.has(registers::admission(room, account))
 }
 
-/// Whether a user was admitted after their last membership change.
-pub(crate) fn is_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+/// Whether a user was admitted after their last membership change. It may have ended with its moderator's role.
+pub(crate) fn has_unused_admission(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     let invited = rooms.winner(&registers::admission(room, account).raw());
     let was_in = rooms.membership(room, account).map(|(key, _)| key);
     invited.is_some_and(|invited| was_in.is_none_or(|was_in| was_in < invited))

@@ -92,10 +92,12 @@ pub struct Rooms {
     directs: BTreeMap<AccountId, BTreeSet<RoomId>>,
     /// The total number of direct conversations.
     conversations: usize,
-    /// How many rooms each account has founded.
-    founded: BTreeMap<AccountId, usize>,
+    /// The rooms that each account has created, including deleted ones.
+    founded: BTreeMap<AccountId, BTreeSet<RoomId>>,
     /// The total number of rooms.
     rooms: usize,
+    /// How many of them are deleted.
+    deleted_rooms: usize,
     /// The index of room names.
     room_names: RoomNames,
     /// How many accounts have a name.
@@ -212,17 +214,15 @@ impl Rooms {
             (RegisterKey::Room(room), Register::Room { founder, .. }) => {
                 match before {
                     Some(Register::Room { founder, .. }) => {
-                        let left = self.founded.remove(founder).unwrap_or(0).saturating_sub(1);
-                        if left > 0 {
-                            self.founded.insert(*founder, left);
-                        }
+                        membership::remove_from(&mut self.founded, *founder, &room);
                     }
                     _ => self.rooms += 1,
                 }
-                *self.founded.entry(*founder).or_insert(0) += 1;
+                self.founded.entry(*founder).or_default().insert(room);
                 applied.renamed_rooms = self.reindex_names(room);
             }
             (RegisterKey::Feature(ROOM, room, about), _) => {
+                self.deleted_rooms += usize::from(about == rules::DELETED && before.is_none());
                 applied.renamed_rooms = self.on_room_change(room, about);
             }
             (RegisterKey::Direct(room), Register::Direct { low, high }) => {
@@ -382,7 +382,17 @@ impl Rooms {
 
     /// How many rooms an account has founded.
     pub fn founded(&self, account: AccountId) -> usize {
-        self.founded.get(&account).copied().unwrap_or(0)
+        self.founded.get(&account).map_or(0, BTreeSet::len)
+    }
+
+    /// Those rooms, including deleted ones.
+    pub(crate) fn created_by(&self, account: AccountId) -> impl Iterator<Item = RoomId> + '_ {
+        self.founded.get(&account).into_iter().flatten().copied()
+    }
+
+    /// Like [`Self::count`], without deleted rooms.
+    pub(crate) const fn existing_count(&self) -> usize {
+        self.rooms.saturating_sub(self.deleted_rooms)
     }
 
     /// The number of direct conversations.

@@ -198,3 +198,20 @@ fn possibly_accepted_message_is_resent_until_room_is_known() {
     }
     assert!(!is_resent(Before::NotAsked, Why::NotHere, 0), "nobody has it");
 }
+
+#[test]
+fn request_beyond_a_servers_limit_is_refused_before_it_is_sent() {
+    let (mut client, _) = attached();
+    let long = "x".repeat(70_000);
+    send_text(&mut client, 5, &long);
+    submit(&mut client, 2, 6, Ask::Topic { room: long.clone(), text: None });
+    let to = Target::Nick(long);
+    let send = Command::Send { ticket: Ticket(7), to, text: "hi".into(), level: Level::Stored };
+    client.handle(at(2), Input::Command(send));
+    let refused = |ticket| {
+        let failure =
+            Failure::Refused(Code::Invalid, "that is too long to send; shorten it".into());
+        Output::Emit(ClientEvent::Failed { ticket: Ticket(ticket), failure })
+    };
+    assert_eq!(drain(&mut client), [5, 6, 7].map(refused));
+}

@@ -2,10 +2,13 @@
 
 use std::fmt;
 
+use chatty_derive::{New, update};
 use serde::{Deserialize, Serialize};
 use totp_rs::{Builder, Totp};
 
+use crate::text;
 use crate::types::secret::Secret;
+use crate::types::translatable::{Arg, Text};
 
 #[doc(hidden)]
 pub const RECOVERY_CODES: u8 = 10;
@@ -68,4 +71,25 @@ impl fmt::Debug for FactorSetup {
 #[doc(hidden)]
 pub fn totp(key: Vec<u8>) -> Totp {
     Builder::new().with_secret(key).with_skew(1).build_noncompliant()
+}
+
+/// Someone gave the account's password with a wrong code. Sent to sessions that follow their account, and with the list
+/// of devices, for a week or until the password is changed.
+#[update(118)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct WrongCodes {
+    /// The last time, in Unix milliseconds.
+    pub at_ms: u64,
+}
+
+impl WrongCodes {
+    /// The warning for the user.
+    pub fn to_text(self) -> Text {
+        text!(
+            "wrong-codes-warning",
+            "On {at}, someone gave your password with a wrong code. If that wasn't you, change your password.",
+            at = Arg::Time(self.at_ms)
+        )
+    }
 }

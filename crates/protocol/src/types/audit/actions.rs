@@ -108,6 +108,8 @@ actions! {
     ModeratorAdded = "moderator-added", Roles, "{actor} made {target} a moderator of {room}";
     ModeratorRemoved = "moderator-removed", Roles, "{actor} removed {target} as a moderator of {room}";
     RoomTransferred = "room-transferred", Roles, "{actor} transferred {room} to {target}";
+    VoiceGiven = "voice-given", Roles, "{actor} let {target} post in {room} while it is moderated";
+    VoiceRemoved = "voice-removed", Roles, "{actor} stopped {target} from posting in {room} while it is moderated";
     UserKicked = "user-kicked", Moderation, "{actor} removed {target} from {room}";
     UserBanned = "user-banned", Moderation, "{actor} banned {target} from {room}";
     BanLifted = "ban-lifted", Moderation, "{actor} unbanned {target} from {room}";
@@ -118,9 +120,12 @@ actions! {
     UserSuspended = "user-suspended", Moderation, "{actor} suspended {target}";
     SuspensionLifted = "suspension-lifted", Moderation, "{actor} lifted the suspension of {target}";
     MessageDeleted = "message-deleted", Moderation, "{actor} deleted a message by {target} in {room}";
+    ReactionCleared = "reaction-cleared", Moderation, "{actor} removed a reaction from a message by {target} in {room}";
+    EmojiRemoved = "emoji-removed", Moderation, "{actor} removed a custom emoji of {target}";
     ResetLinkCreated = "reset-link-created", Accounts, "{actor} created a password reset link for {target}";
     ResetLinkRevoked = "reset-link-revoked", Accounts, "{actor} revoked the password reset link for {target}";
     PasswordReset = "password-reset", Accounts, "{actor} used a password reset link";
+    PasswordSet = "password-set", Accounts, "{actor} set a new password";
     SecondFactorAdded = "second-factor-added", Accounts, "{actor} set up a second factor";
     SecondFactorRemoved = "second-factor-removed", Accounts, "{actor} removed their second factor";
     ProviderLinked = "provider-linked", Accounts, "{actor} started using single sign-on";
@@ -132,12 +137,15 @@ actions! {
     CertificateAdded = "certificate-added", Accounts, "{actor} added an IRC certificate";
     AccountDeleted = "account-deleted", Accounts, "{actor} deleted the account {target}";
     AccountErased = "account-erased", Accounts, "{actor} deleted the account {target} and its messages";
+    NameReleased = "name-released", Accounts, "{actor} released the name of {target}";
     InvitationCreated = "invitation-created", Invitations, "{actor} created an invitation";
     RoomInvitationCreated = "room-invitation-created", Invitations, "{actor} created an invitation to {room}";
     PersonalInvitationCreated = "personal-invitation-created", Invitations, "{actor} created a personal invitation for the imported identity {target}";
     InvitationUsed = "invitation-used", Invitations, "{actor} accepted an invitation from {target}";
     InvitationRevoked = "invitation-revoked", Invitations, "{actor} revoked an invitation from {target}";
     AllInvitationsRevoked = "all-invitations-revoked", Invitations, "{actor} revoked all invitations in their list";
+    UserAdmitted = "user-admitted", Invitations, "{actor} invited {target} to {room}";
+    UserAdded = "user-added", Invitations, "{actor} added {target} to {room}";
     TokenCreated = "token-created", Integrations, "{actor} created an API token";
     TokenRevoked = "token-revoked", Integrations, "{actor} revoked an API token";
     WebhookCreated = "webhook-created", Integrations, "{actor} created the webhook {target} in {room}";
@@ -159,6 +167,7 @@ actions! {
     IdentityUnassigned = "identity-unassigned", Data, "{actor} unassigned the imported identity {target}";
     ExportStarted = "export-started", Data, "{actor} started an export";
     BackupStarted = "backup-started", Data, "{actor} started a backup";
+    PurgeStarted = "purge-started", Data, "{actor} started a purge";
     JoinLinkCreated = "join-link-created", Servers, "{actor} created a link for adding servers";
     JoinLinksRevoked = "join-links-revoked", Servers, "{actor} revoked all links for adding servers";
     ServerAdded = "server-added", Servers, "{actor} added a server";

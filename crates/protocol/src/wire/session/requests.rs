@@ -18,6 +18,8 @@ pub const PAGE_LINES_MAX: u32 = 500;
 pub const ROOMS_OPEN_MAX: usize = 256;
 /// The maximum number of entries that one request may mark as shown.
 pub const MARKS_MAX: usize = 512;
+/// The largest request after the attach, in bytes. A server closes the connection when it gets a larger one.
+pub const REQUEST_BYTES_MAX: usize = 64 << 10;
 
 /// Where a message goes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use chatty_protocol::types::file::FileKey;
 use chatty_protocol::types::id::LinkId;
+use chatty_protocol::types::setting_table::FILES_LIMIT_MAX;
 use chatty_protocol::types::time::Time;
 use chatty_protocol::wire::frame::{FILE_KEYS_MAX, FILES_FROM, FileClaims, FileRange, Frame};
 
@@ -116,7 +117,7 @@ impl Node {
         link: LinkId,
         mut ranges: Vec<FileRange>,
     ) {
-        ranges.truncate(super::FILES_MAX / RANGE_KEYS + 1);
+        ranges.truncate(FILES_LIMIT_MAX as usize / RANGE_KEYS + 1);
         ranges.retain(|range| {
             let live = self.broadcast.files.live.range(range.first..).map(|(key, _)| *key);
             let whole = Vec::from_iter(live.take_while(|key| *key <= range.last).take(RANGE_KEYS));

@@ -72,7 +72,7 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     (|it, _| it.files.to_fetch = 1, "files_behind", "s1", 1800),
     (|it, _| (it.files.bytes, it.file_bytes_limit) = (91, 100), "file_limit_near", "s1", 0),
     (
-        |it, host| (it.files.files, host.disk) = (FILES_MAX / 10 * 9 + 1, None),
+        |it, host| (it.files.files, host.files_limit, host.disk) = (91, 100, None),
         "file_limit_near",
         "s1",
         0,

@@ -138,14 +138,14 @@ commands! {
     row(OPS, "/ban NICK [2h] [REASON], /unban NICK", "ban a user from the room", "/ban bob 2h spam",
         &[("kickban", "ban"), ("kb", "ban")]),
     row(OPS, "/quiet NICK, /unquiet NICK", "make a user read-only", "/quiet bob", &[]),
-    /// In a public room, any member can [add people](permissions.md#adding-people).
+    /// In a public room, any member can [add people](rooms.md#adding-people).
     row(OPS, "/invite NICK [ROOM]", "add a user to the room", "/invite bob", &[("add", "invite")]),
     /// `/room` alone shows all settings. `private`, `public`, `listed` and `hidden` change the room's
-    /// [visibility](permissions.md#public-and-private-rooms). `key KEY`, `limit N`, `topic-lock`, `voice NICK`,
+    /// [visibility](rooms.md#public-and-private-rooms). `key KEY`, `limit N`, `topic-lock`, `voice NICK`,
     /// `ban-mask MASK`, `except-mask MASK` and `invite-mask MASK` set a
-    /// [restriction](permissions.md#keys-limits-and-masks), and `no` before one removes it.
+    /// [restriction](rooms.md#keys-limits-and-masks), and `no` before one removes it.
     /// `mentions [all|moderators]` shows or sets who can use `@channel` and `@here`. `archive`
-    /// [archives](permissions.md#archived-rooms) the room, and `unarchive` undoes that.
+    /// [archives](rooms.md#archived-rooms) the room, and `unarchive` undoes that.
     row(OPS, "/room [SETTING], /close-room", "public, private, key KEY, limit N…", "/room private",
         &[("mode", "room")]),
     row(OPS, "/op NICK, /deop NICK", "add or remove a moderator", "/op bob", &[]),

@@ -113,6 +113,12 @@ pub async fn devices(context: &CommandContext, revoke: Option<DeviceId>) -> Resu
             format!("{} {name}{this} {since}{below}", device.id)
         })?;
     }
+    if let Some(warning) = chat.wrong_codes().await? {
+        printer::note(&format!(
+            "At {}, someone gave your password with a wrong code. If that wasn't you, run `chatty password`.",
+            format_time(warning.at_ms)
+        ));
+    }
     Ok(())
 }
 

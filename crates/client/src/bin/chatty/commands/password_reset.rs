@@ -4,6 +4,7 @@ use std::path::Path;
 
 use chatty_client::{Chat, sanitize};
 use chatty_protocol::features::account::reset::{ResetTarget, link_to};
+use chatty_protocol::session::Why;
 use chatty_protocol::types::secret::Secret;
 use serde::Serialize;
 
@@ -108,13 +109,19 @@ pub async fn accept(
         Ok(Chat::reset_password(&context.cluster, options, secret, password).await?)
     };
     let key = without_suffix(&name);
-    let nick = sign_in(context, key, start).await?;
+    // The password is already changed when the server asks for a second factor.
+    let (nick, next) = match sign_in(context, key, start).await {
+        Err(failed) if failed.reason == Some(Why::SecondFactorRequired) => (
+            name.clone(),
+            format!("This chat requires a second factor. To set it up: chatty login {key}"),
+        ),
+        result => (result?, format!("To chat: chatty --nick {key}")),
+    };
     let object = DoneObject { kind: "password-reset", nick: Some(&nick), ..Default::default() };
     context.out.print(&object, |_| {
-        let (nick, key) = (sanitize::one_line(&nick), sanitize::one_line(key));
-        format!(
-            "The password of {nick} is reset, and all other devices are logged out. To chat: chatty --nick {key}"
-        )
+        sanitize::one_line(&format!(
+            "The password of {nick} is reset, and all other devices are logged out. {next}"
+        ))
     })?;
     remember(&context.cluster);
     Ok(())

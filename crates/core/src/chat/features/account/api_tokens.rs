@@ -13,11 +13,13 @@ pub use chatty_protocol::features::account::api_tokens::{
 
 use crate::bugs::bug;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::API_TOKEN;
 use crate::chat::registers::values::StoredApiToken;
 use crate::chat::rooms::Rooms;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::token::{LoginClaims, TokenKey};
@@ -92,6 +94,9 @@ pub(crate) fn open(key: &TokenKey, token: &[u8]) -> Option<(AccountId, ApiTokenI
 }
 
 impl FeatureHandler for CreateApiToken {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::FULL, Needs::Nothing, Audit::One(&[AuditAction::TokenCreated]));
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -142,6 +147,8 @@ impl FeatureHandler for CreateApiToken {
 }
 
 impl FeatureHandler for ListApiTokens {
+    const ACCESS: Access<Self> = Access::new(Scopes::FULL, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -156,6 +163,9 @@ impl FeatureHandler for ListApiTokens {
 }
 
 impl FeatureHandler for RevokeApiToken {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::FULL, Needs::Nothing, Audit::One(&[AuditAction::TokenRevoked]));
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }

@@ -10,7 +10,9 @@ pub use chatty_protocol::features::account::app_passwords::{
 use super::register::{check_device, device_text};
 use crate::chat::accounts::DeviceOrigin;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::DeviceId;
 use crate::types::secret::Secret;
 use crate::types::token::LoginClaims;
@@ -30,6 +32,9 @@ fn new_password(context: &RequestContext<'_>, login: LoginClaims) -> Secret {
 }
 
 impl FeatureHandler for CreateAppPassword {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::LOGIN, Needs::Nothing, Audit::One(&[AuditAction::AppPasswordCreated]));
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -39,7 +44,7 @@ impl FeatureHandler for CreateAppPassword {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (login, account) = (context.require_full_login()?, context.account());
+        let (login, account) = (context.require_login()?, context.account());
         check_device(self.name.trim())?;
         context.require_login_features()?;
         let name = format!("{APP_PASSWORD_PREFIX}{}", self.name.trim());
@@ -57,7 +62,7 @@ impl FeatureHandler for CreateAppPassword {
     }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let password = new_password(context, context.require_full_login()?);
+        let password = new_password(context, context.require_login()?);
         context.answer(Item::Fact(AppPassword::new(self.name.trim().into(), password).to_fact()));
         context.done();
         Ok(())

@@ -13,7 +13,9 @@ pub use chatty_protocol::features::account::approval::{
 use super::register::{check_device, device_text};
 use crate::chat::accounts::DeviceOrigin;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, DeviceId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::to_bytes;
@@ -80,6 +82,8 @@ fn waiting_device(context: &RequestContext<'_>, code: &str) -> Result<(DeviceId,
 }
 
 impl FeatureHandler for AwaitApproval {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -89,14 +93,14 @@ impl FeatureHandler for AwaitApproval {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_before_attach()?;
         check_device(&self.device)?;
         let (device, now_ms) = (self.id(), context.clock_ms());
         let approval = context.chat.logins.approvals.approved.get(&device.bits()).copied();
         if let Some((_, account)) = approval.filter(|(expires_ms, _)| now_ms < *expires_ms)
             && let Some(claims) = context.rooms().claims_of(account, device)
         {
-            context.answer_logged_in(account, claims);
+            let scope = context.rooms().device_scope(account, device);
+            context.answer_logged_in(account, claims, scope);
             return Ok(());
         }
         insert(&mut context.chat.logins.approvals.waiting, device, now_ms, self.device.clone());
@@ -114,12 +118,13 @@ impl FeatureHandler for AwaitApproval {
 }
 
 impl FeatureHandler for FindApproval {
+    const ACCESS: Access<Self> = Access::new(Scopes::LOGIN, Needs::Secret, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_full_login()?;
         let (_, name) = waiting_device(context, &self.code)?;
         context.answer(Item::Fact(WaitingDevice::new(name).to_fact()));
         context.done();
@@ -128,12 +133,15 @@ impl FeatureHandler for FindApproval {
 }
 
 impl FeatureHandler for ApproveDevice {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::LOGIN, Needs::Secret, Audit::One(&[AuditAction::DeviceApproved]));
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let login = context.require_full_login()?;
+        let login = context.require_login()?;
         let (device, name) = waiting_device(context, &self.code)?;
         let mut origin = DeviceOrigin::inherited(context.rooms(), context.account(), login.device);
         origin.approvers.insert(login.device);

@@ -8,33 +8,35 @@ pub use chatty_protocol::features::account::certificate::{
 };
 
 use super::login::LoggedIn;
+use crate::chat::access::Scope;
 use crate::chat::accounts::{DeviceAccess, DeviceOrigin};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::Rooms;
-use crate::chat::sessions::connect::tokens::seal;
+use crate::chat::sessions::connect::tokens::logged_in;
 use crate::node::Node;
 use crate::text;
+use crate::types::audit::AuditAction;
+use crate::types::token::DeviceScope;
 use crate::wire::session::Why;
 
 /// The longest chain of certificates that were each added with the previous one.
 const SOURCES_MAX: usize = 16;
 
 impl FeatureHandler for AddCertificate {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::LOGIN.and(Scope::App),
+        Needs::Nothing,
+        Audit::One(&[AuditAction::CertificateAdded]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (account, id) = (context.account(), self.0.device());
-        let Some(login) = context.login() else {
-            return Err((
-                Why::Forbidden,
-                text!(
-                    "certificate-needs-password",
-                    "register or log in before adding a certificate"
-                ),
-            ));
-        };
+        let login = context.require_login()?;
         let before = context.rooms().device(account, id);
         if before.is_some_and(|(_, device)| device.access == DeviceAccess::TakenBack) {
             return Err((
@@ -70,9 +72,6 @@ pub(crate) fn log_in(
     let device = certificate.device();
     rooms.login_candidates(name).into_iter().find_map(|account| {
         let claims = rooms.claims_of(account, device)?;
-        Some(LoggedIn {
-            account,
-            token: seal(node, account, Some(claims), node.broadcast.not_everywhere()),
-        })
+        Some(logged_in(node, account, claims, DeviceScope::App))
     })
 }

@@ -6,9 +6,12 @@ pub use chatty_protocol::features::account::check_name::{CheckName, NAME_IN_USE}
 use chatty_protocol::features::cause::Cause;
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::Why;
 
 impl FeatureHandler for CheckName {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -18,7 +21,6 @@ impl FeatureHandler for CheckName {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_before_attach()?;
         if context.admits_newcomer() && context.rooms().account(&self.name).is_some() {
             return Err((Why::NameTaken, Cause::NameInUse.text()));
         }

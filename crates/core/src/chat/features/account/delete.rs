@@ -11,44 +11,36 @@
 pub use chatty_protocol::features::account::delete::{
     DELETED, DELETED_WITH_MESSAGES, DeleteAccount, is_deletion,
 };
-use chatty_protocol::features::cause::Cause;
 
+use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::admin::owner;
 use crate::chat::features::admin::owner::owner;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::ERASED_ACCOUNT;
-use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::{granted_by, owners};
 use crate::chat::sessions::request::write::Author;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
 use crate::wire::session::Why;
 
 /// The maximum number of deleted accounts. Each one leaves a small record permanently.
 const DELETED_MAX: usize = 1_000_000;
 
-/// The refusal for an account's sessions, or `None` if it was not deleted.
-pub(crate) fn deletion(rooms: &Rooms, account: AccountId) -> Option<Refusal> {
-    rooms.account_deletion(account)?;
-    let reason = if rooms.is_account_erased(account) {
-        Cause::AccountErased.text()
-    } else {
-        Cause::AccountDeleted.text()
-    };
-    Some((Why::BadToken, reason))
-}
-
 impl FeatureHandler for DeleteAccount {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rule("The owner, except for one's own", authorize_deletion),
+        Audit::One(&[AuditAction::AccountDeleted, AuditAction::AccountErased]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.refuse_app_login()?;
-        if self.account != context.account() {
-            context.require_owner()?;
-        }
         let rooms = context.rooms();
         let is_unerased = |id: &AccountId| self.messages && !rooms.is_account_erased(*id);
         let identities = Vec::from_iter(rooms.identities_of(self.account).filter(is_unerased));
@@ -60,6 +52,10 @@ impl FeatureHandler for DeleteAccount {
             context.done();
             return Ok(());
         }
+        // Otherwise the first identity would be recorded instead.
+        let action =
+            if self.messages { AuditAction::AccountErased } else { AuditAction::AccountDeleted };
+        context.audit(Draft::new(action, context.account()).target(self.account));
         for identity in identities {
             // Without the change's ID, so that a retry is not taken for complete.
             let by = Author::without_session(context.account());
@@ -71,6 +67,14 @@ impl FeatureHandler for DeleteAccount {
         context.rerun_when_settled();
         Ok(())
     }
+}
+
+fn authorize_deletion(
+    request: &DeleteAccount,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    let is_own = request.account == context.account();
+    if is_own { Ok(()) } else { context.require_rank(ChatRank::Owner) }
 }
 
 /// Checks that the account can be deleted. `false` means that the request runs again once the
@@ -114,9 +118,7 @@ fn check_deletable(
 /// Ends the account's sessions, and removes it from everyone's lists.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let account = context.subject();
-    if let Some(refusal) = deletion(context.rooms(), account) {
-        context.end_sessions(account, refusal);
-    }
+    context.review_sessions(account);
     context.forget_account(account);
     if context.change.feature == ERASED_ACCOUNT {
         context.hide_messages_of(account);

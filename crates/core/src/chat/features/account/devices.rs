@@ -6,17 +6,24 @@ pub use chatty_protocol::features::account::devices::{
     Device, DeviceList, ListDevices, RevokeDevice, Whose,
 };
 
+use super::certificate::DEVICE_PREFIX;
+use super::second_factor::wrong_codes;
 use crate::chat::accounts::DeviceAccess;
 use crate::chat::features::account::reset::password_resets;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::Trailing;
 use crate::chat::{accounts, registers};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::DeviceId;
 use crate::types::strings::hex;
+use crate::types::token::DeviceScope;
 use crate::wire::session::{Item, Why};
 
 impl FeatureHandler for ListDevices {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -41,6 +48,9 @@ impl FeatureHandler for ListDevices {
         context.answer(Item::Fact(DeviceList { devices }.to_fact()));
         if let Some(resets) = password_resets(context.rooms(), context.account()) {
             context.answer(Item::Fact(resets.to_fact()));
+        }
+        if let Some(warning) = wrong_codes(context.rooms(), context.clock_ms(), context.account()) {
+            context.answer(Item::Fact(warning.to_fact()));
         }
         context.done();
         Ok(())
@@ -68,7 +78,26 @@ fn hide_needless_tags(devices: &mut [Device]) {
     }
 }
 
+/// An IRC client manages its certificates, but no other logins.
+fn authorize_revocation(
+    request: &RevokeDevice,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    let (rooms, account) = (context.rooms(), context.account());
+    let is_certificate = rooms.device_scope(account, request.device) == DeviceScope::App
+        && rooms
+            .device(account, request.device)
+            .is_some_and(|(_, it)| it.name.starts_with(DEVICE_PREFIX));
+    if is_certificate { Ok(()) } else { context.chat.check_scope(context.id, Scopes::FULL) }
+}
+
 impl FeatureHandler for RevokeDevice {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::Rule("A full login, except for a certificate", authorize_revocation),
+        Audit::One(&[AuditAction::DeviceRevoked, AuditAction::AppPasswordRevoked]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -86,7 +115,9 @@ impl FeatureHandler for RevokeDevice {
         };
         if device.access != DeviceAccess::TakenBack || !context.is_caught_up() {
             let device = accounts::StoredDevice { access: DeviceAccess::TakenBack, ..device };
-            let value = (device, Trailing::ABSENT, Trailing::ABSENT);
+            // The devices that it has approved depend on its origin.
+            let origin = context.rooms().device_origin(context.account(), self.device);
+            let value = (device, Trailing::of(origin.sources), Trailing::of(origin.approvers));
             context.change(registers::device(context.account(), self.device), &value)?;
         }
         context.done();
@@ -96,7 +127,7 @@ impl FeatureHandler for RevokeDevice {
 
 /// Ends the sessions of a revoked device, and lets an approved one collect its token.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    context.end_old_logins();
+    context.review_sessions(context.event.actor);
     let (account, device) = (context.event.actor, DeviceId::new(context.change.about));
     if !context.rooms().device_origin(account, device).approvers.is_empty() {
         let at_ms = context.event.hlc.ms();

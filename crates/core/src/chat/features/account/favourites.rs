@@ -7,6 +7,7 @@ pub use chatty_protocol::features::account::favourites::{
 };
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::FAVOURITE;
 use crate::chat::rooms::Rooms;
@@ -18,13 +19,14 @@ use crate::wire::session::Why;
 const SENT_MAX: usize = 4 * FAVOURITES_MAX;
 
 impl FeatureHandler for SetFavourite {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (Self { room, is_favourite, .. }, account) = (*self, context.account());
-        context.rooms().require_account(account)?;
         let current = favourites_of(context.rooms(), account).unwrap_or_default().rooms;
         let is_change = current.contains(&room) != is_favourite;
         let full = text!(

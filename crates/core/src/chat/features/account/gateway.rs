@@ -8,9 +8,12 @@ pub use chatty_protocol::features::account::gateway::{Quit, StartGateway, Synchr
 use super::register::device_text;
 use crate::chat::features::members::profile::{check_profile, real_name_text};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::TOPIC_BYTES_MAX;
 
 impl FeatureHandler for StartGateway {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
@@ -26,6 +29,8 @@ impl FeatureHandler for StartGateway {
 }
 
 impl FeatureHandler for Synchronize {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
@@ -36,6 +41,8 @@ impl FeatureHandler for Synchronize {
 }
 
 impl FeatureHandler for Quit {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }

@@ -8,6 +8,7 @@ pub use chatty_protocol::features::account::login::{LoggedIn, Login};
 
 use super::register::{device_text, password_text};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::Why;
 
 pub(crate) use status::setting_changed;
@@ -15,6 +16,8 @@ pub use status::{GetLoginStatus, LoginStatus};
 pub use with_code::{LoginChange, LoginWithCode};
 
 impl FeatureHandler for Login {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

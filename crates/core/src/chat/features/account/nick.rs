@@ -6,12 +6,15 @@ pub use chatty_protocol::features::account::nick::Nick;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::auth::nick_claims::ClaimStatus;
 use crate::chat::sessions::gateway::Progress;
 use crate::types::event;
 use crate::wire::session::{Why, validate_nick};
 
 impl FeatureHandler for Nick {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }

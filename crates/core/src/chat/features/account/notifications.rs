@@ -5,6 +5,7 @@ pub use chatty_protocol::features::account::notifications::{
 };
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::text;
@@ -55,6 +56,8 @@ fn check_preferences(preferences: &NotificationPreferences) -> Result<(), Refusa
 }
 
 impl FeatureHandler for SetNotificationPreferences {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }

@@ -5,12 +5,22 @@ pub use chatty_protocol::features::account::password::ChangePassword;
 
 use super::register::password_text;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::io::PasswordWork;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::wire::session::Why;
 
 impl FeatureHandler for ChangePassword {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::Rule("Without a second factor, an app password can too", |_, context| {
+            context.require_own_password()
+        }),
+        Audit::One(&[AuditAction::PasswordSet]),
+    );
+
     fn cost(&self) -> u64 {
         2 * cost::WRITE
     }
@@ -20,7 +30,6 @@ impl FeatureHandler for ChangePassword {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_own_password()?;
         self.new
             .check_new_with(context.node.config.limits.password_chars)
             .map_err(|error| (Why::Invalid, error))?;

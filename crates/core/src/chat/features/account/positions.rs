@@ -9,6 +9,7 @@ pub use chatty_protocol::features::account::positions::{
 
 use crate::chat::Chat;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::history::positions;
 use crate::chat::history::positions::PositionKey;
 use crate::chat::registers::READ_TIME;
@@ -22,6 +23,8 @@ use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Item, Why};
 
 impl FeatureHandler for GetCursor {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
@@ -37,6 +40,8 @@ impl FeatureHandler for GetCursor {
 }
 
 impl FeatureHandler for SaveCursor {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -60,6 +65,8 @@ impl FeatureHandler for SaveCursor {
 }
 
 impl FeatureHandler for ReadTime {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

@@ -13,12 +13,15 @@ use serde::{Deserialize, Serialize};
 
 use self::accounts::{Resolution, check_linkable, confirm, link, resolve};
 use super::register::{check_device, device_text};
+use crate::chat::access::Credential;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::logins::Subject;
 use crate::node::setting_table::SSO_ISSUER;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, Mid};
 use crate::types::secret::Secret;
 use crate::types::token::{Token, TokenKey};
@@ -124,14 +127,15 @@ fn chosen_account(
         AccountChoice::LinkGuest { token } => token,
         _ => return Ok(found.account),
     };
-    let can_link = |token: &Token| {
-        let account = token.account;
-        let is_of_app =
-            token.given.is_some_and(|it| rooms.device_origin(account, it.device).is_for_app());
-        rooms.accepts_token(account, token.given.as_ref()).is_ok()
+    let can_link = |opened: &Token| {
+        let (account, credential) = (opened.account, Credential::of_token(opened, token));
+        let admitted =
+            context.chat.admit_credential(context.node, context.clock_ms(), account, credential);
+        // Signing on is how an account with an expired sign-on resumes.
+        !matches!(admitted, Err((code, _)) if code != Why::LoginExpired)
+            && credential.scope(rooms, account).is_full()
             && rooms.wanted_nick(account).is_some()
             && rooms.password(account).is_none()
-            && !is_of_app
     };
     let token = Token::open(token, context.token_key(), context.node.config.me.cluster);
     let token = token.filter(|it| it.account == found.account || can_link(it));
@@ -140,6 +144,16 @@ fn chosen_account(
 }
 
 impl FeatureHandler for ProviderLogin {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ANONYMOUS,
+        Needs::Secret,
+        Audit::Each(&[
+            AuditAction::ProviderLinked,
+            AuditAction::AdministratorGroupJoined,
+            AuditAction::AdministratorGroupLeft,
+        ]),
+    );
+
     fn cost(&self) -> u64 {
         4 * cost::WRITE
     }
@@ -150,7 +164,6 @@ impl FeatureHandler for ProviderLogin {
 
     /// Runs again after each wait, so that the token is only issued once the linked servers know the account.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_before_attach()?;
         check_device(&self.device)?;
         let proof = Proof::open(context, &self.proof)?;
         if !context.has_caught_up() {
@@ -175,6 +188,12 @@ impl FeatureHandler for ProviderLogin {
 }
 
 impl FeatureHandler for UnlinkProvider {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Owner),
+        Audit::One(&[AuditAction::ProviderUnlinked]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -184,7 +203,6 @@ impl FeatureHandler for UnlinkProvider {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_owner()?;
         let account = self.account;
         if context.rooms().link(account).flatten().is_none() {
             let reason = text!("provider-not-linked", "that account doesn't use single sign-on");

@@ -11,6 +11,7 @@ use crate::bugs::bug;
 use crate::chat::access::Permission;
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::values::StoredSubscription;
 use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::rooms::Rooms;
@@ -105,6 +106,8 @@ fn turned_off() -> Refusal {
 }
 
 impl FeatureHandler for GetPushKey {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
@@ -122,6 +125,8 @@ const fn endpoint_text(text: &str) -> TextField<'_> {
 }
 
 impl FeatureHandler for SubscribePush {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -158,6 +163,8 @@ impl FeatureHandler for SubscribePush {
 }
 
 impl FeatureHandler for UnsubscribePush {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -187,6 +194,8 @@ impl FeatureHandler for UnsubscribePush {
 }
 
 impl FeatureHandler for TestPush {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         5 * cost::WRITE
     }
@@ -215,6 +224,9 @@ impl FeatureHandler for TestPush {
 }
 
 impl FeatureHandler for SetNotifyAll {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::ACCOUNT, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }

@@ -7,14 +7,24 @@ use crate::chat::features::account::login::status::login_status_if_in_use;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::chat::sessions::auth::nick_claims::ClaimStatus;
 use crate::io::PasswordWork;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::secret::{PASSWORD_BYTES_MAX, Secret};
 use crate::wire::session::{Why, validate_nick};
 
 impl FeatureHandler for RegisterAccount {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::Rule("Without a second factor, an app password can too", |_, context| {
+            context.require_own_password()
+        }),
+        Audit::One(&[AuditAction::PasswordSet]),
+    );
+
     fn cost(&self) -> u64 {
         4 * cost::WRITE
     }
@@ -24,7 +34,6 @@ impl FeatureHandler for RegisterAccount {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_own_password()?;
         validate_nick(&self.name).map_err(|error| (Why::Invalid, error))?;
         check_device(&self.device)?;
         context.require_free_nick(&self.name)?;
@@ -78,7 +87,7 @@ pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
 /// Updates where the user can post, and ends sessions that used old credentials.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.changed_everywhere(context.event.actor);
-    context.end_old_logins();
+    context.review_sessions(context.event.actor);
     if login_status_if_in_use(context.rooms(), context.event.actor).is_some() {
         context.changed_for_own_devices();
     }

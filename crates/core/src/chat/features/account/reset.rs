@@ -23,9 +23,10 @@ pub use chatty_protocol::features::account::reset::{
 use super::provider;
 use super::register::{check_device, device_text, password_text};
 use crate::bugs::bug;
+use crate::chat::access::suspension;
 use crate::chat::accounts::{DeviceAccess, StoredDevice, device_name_exhausted};
-use crate::chat::features::admin::suspend::suspension;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::values::StoredLink;
 use crate::chat::registers::{RESET_CLAIM, RESET_RECORD, Trailing};
@@ -34,10 +35,11 @@ use crate::chat::rooms::typed::Written;
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::io::PasswordWork;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::secret::Secret;
 use crate::types::time::Hlc;
-use crate::types::token::{LoginClaims, TokenKey};
+use crate::types::token::{DeviceScope, LoginClaims, TokenKey};
 use crate::types::translatable::Text;
 use crate::wire::session::{Item, Why};
 
@@ -226,12 +228,17 @@ fn answer_with_link(
 }
 
 impl FeatureHandler for MakeResetLink {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Owner),
+        Audit::One(&[AuditAction::ResetLinkCreated]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_owner()?;
         // Otherwise an unattended session would be enough to take the owner's account.
         if self.account == context.account() {
             let reason = text!(
@@ -348,6 +355,9 @@ fn completed_login(
 }
 
 impl FeatureHandler for ResetPassword {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::One(&[AuditAction::PasswordReset]));
+
     fn cost(&self) -> u64 {
         4 * cost::WRITE
     }
@@ -359,7 +369,6 @@ impl FeatureHandler for ResetPassword {
 
     /// Runs again after each wait: for the claim, the other servers, the hash, and the disk.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_before_attach()?;
         let Some(ResetTarget { account, .. }) = ResetTarget::of(&self.secret) else {
             let reason = text!(
                 "reset-link-incomplete",
@@ -372,7 +381,7 @@ impl FeatureHandler for ResetPassword {
             .map_err(|reason| (Why::Invalid, reason))?;
         check_device(&self.device)?;
         if let Some(given) = completed_login(self, context, account) {
-            context.answer_logged_in(account, given);
+            context.answer_logged_in(account, given, DeviceScope::Full);
             return Ok(());
         }
         // The link may have been made a moment ago, and still be on its way to this disk.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-pub use chatty_protocol::features::account::second_factor::FactorSetup;
+pub use chatty_protocol::features::account::second_factor::{FactorSetup, WrongCodes};
 use chatty_protocol::features::account::second_factor::{RECOVERY_CODES, totp};
 
 use crate::bugs::bug;
@@ -24,6 +24,13 @@ const FAILURES_MAX: usize = 10;
 const DAY_MS: u64 = 86_400_000;
 /// How long a login that has used up a code can be retried with it.
 pub(crate) const RETRY_MS: u64 = 120_000;
+/// The subkey under which the last wrong code is stored like a used one.
+const WRONG: u128 = u128::MAX;
+/// Further wrong codes within this time are not stored.
+const WRONG_INTERVAL_MS: u64 = 60_000;
+/// A wrong code that a right one follows within this time was the user's own.
+const TYPO_MS: u64 = 300_000;
+const WARNING_MS: u64 = 7 * DAY_MS;
 const ENCRYPTION_CONTEXT: &str = "chatty 1 second factors";
 
 /// It doesn't depend on the cluster's keys, so it outlasts them.
@@ -50,13 +57,15 @@ pub(crate) fn recovery_codes_left(rooms: &Rooms, account: AccountId) -> u32 {
     (1..=RECOVERY_CODES).map(is_unused).map(u32::from).sum()
 }
 
-/// The refusal for an account that has to set up a second factor.
-pub(crate) fn required() -> Refusal {
-    let reason = text!(
-        "second-factor-required",
-        "this chat requires a second factor; log in with the web app or `chatty login` to set one up"
-    );
-    (Why::SecondFactorRequired, reason)
+/// The warning that someone else may have an account's password.
+pub(crate) fn wrong_codes(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<WrongCodes> {
+    let at_ms = rooms.get(registers::code_use(account, WRONG))?.at_ms;
+    let mut uses =
+        (0..=RECOVERY_CODES).filter_map(|n| rooms.get(registers::code_use(account, n.into())));
+    let is_current = now_ms.saturating_sub(at_ms) < WARNING_MS
+        && rooms.password(account)?.set_at.ms() <= at_ms
+        && !uses.any(|used| (at_ms..at_ms.saturating_add(TYPO_MS)).contains(&used.at_ms));
+    is_current.then(|| WrongCodes::new(at_ms))
 }
 
 /// A login whose password was correct.
@@ -87,14 +96,27 @@ impl Attempt {
                 Err((Why::CodeRequired, reason))
             }
             DIGITS => {
-                let step = self.step_of(context, &factor, &typed)?;
+                let step = self.step_of(context, &factor, &typed);
+                let step = step.inspect_err(|_| self.record_wrong(context, enrolment))?;
                 self.use_up(context, CURRENT, enrolment, step)
             }
             _ => {
                 let hash = recovery_hash(self.account, code);
                 let found = (1..).zip(factor.recovery_hashes).find(|(_, stored)| *stored == hash);
-                self.use_up(context, found.ok_or_else(wrong_code)?.0, enrolment, 0)
+                let found = found.ok_or_else(wrong_code);
+                let (subkey, _) = found.inspect_err(|_| self.record_wrong(context, enrolment))?;
+                self.use_up(context, subkey, enrolment, 0)
             }
+        }
+    }
+
+    fn record_wrong(self, context: &mut RequestContext<'_>, enrolment: Mid) {
+        let (register, at_ms) = (registers::code_use(self.account, WRONG), context.clock_ms());
+        let last = wrong_codes(context.rooms(), at_ms, self.account);
+        if last.is_none_or(|last| at_ms.saturating_sub(last.at_ms) >= WRONG_INTERVAL_MS) {
+            let record = CodeUse { enrolment, step: 0, attempt: self.id, at_ms };
+            // The login is refused whether or not this server can write.
+            _ = context.write_own_of(self.account, register, &record);
         }
     }
 

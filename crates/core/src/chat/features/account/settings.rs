@@ -8,6 +8,7 @@ pub use chatty_protocol::features::account::settings::{
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::SETTINGS;
 use crate::chat::rooms::Rooms;
@@ -47,6 +48,8 @@ fn check_setting(setting: &Setting) -> Result<(), Refusal> {
 }
 
 impl FeatureHandler for ChangeSetting {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -73,7 +76,11 @@ impl FeatureHandler for ChangeSetting {
         }
         if is_made != (self.to == Switch::On) || !context.is_caught_up() {
             context.require_capacity(register, SETTINGS_MAX, full)?;
-            context.change(register, &(self.what.clone(), self.to))?;
+            // A removed word must not stay on disk, and the register's key says which it was.
+            let is_erased = self.to == Switch::Off && matches!(self.what, Setting::Word(_));
+            let stored =
+                if is_erased { Setting::Muted(RoomId::default()) } else { self.what.clone() };
+            context.change(register, &(stored, self.to))?;
         }
         context.done();
         Ok(())

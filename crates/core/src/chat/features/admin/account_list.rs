@@ -5,23 +5,22 @@ pub use chatty_protocol::features::admin::account_list::{
 };
 use chatty_protocol::features::admin::account_list::{AccountInfoFields, AccountPageFields};
 
-use super::owner::owner;
 use super::suspend::active_term;
 use crate::chat::features::admin::census::last_seen;
 use crate::chat::features::profiles::{DirectoryPosition, SCANNED_PER_ENTRY};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::profiles::{ProfileField, searchable};
-use crate::types::event::Rank;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::AccountId;
 use crate::wire::session::Item;
 
 fn chat_role(rooms: &Rooms, account: AccountId) -> ChatRole {
-    match rooms.rank(RoomId::cluster(), account) {
-        _ if owner(rooms) == Some(account) => ChatRole::Owner,
-        _ if rooms.is_administrator(account) => ChatRole::Administrator,
-        Rank::Member => ChatRole::Member,
-        Rank::Op | Rank::Founder => ChatRole::Inviter,
+    match ChatRank::of(rooms, account) {
+        ChatRank::Owner => ChatRole::Owner,
+        ChatRank::Administrator => ChatRole::Administrator,
+        ChatRank::Inviter => ChatRole::Inviter,
+        ChatRank::Member => ChatRole::Member,
     }
 }
 
@@ -47,6 +46,9 @@ fn account_info(context: &RequestContext<'_>, account: AccountId) -> AccountInfo
 }
 
 impl FeatureHandler for ListAccounts {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -60,7 +62,6 @@ impl FeatureHandler for ListAccounts {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_administrator()?;
         if context.pay_list(context.rooms().accounts() / SCANNED_PER_ENTRY) {
             let page = account_page(self, context);
             context.answer(Item::Fact(page.to_fact()));

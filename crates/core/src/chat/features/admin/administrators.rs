@@ -2,14 +2,14 @@
 
 pub use chatty_protocol::features::admin::administrators::{AdministratorStatus, SetAdministrator};
 
-use super::appoint::require_unsuspended;
-use super::owner::{not_owner, owner};
+use super::appoint::require_can_administer;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::text;
-use crate::types::event::Rank;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::audit::AuditAction;
+use crate::types::id::AccountId;
 use crate::wire::session::Why;
 
 pub(crate) fn administrator_status(
@@ -21,47 +21,18 @@ pub(crate) fn administrator_status(
         .then(|| AdministratorStatus::new(rooms.is_administrator(account)))
 }
 
-/// Checks that a user is the owner or an administrator.
-pub(super) fn require_administrator(rooms: &Rooms, account: AccountId) -> Result<(), Refusal> {
-    if rooms.can_administer(account) { Ok(()) } else { Err(not_owner(rooms)) }
-}
-
-impl RequestContext<'_> {
-    /// Checks that the requester is the owner or an administrator.
-    pub(crate) fn require_administrator(&self) -> Result<(), Refusal> {
-        require_administrator(self.rooms(), self.account())?;
-        self.refuse_app_login()
-    }
-
-    /// Checks that the requester does not use an administrator's powers on the owner or another administrator.
-    /// A moderator of `room` does not need those powers.
-    pub(crate) fn require_authority_over(
-        &self,
-        target: AccountId,
-        room: Option<RoomId>,
-    ) -> Result<(), Refusal> {
-        let (rooms, requester) = (self.rooms(), self.account());
-        if !rooms.can_administer(target)
-            || owner(rooms) == Some(requester)
-            || room.is_some_and(|room| rooms.rank(room, requester) >= Rank::Op)
-        {
-            return Ok(());
-        }
-        let reason = text!(
-            "administrator-protected",
-            "administrators can't do that to the owner or to an administrator"
-        );
-        Err((Why::Forbidden, reason))
-    }
-}
-
 impl FeatureHandler for SetAdministrator {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Owner),
+        Audit::One(&[AuditAction::AdministratorAdded, AuditAction::AdministratorRemoved]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_owner()?;
         let (Self { account, is_administrator, .. }, rooms) = (*self, context.rooms());
         let Some(nick) = rooms.nick(account) else {
             return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
@@ -69,7 +40,7 @@ impl FeatureHandler for SetAdministrator {
         rooms.require_account(account)?;
         let is_change = rooms.is_appointed_administrator(account) != is_administrator;
         if is_administrator {
-            require_unsuspended(context, account)?;
+            require_can_administer(context, account)?;
         } else if !is_change && rooms.is_provider_admin(account) {
             let reason = text!(
                 "administrator-by-group",
@@ -90,4 +61,5 @@ impl FeatureHandler for SetAdministrator {
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.changed_for_devices_of(context.subject());
     context.changed_everywhere(context.subject());
+    context.review_open_rooms(context.subject());
 }

@@ -4,34 +4,45 @@
 pub use chatty_protocol::features::admin::appoint::Appoint;
 
 use super::owner::owner;
-use super::suspend::suspension;
 use crate::bugs::bug;
+use crate::chat::access::is_removed;
 use crate::chat::features::moderation::roles::set_rank;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
 impl FeatureHandler for Appoint {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Owner),
+        Audit::One(&[
+            AuditAction::OwnershipTransferred,
+            AuditAction::InviterAdded,
+            AuditAction::InviterRemoved,
+            AuditAction::ModeratorAdded,
+        ]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_owner()?;
         if context.rooms().nick(self.account).is_none() {
             return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
         }
         if self.room == RoomId::cluster() {
             context.rooms().require_account(self.account)?;
         }
-        if self.rank > Rank::Member {
-            require_unsuspended(context, self.account)?;
-        }
+
         match (self.room == RoomId::cluster(), self.rank) {
             // A cluster never loses its owner: ownership can only be transferred.
             (true, Rank::Founder) if owner(context.rooms()) != Some(self.account) => {
+                require_can_administer(context, self.account)?;
                 context.transfer_cluster(self.account)?;
             }
             (true, Rank::Founder) => {}
@@ -53,17 +64,18 @@ impl FeatureHandler for Appoint {
     }
 }
 
-/// Checks that a user can be given a role.
-pub(super) fn require_unsuspended(
+/// Checks that a user can become an administrator or the owner.
+pub(super) fn require_can_administer(
     context: &RequestContext<'_>,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    if suspension(context.rooms(), context.clock_ms(), account).is_none() {
+    context.require_eligible(account)?;
+    if !context.rooms().lacks_required_login(account) {
         return Ok(());
     }
     let reason = text!(
-        "user-is-suspended",
-        "{nick} is suspended; lift the suspension first",
+        "user-must-register",
+        "this chat requires a second factor, so {nick} has to register first",
         nick = context.nick_of(account)
     );
     Err((Why::Forbidden, reason))
@@ -73,7 +85,7 @@ pub(super) fn require_unsuspended(
 /// this grants no new read access.
 fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<(), Refusal> {
     let (rooms, name) = (context.rooms(), context.name_of(request.room)?);
-    let is_there = |account| suspension(rooms, context.clock_ms(), account).is_none();
+    let is_there = |account| !is_removed(rooms, context.clock_ms(), account);
     let mut moderators = rooms
         .members(request.room)
         .filter(|account| rooms.rank(request.room, *account) > Rank::Member);

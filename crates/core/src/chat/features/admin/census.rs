@@ -5,14 +5,16 @@ pub use chatty_protocol::features::admin::census::{
 };
 
 use super::owner::cluster_role;
-use super::suspend::suspension;
-use crate::chat::access::{DirectoryVisibility, directory_visibility};
+use crate::chat::access::{DirectoryVisibility, directory_visibility, suspension};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::presence::Presence;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
+use crate::types::translatable::Text;
 use crate::wire::session::Item;
 
 /// The size of an entry in bytes, excluding its strings.
@@ -26,6 +28,14 @@ pub(super) fn last_seen(presence: &Presence, account: AccountId) -> Seen {
     }
 }
 
+/// Why a user can't use the chat, if they can't change that themselves.
+fn removal(context: &RequestContext<'_>, account: AccountId) -> Option<Text> {
+    suspension(context.rooms(), context.clock_ms(), account).or_else(|| {
+        let is_refused = context.rooms().is_refused_by_provider(account);
+        is_refused.then(|| text!("refused-by-provider", "refused by the sign-on provider"))
+    })
+}
+
 fn user_entry(context: &RequestContext<'_>, account: AccountId) -> Resident {
     let rooms = context.rooms();
     Resident {
@@ -35,7 +45,7 @@ fn user_entry(context: &RequestContext<'_>, account: AccountId) -> Resident {
         seen: last_seen(context.presence(), account),
         rooms: bounded(rooms.memberships(account).count()),
         rank: cluster_role(rooms, account),
-        suspended: suspension(rooms, context.clock_ms(), account).map(String::from),
+        suspended: removal(context, account).map(String::from),
     }
 }
 
@@ -63,6 +73,9 @@ fn bounded(count: usize) -> u32 {
 }
 
 impl FeatureHandler for GetCensus {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -72,7 +85,6 @@ impl FeatureHandler for GetCensus {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_administrator()?;
         let entries = match self {
             Self::People(_) => LIST_ENTRIES_MAX,
             // This scans all rooms, and the members of those listed.
@@ -87,9 +99,7 @@ impl FeatureHandler for GetCensus {
                 let accounts = seen.rooms().accounts_after(after).take(LIST_ENTRIES_MAX);
                 let users: Vec<Resident> =
                     accounts.map(|account| user_entry(seen, account)).collect();
-                let reasons = users
-                    .iter()
-                    .filter_map(|user| suspension(seen.rooms(), seen.clock_ms(), user.account));
+                let reasons = users.iter().filter_map(|user| removal(seen, user.account));
                 let codes: Vec<Item> =
                     reasons.filter_map(|text| seen.chat.text_code(seen.id, &text)).collect();
                 codes.into_iter().for_each(|code| context.answer(code));
@@ -97,7 +107,7 @@ impl FeatureHandler for GetCensus {
             }
             Self::Rooms(after) => {
                 let rooms = context.rooms();
-                let is_owner = context.require_owner().is_ok();
+                let is_owner = context.chat_rank() == ChatRank::Owner;
                 let is_visible = |room: RoomId| {
                     is_owner
                         || directory_visibility(rooms, context.account(), room)

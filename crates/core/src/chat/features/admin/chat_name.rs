@@ -5,11 +5,13 @@ pub use chatty_protocol::features::admin::chat_name::{
     CHAT_NAME_CHARS_MAX, ChatInfo, GetChatInfo, SetChatName,
 };
 
-use super::owner::{can_invite, cluster_role};
+use super::owner::cluster_role;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::AccountId;
 use crate::types::strings::invisible::{is_invisible, is_layout_control};
@@ -21,7 +23,7 @@ pub(crate) fn chat_info(rooms: &Rooms, user: AccountId) -> ChatInfo {
     ChatInfoFields {
         name: name(rooms),
         is_owner: role == Rank::Founder,
-        can_invite: can_invite(rooms, user),
+        can_invite: ChatRank::of(rooms, user) >= ChatRank::Inviter,
     }
     .build()
 }
@@ -53,6 +55,12 @@ fn normalize(name: &str) -> Result<String, Text> {
 }
 
 impl FeatureHandler for SetChatName {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Administrator),
+        Audit::One(&[AuditAction::ChatRenamed]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -62,7 +70,6 @@ impl FeatureHandler for SetChatName {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_administrator()?;
         let name = normalize(&self.name).map_err(|error| (Why::Invalid, error))?;
         context.change(registers::chat_name(), &name.as_str())?;
         context.done();
@@ -71,6 +78,8 @@ impl FeatureHandler for SetChatName {
 }
 
 impl FeatureHandler for GetChatInfo {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }

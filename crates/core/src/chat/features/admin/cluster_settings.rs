@@ -10,6 +10,7 @@ use crate::chat::features::account::login;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
@@ -18,6 +19,7 @@ use crate::node::setting_table::{
 };
 use crate::store::Query;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::setting_kind::Kind;
 use crate::wire::session::{Item, Why};
 
@@ -64,12 +66,14 @@ pub(crate) fn erasure_query(
 }
 
 impl FeatureHandler for ListClusterSettings {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_administrator()?;
         let values = &context.node.settings;
         let describe = |setting: &Setting| {
             let note = values.guests_note.as_deref().filter(|_| *setting == GUESTS);
@@ -92,7 +96,24 @@ impl FeatureHandler for ListClusterSettings {
     }
 }
 
+fn authorize_setting(
+    request: &SetClusterSetting,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    let is_owners = Setting::named(&request.key).is_ok_and(|it| Setting::is_owner_only(it.key));
+    context.require_rank(if is_owners { ChatRank::Owner } else { ChatRank::Administrator })
+}
+
 impl FeatureHandler for SetClusterSetting {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rule(
+            "Administrator, or the owner for retention and second factors",
+            authorize_setting,
+        ),
+        Audit::One(&[AuditAction::SettingChanged, AuditAction::SettingReset]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -102,7 +123,6 @@ impl FeatureHandler for SetClusterSetting {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_administrator()?;
         let setting = Setting::named(&self.key).map_err(|reason| (Why::Invalid, reason.into()))?;
         let Some(label) = setting.label else {
             return Err((
@@ -114,9 +134,7 @@ impl FeatureHandler for SetClusterSetting {
                 ),
             ));
         };
-        if Setting::is_owner_only(setting.key) {
-            context.require_owner()?;
-        }
+
         let invalid = |value: &str| {
             let (label, expected) =
                 (Setting::label_text(setting.key, label), setting.kind.expected());

@@ -7,14 +7,23 @@
 pub use chatty_protocol::features::admin::free_name::FreeName;
 
 use crate::chat::accounts::GuestUsage;
+use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::store::register::RegisterKey;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
 use crate::wire::session::Why;
 
 impl FeatureHandler for FreeName {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Owner),
+        Audit::One(&[AuditAction::NameReleased]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -24,7 +33,6 @@ impl FeatureHandler for FreeName {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_owner()?;
         let rooms = context.rooms();
         let Some(nick) = rooms.nick(self.account) else {
             return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
@@ -59,6 +67,9 @@ impl FeatureHandler for FreeName {
             // Stored in the guest's own room, as if they had given up the name. It overrides their
             // claim to it.
             let claim = RegisterKey::Nick(self.account);
+            context.audit(
+                Draft::new(AuditAction::NameReleased, context.account()).target(self.account),
+            );
             context.store_for(
                 self.account,
                 registers::guest_usage(self.account),

@@ -3,7 +3,9 @@
 pub use chatty_protocol::features::admin::health::{GetHealth, HealthReport};
 
 use crate::chat::Chat;
+use crate::chat::access::Scope;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::Item;
 
 pub(crate) fn health_report(chat: &Chat) -> HealthReport {
@@ -11,6 +13,9 @@ pub(crate) fn health_report(chat: &Chat) -> HealthReport {
 }
 
 impl FeatureHandler for GetHealth {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT.and(Scope::Anonymous), Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

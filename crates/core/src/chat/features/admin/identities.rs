@@ -13,12 +13,14 @@ use crate::chat::features::invite::Validator;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost, fixed_texts,
 };
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::ASSIGNMENT;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::profiles::ProfileField;
 use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::to_bytes;
 use crate::wire::session::{Item, Why};
@@ -57,6 +59,9 @@ impl ListEntry for ImportedIdentity {
 }
 
 impl FeatureHandler for ListIdentities {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::FULL, Needs::Rank(ChatRank::Owner), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -66,7 +71,6 @@ impl FeatureHandler for ListIdentities {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_owner()?;
         if !context.pay_list(LIST_ENTRIES_MAX) {
             return Ok(());
         }
@@ -86,12 +90,17 @@ impl FeatureHandler for ListIdentities {
 }
 
 impl FeatureHandler for AssignIdentity {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Owner),
+        Audit::One(&[AuditAction::IdentityAssigned, AuditAction::IdentityUnassigned]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_owner()?;
         let rooms = context.rooms();
         if rooms.identity(self.identity).is_none() {
             return Err((
@@ -113,6 +122,7 @@ impl FeatureHandler for AssignIdentity {
             }
             rooms.require_account(account)?;
             if !is_unchanged {
+                context.require_eligible(account)?;
                 check_held_limit(rooms, account)?;
             }
         }

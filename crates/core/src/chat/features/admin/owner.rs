@@ -12,17 +12,18 @@ use crate::chat::access::is_restricted;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::OWNER;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::{Grant, newest, owners};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret_link::{OwnerPass, SECRET_BYTES_MAX};
 use crate::wire::session::Why;
 
-pub(crate) use crate::chat::rooms::ownership::owned_since;
 pub use crate::chat::rooms::ownership::owner;
 
 /// The maximum number of owners that a cluster can ever have. All of them stay stored.
@@ -41,33 +42,7 @@ pub fn cluster_role(rooms: &Rooms, account: AccountId) -> Rank {
     }
 }
 
-/// Whether a user can invite people who have no account.
-pub(crate) fn can_invite(rooms: &Rooms, account: AccountId) -> bool {
-    cluster_role(rooms, account) >= Rank::Op || rooms.is_administrator(account)
-}
-
-/// The refusal for a user who lacks a power of the owner.
-pub(super) fn not_owner(rooms: &Rooms) -> Refusal {
-    let reason = match owner(rooms) {
-        Some(_) => text!("owner-only", "only the owner of this cluster can do that"),
-        None => text!(
-            "no-owner-yet",
-            "this cluster has no owner yet; run `chatty-server owner` on a server to get an owner's link"
-        ),
-    };
-    (Why::Forbidden, reason)
-}
-
 impl RequestContext<'_> {
-    /// Checks that the requester owns the cluster.
-    pub(crate) fn require_owner(&self) -> Result<(), Refusal> {
-        if owner(self.rooms()) == Some(self.account()) {
-            self.refuse_app_login()
-        } else {
-            Err(not_owner(self.rooms()))
-        }
-    }
-
     /// Transfers the cluster to another user.
     pub(crate) fn transfer_cluster(&mut self, account: AccountId) -> Result<(), Refusal> {
         self.check_owner_limit(TRANSFERS_MAX)?;
@@ -88,6 +63,9 @@ impl RequestContext<'_> {
 }
 
 impl FeatureHandler for ClaimOwnership {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::FULL, Needs::Secret, Audit::One(&[AuditAction::OwnershipClaimed]));
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -184,6 +162,8 @@ fn not_replicated_yet() -> Refusal {
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     for account in owners(context.rooms()) {
         context.changed_everywhere(account);
+        // Only the owner is exempt from suspension and expiry.
+        context.review_sessions(account);
     }
     for room in context.open_rooms() {
         if is_restricted(context.rooms(), room) {

@@ -3,10 +3,15 @@
 use chatty_protocol::features::admin::roster::ServerRosterFields;
 pub use chatty_protocol::features::admin::roster::{GetRoster, ServerRoster};
 
+use crate::chat::access::Scope;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::Item;
 
 impl FeatureHandler for GetRoster {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT.and(Scope::Anonymous), Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

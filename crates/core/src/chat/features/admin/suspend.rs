@@ -3,45 +3,22 @@
 
 pub use chatty_protocol::features::admin::suspend::{Suspend, Term};
 
-use super::owner::owner;
-use crate::bugs::bug;
+use crate::chat::access::suspension;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::{SUSPENDED, Trailing};
 use crate::chat::rooms::Rooms;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::translatable::Text;
 use crate::wire::session::{TOPIC_BYTES_MAX, Why};
 
 /// The maximum number of suspensions.
 const SUSPENDED_STORED_MAX: usize = 100_000;
-const HOUR_MS: u64 = 3_600_000;
-
-/// The message for a currently suspended user, or `None` if not suspended. The owner never is.
-pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Text> {
-    let (term, reason, _) = rooms.get(registers::suspension(account))?;
-    let duration = match term {
-        Term::Over => return None,
-        Term::Until(until_ms) => Some(format_duration(until_ms.checked_sub(now_ms)?)?),
-        Term::ForGood => None,
-    };
-    if owner(rooms) == Some(account) || bug!(SuspendedStays) {
-        return None;
-    }
-    let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };
-    Some(match duration {
-        Some(duration) => text!(
-            "account-suspended-for",
-            "your account is suspended for {duration}{reason}",
-            duration,
-            reason
-        ),
-        None => text!("account-suspended", "your account is suspended{reason}", reason),
-    })
-}
 
 /// The term of a user's current suspension.
 pub(super) fn active_term(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Term> {
@@ -73,18 +50,13 @@ pub(crate) fn visitors(rooms: &Rooms) -> impl Iterator<Item = (AccountId, String
     })
 }
 
-/// Formats a remaining time, or returns `None` if it is zero.
-fn format_duration(ms: u64) -> Option<Text> {
-    let hours = ms.div_ceil(HOUR_MS);
-    match hours {
-        0 => None,
-        1 => Some(text!("duration-hour", "an hour")),
-        2..48 => Some(text!("duration-hours", "{count} hours", count = hours)),
-        _ => Some(text!("duration-days", "{count} days", count = hours.div_ceil(24))),
-    }
-}
-
 impl FeatureHandler for Suspend {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Administrator),
+        Audit::One(&[AuditAction::UserSuspended, AuditAction::SuspensionLifted]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -94,11 +66,14 @@ impl FeatureHandler for Suspend {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_administrator()?;
         context.require_authority_over(self.account, None)?;
         if self.account == context.account() {
-            let reason =
-                text!("suspend-owner", "the owner can't be suspended; transfer ownership first");
+            let reason = match context.chat_rank() {
+                ChatRank::Owner => {
+                    text!("suspend-owner", "the owner can't be suspended; transfer ownership first")
+                }
+                _ => text!("suspend-yourself", "you can't suspend yourself"),
+            };
             return Err((Why::Forbidden, reason));
         }
         if context.rooms().nick(self.account).is_none() && !self.account.is_of_visitor() {
@@ -130,10 +105,7 @@ impl FeatureHandler for Suspend {
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let subject = context.subject();
     context.people_watchers().profile_changed(subject);
-    let account = context.subject();
-    if let Some(reason) = suspension(context.rooms(), context.clock_ms(), account) {
-        context.end_sessions(account, (Why::Forbidden, reason));
-    }
+    context.review_sessions(subject);
 }
 
 #[cfg(test)]
@@ -143,13 +115,6 @@ mod tests {
     use crate::store::register::{Register, RegisterKey};
     use crate::types::event::Merge;
     use crate::types::time::Key;
-
-    #[test]
-    fn remaining_time_is_shown_in_hours_then_days() {
-        let texts = [0, 1, HOUR_MS, HOUR_MS + 1, 47 * HOUR_MS, 47 * HOUR_MS + 1, 72 * HOUR_MS];
-        let texts = texts.map(|ms| format_duration(ms).unwrap_or_default());
-        assert_eq!(texts, ["", "an hour", "an hour", "2 hours", "47 hours", "2 days", "3 days"]);
-    }
 
     #[test]
     fn owner_is_never_suspended() {

@@ -11,15 +11,18 @@ pub use chatty_protocol::features::invite::claim::{
 
 use super::validity::{StoredInvitation, Validator};
 use super::{id, unknown, used_up};
+use crate::chat::access::Scope;
 use crate::chat::features::admin::identities::{
     ImportedIdentity, check_held_limit, imported_identity,
 };
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::values::InvitationAudience;
 use crate::chat::registers::values::Invitee;
 use crate::chat::rooms::Rooms;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
 use crate::types::image::digest;
 use crate::types::secret::Secret;
@@ -83,6 +86,9 @@ fn link_text(secret: &Secret) -> Vec<TextField<'_>> {
 }
 
 impl FeatureHandler for GetIdentityOffer {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT.and(Scope::Anonymous), Needs::Secret, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
@@ -101,6 +107,12 @@ impl FeatureHandler for GetIdentityOffer {
 }
 
 impl FeatureHandler for ClaimIdentity {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Secret,
+        Audit::One(&[AuditAction::IdentityClaimed, AuditAction::IdentityAssigned]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -111,7 +123,6 @@ impl FeatureHandler for ClaimIdentity {
 
     /// Runs again after the claim, and after the assignment.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.refuse_app_login()?;
         let link = PersonalLink::find(context, &self.secret);
         let link = link.ok_or_else(|| unknown(&context.unreachable()))?;
         if link.is_held(context) {

@@ -11,11 +11,12 @@ pub use chatty_protocol::features::invite::list::{
 use super::validity::{StoredInvitation, Validator};
 use crate::chat::access;
 use crate::chat::access::Permission;
-use crate::chat::features::admin::owner::owner;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::INVITATION;
 use crate::chat::registers::values::InvitationAudience;
 use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::types::event::Rank;
 use crate::types::id::RoomId;
 use crate::wire::session::Item;
 
@@ -52,12 +53,16 @@ pub(super) fn invitation_info(
 /// Whether the requesting user can list and revoke an invitation.
 pub(super) fn can_manage(context: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
     let (rooms, user) = (context.rooms(), context.account());
-    let moderates =
-        |room| access::authorize(rooms, context.clock_ms(), user, room, Permission::LetIn).is_ok();
+    let rank = context.chat_rank();
+    let moderates = |room| {
+        context.authorize(room, Permission::LetIn).is_ok()
+            && (rank >= ChatRank::Administrator
+                || access::has_room_role(rooms, room, user, Rank::Op))
+    };
     let room = stored.terms.room;
-    let is_responsible = room.map_or_else(|| rooms.is_administrator(user), moderates);
+    let is_responsible = room.map_or(rank >= ChatRank::Administrator, moderates);
     stored.creator == user
-        || owner(rooms) == Some(user)
+        || rank == ChatRank::Owner
         || (is_responsible && context.require_authority_over(stored.creator, room).is_ok())
 }
 
@@ -81,6 +86,8 @@ pub(super) fn active(
 }
 
 impl FeatureHandler for ListInvitations {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

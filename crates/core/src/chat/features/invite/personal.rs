@@ -11,12 +11,14 @@ pub use chatty_protocol::features::invite::personal::{
 use super::validity::{StoredInvitation, Validator};
 use super::{InvitationId, Invite, id};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
 use crate::chat::registers::values::Invitee;
 use crate::chat::registers::values::{Invitation, InvitationAudience};
 use crate::chat::rooms::Rooms;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
 use crate::types::secret::Secret;
 use crate::types::to_bytes;
@@ -80,6 +82,12 @@ fn create_invitation(
 }
 
 impl FeatureHandler for InviteIdentities {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Owner),
+        Audit::Each(&[AuditAction::PersonalInvitationCreated]),
+    );
+
     fn cost(&self) -> u64 {
         4 * cost::WRITE
     }
@@ -94,7 +102,6 @@ impl FeatureHandler for InviteIdentities {
 
     /// Writes the missing invitations, and responds in a second run when the linked servers have them.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_owner()?;
         if !self.has_bounded_list() {
             let reason = text!(
                 "invitees-too-many",

@@ -7,11 +7,14 @@ pub use chatty_protocol::features::invite::revoke::RevokeInvitations;
 use super::list::{InvitationId, active, can_manage, pay_scan};
 use super::validity::{StoredInvitation, Validator, cutoff_register};
 use super::{id, unknown};
-use crate::chat::features::admin::owner::owner;
+use crate::chat::access::Permission;
+use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::{INVITATION, PERSONAL_INVITATION};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::RoomId;
 use crate::types::secret::Secret;
@@ -19,6 +22,12 @@ use crate::types::secret_link::SECRET_BYTES_MAX;
 use crate::wire::session::Why;
 
 impl FeatureHandler for RevokeInvitations {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::PerRoom(Permission::LetIn),
+        Audit::One(&[AuditAction::InvitationRevoked, AuditAction::AllInvitationsRevoked]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -36,6 +45,7 @@ impl FeatureHandler for RevokeInvitations {
             Self::Id(id) => revoke_by_id(context, *id)?,
             Self::Link(secret) => revoke_link(context, secret)?,
             Self::All => {
+                context.audit(Draft::new(AuditAction::AllInvitationsRevoked, context.account()));
                 revoke_administered(context)?;
                 for scope in scopes(context) {
                     cut_off(context, scope)?;
@@ -122,7 +132,7 @@ fn revoke(context: &mut RequestContext<'_>, stored: &StoredInvitation) -> Result
 fn is_administered(context: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
     let (rooms, user) = (context.rooms(), context.account());
     stored.creator != user
-        && owner(rooms) != Some(user)
+        && context.chat_rank() < ChatRank::Owner
         && stored.terms.room.is_none_or(|room| rooms.rank(room, user) < Rank::Op)
 }
 
@@ -136,7 +146,7 @@ fn revoke_administered(context: &mut RequestContext<'_>) -> Result<(), Refusal> 
 /// The cutoffs that together cover the user's list.
 fn scopes(context: &RequestContext<'_>) -> BTreeSet<u128> {
     let user = context.account();
-    if owner(context.rooms()) == Some(user) {
+    if context.chat_rank() == ChatRank::Owner {
         return [RoomId::cluster().bits()].into();
     }
     let listed = active(context, &Validator::new(context.rooms(), context.clock_ms()));

@@ -5,9 +5,12 @@ pub use chatty_protocol::features::members::activity::{
 };
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::Why;
 
 impl FeatureHandler for WatchNicks {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 pub use chatty_protocol::features::members::authors::FindAuthors;
 
+use crate::chat::access::Permission;
 use crate::chat::features::admin::suspend;
 use crate::chat::features::room::webhooks;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::chat::sessions::request::search::readable_conversations;
 use crate::store::Query;
@@ -62,7 +64,7 @@ pub(crate) fn find(
         rooms.nameless_authors().filter(|it| fold(&rooms.display_name(*it)) == name),
     );
     found.extend(webhooks::authors_named(rooms, &name, &readable));
-    if rooms.can_administer(context.account()) {
+    if context.chat_rank() >= ChatRank::Administrator {
         found.extend(
             suspend::visitors(rooms)
                 .filter(|(_, nick)| fold(nick) == name)
@@ -88,6 +90,9 @@ pub(crate) fn find(
 }
 
 impl FeatureHandler for FindAuthors {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

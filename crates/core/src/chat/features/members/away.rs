@@ -3,10 +3,13 @@
 pub use chatty_protocol::features::members::away::{AWAY_BYTES_MAX, SetAway};
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::text;
 use crate::wire::session::Why;
 
 impl FeatureHandler for SetAway {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         // It is broadcast to every server.
         cost::WRITE

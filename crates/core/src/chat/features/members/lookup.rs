@@ -7,6 +7,7 @@ pub use chatty_protocol::features::members::lookup::{
 use crate::chat::access::{Permission, is_public};
 use crate::chat::features::profiles::Viewer;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::modes::privileges;
 use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::chat::sessions::gateway::users::user;
@@ -32,6 +33,9 @@ impl ListEntry for FoundUser {
 }
 
 impl FeatureHandler for FindUsers {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -146,6 +150,8 @@ fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
 }
 
 impl FeatureHandler for CountUsers {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

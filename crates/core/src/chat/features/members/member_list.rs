@@ -7,7 +7,9 @@ pub use chatty_protocol::features::members::member_list::{
     MEMBERS_SENT_MAX, MembersUpdate, Person, State, WatchMembers,
 };
 
+use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::presence::Presence;
 use crate::chat::presence::away::AwayStatuses;
 use crate::chat::rooms::Rooms;
@@ -15,6 +17,9 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 
 impl FeatureHandler for WatchMembers {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

@@ -5,6 +5,7 @@ pub use chatty_protocol::features::members::profile::{
 };
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::Why;
 
 /// The real name as a text field, for the length check.
@@ -26,6 +27,8 @@ pub(crate) fn check_profile(profile: &Profile) -> Result<(), Refusal> {
 }
 
 impl FeatureHandler for SetProfile {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         // It is broadcast to every server.
         cost::WRITE

@@ -3,12 +3,17 @@
 pub use chatty_protocol::features::members::who::Who;
 
 use super::member_list::participants;
+use crate::chat::access::Permission;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::event::Rank;
 use crate::wire::session::{Item, NICK_CHARS_MAX, Participant, Participants, id_and_name};
 
 impl FeatureHandler for Who {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

@@ -7,14 +7,23 @@ use crate::chat::access::Permission;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
-pub(crate) use crate::chat::rooms::members::{is_admitted, was_admitted};
+pub(crate) use crate::chat::access::is_admitted;
+pub(crate) use crate::chat::rooms::members::was_admitted;
 
 impl FeatureHandler for AdmitUser {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::LetIn, |request| request.room),
+        Audit::One(&[AuditAction::UserAdmitted]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -24,9 +33,9 @@ impl FeatureHandler for AdmitUser {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::LetIn)?;
         let account = context.resolve_user(&self.whom)?;
         check_admissible(context, self.room, account)?;
+        require_addable(context, account)?;
         admit_user(context, self.room, account)?;
         context.done();
         Ok(())
@@ -58,6 +67,23 @@ pub(crate) fn check_admissible(
         ));
     }
     Ok(())
+}
+
+/// Checks that the requester can admit a user. The refusal doesn't say why not. Nobody admits themselves, because that
+/// would outlast their role.
+pub(crate) fn require_addable(
+    context: &RequestContext<'_>,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    if account != context.account() && context.can_add(account) {
+        return Ok(());
+    }
+    Err(not_addable(context, account))
+}
+
+pub(crate) fn not_addable(context: &RequestContext<'_>, account: AccountId) -> Refusal {
+    let nick = context.nick_of(account);
+    (Why::Forbidden, text!("rooms-add-refused", "{nick} can't be added to this room", nick))
 }
 
 /// Admits a user on behalf of a moderator, directly or through a link. Idempotent.

@@ -7,22 +7,30 @@
 
 pub use chatty_protocol::features::moderation::ban::{BANS_STORED_MAX, Ban, BanAction};
 
-use super::admit::is_admitted;
 use super::kick::{check_kickable, kick_event};
 use crate::chat::access::{Permission, removal_of};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
+use crate::chat::rooms::members::has_unused_admission;
 use crate::store::register::{Membership, RegisterKey};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
 
 pub(crate) use crate::chat::rooms::bans::StoredBan;
 
 impl FeatureHandler for Ban {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::Ban, |request| request.room),
+        Audit::One(&[AuditAction::UserBanned, AuditAction::BanLifted]),
+    );
+
     fn cost(&self) -> u64 {
         2 * cost::WRITE
     }
@@ -38,7 +46,6 @@ impl FeatureHandler for Ban {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::Ban)?;
         let account = context.resolve_user(&self.whom)?;
         match &self.sentence {
             BanAction::Banned { for_ms, reason } => {
@@ -114,7 +121,9 @@ fn write_ban(
     context.change(registers::ban(request.room, account), &ban)?;
     // Also kick a user who was admitted but has not joined, or they could join once the ban
     // expires.
-    if context.is_in(request.room, account) || is_admitted(context.rooms(), request.room, account) {
+    if context.is_in(request.room, account)
+        || has_unused_admission(context.rooms(), request.room, account)
+    {
         context.write(member, request.room, kick.as_ban())?;
     }
     context.record_pending_ban(request.room, kick, for_ms);
@@ -145,6 +154,7 @@ pub(crate) fn lift_ban(
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
+    context.require_authority_over(account, Some(room))?;
     let lifted = (None, Trailing::ABSENT);
     context.change(registers::ban(room, account), &lifted)
 }

@@ -3,19 +3,27 @@
 
 pub use chatty_protocol::features::moderation::kick::Kick;
 
-use super::admit::is_admitted;
 use crate::chat::access::{Permission, check_permission, is_founder};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::rooms::members::has_unused_admission;
 use crate::store::register::{Membership, RegisterKey};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event;
 use crate::types::event::Body;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
 
 impl FeatureHandler for Kick {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InNamedRoom(Permission::Kick, |request| &request.room),
+        Audit::One(&[AuditAction::UserKicked]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -26,14 +34,14 @@ impl FeatureHandler for Kick {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = context.authorize_named(&self.room, Permission::Kick)?;
+        let room = context.room(&self.room)?;
         let account = context.account_named(&self.nick)?;
         check_kickable(context, room, account)?;
         // This may be a retry after a failover. A user who was admitted since must still be kicked,
         // or they could join.
         let membership = context.rooms().membership(room, account);
         let is_kicked = matches!(membership, Some((_, Membership::Kicked { .. })))
-            && !is_admitted(context.rooms(), room, account);
+            && !has_unused_admission(context.rooms(), room, account);
         if is_kicked && context.is_caught_up() {
             context.done();
             return Ok(());

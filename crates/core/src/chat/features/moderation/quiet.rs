@@ -7,22 +7,29 @@ pub use chatty_protocol::features::moderation::quiet::{
 use crate::chat::access::{Permission, is_founder};
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
 use crate::chat::rooms::members::read_only_predecessors;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::wire::session::{Item, Why};
 
 pub(crate) use crate::chat::rooms::members::is_quiet;
 
 impl FeatureHandler for GetReadOnly {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::Quiet, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { room, account } = *self;
-        context.authorize(room, Permission::Quiet)?;
         let is_read_only = is_quiet(context.rooms(), room, account);
         context.answer(Item::Fact(ReadOnlyStatus { room, account, is_read_only }.to_fact()));
         context.done();
@@ -31,6 +38,12 @@ impl FeatureHandler for GetReadOnly {
 }
 
 impl FeatureHandler for SetReadOnly {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::Quiet, |request| request.room),
+        Audit::One(&[AuditAction::ReadOnlySet, AuditAction::ReadOnlyLifted]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -40,7 +53,6 @@ impl FeatureHandler for SetReadOnly {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::Quiet)?;
         let account = context.resolve_user(&self.whom)?;
         if is_founder(context.rooms(), self.room, account) {
             let reason = text!("quiet-founder", "the founder of a room can't be made read-only");

@@ -7,15 +7,23 @@ use crate::chat::features::room::modes::resume_moderating;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::modes::has_stepped_down;
 use crate::store::register::RegisterKey;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event;
 use crate::types::event::{Body, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, Why};
 
 impl FeatureHandler for Role {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InNamedRoom(Permission::Appoint, |request| &request.room),
+        Audit::One(&[AuditAction::ModeratorAdded, AuditAction::ModeratorRemoved]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -25,7 +33,7 @@ impl FeatureHandler for Role {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = context.authorize_named(&self.room, Permission::Appoint)?;
+        let room = context.room(&self.room)?;
         let account = context.account_named(&self.nick)?;
         let rank = context.rooms().rank(room, account);
         if self.rank == Rank::Op && has_stepped_down(context.rooms(), room, account) {
@@ -50,6 +58,9 @@ pub(crate) fn set_rank(
     account: AccountId,
     role: Rank,
 ) -> Result<(), Refusal> {
+    if role > Rank::Member {
+        context.require_eligible(account)?;
+    }
     let (nick, account_nick) = (context.nick(), context.nick_of(account));
     let body = Body::Role(event::Role { nick, account, account_nick, role });
     context.write(RegisterKey::Role(room, account), room, &body)

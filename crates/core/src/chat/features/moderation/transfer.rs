@@ -5,9 +5,11 @@ pub use chatty_protocol::features::moderation::transfer::TransferRoom;
 use super::roles::set_rank;
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::store::register::RegisterKey;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::wire::session::Why;
 
@@ -17,6 +19,12 @@ fn founder_register(request: &TransferRoom) -> RegisterKey {
 }
 
 impl FeatureHandler for TransferRoom {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::HandOver, |request| request.room),
+        Audit::One(&[AuditAction::RoomTransferred]),
+    );
+
     fn cost(&self) -> u64 {
         2 * cost::WRITE
     }
@@ -26,7 +34,6 @@ impl FeatureHandler for TransferRoom {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::HandOver)?;
         let account = context.resolve_user(&self.to)?;
         // The cluster's owner can transfer a room to themselves.
         if context.rooms().founder(self.room) != Some(account) || !context.is_caught_up() {

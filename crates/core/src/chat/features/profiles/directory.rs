@@ -6,9 +6,10 @@ pub use chatty_protocol::features::profiles::directory::{
 
 use super::PROFILES_MAX;
 use super::visibility::Viewer;
-use crate::chat::features::admin::suspend::suspension;
+use crate::chat::access::is_removed;
 use crate::chat::features::profiles::profile::user_profile;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::profiles::searchable;
 use crate::wire::session::Item;
 
@@ -26,6 +27,8 @@ fn has_word(text: &str, prefix: &str) -> bool {
 }
 
 impl FeatureHandler for SearchPeople {
+    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -60,9 +63,10 @@ fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePa
     });
     // The empty key sorts before everyone.
     let first = exact.filter(|_| after.is_none()).map(|account| ("", account));
-    let mut matches = first.into_iter().chain(others).filter(|(_, account)| {
-        viewer.sees(*account) && suspension(rooms, now_ms, *account).is_none()
-    });
+    let mut matches = first
+        .into_iter()
+        .chain(others)
+        .filter(|(_, account)| viewer.sees(*account) && !is_removed(rooms, now_ms, *account));
     let limit = (request.limit as usize).clamp(1, PROFILES_MAX);
     let found = Vec::from_iter(matches.by_ref().take(limit));
     let last = matches.next().and(found.last());

@@ -1,18 +1,21 @@
-//! Custom emoji. Any user can add one, and its creator or the owner can remove it. They belong to the chat, so they
+//! Custom emoji. Any user can add one, and its creator or an administrator can remove it. They belong to the chat, so they
 //! outlive their creator's account. If both sides of a partition add one name, the later one wins.
 
 pub use chatty_protocol::features::profiles::emoji::{
     AddEmoji, CustomEmoji, EmojiList, RemoveEmoji, WatchEmoji,
 };
 
+use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::admin::owner::owner;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::CUSTOM_EMOJI;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::typed::Written;
 use crate::text;
 use crate::types::annotation::{EMOJI_NAME_BYTES_MAX, is_emoji_name};
+use crate::types::audit::AuditAction;
 use crate::types::id::RoomId;
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
 use crate::types::to_bytes;
@@ -49,6 +52,8 @@ pub(crate) fn emoji_list(rooms: &Rooms) -> EmojiList {
 }
 
 impl FeatureHandler for WatchEmoji {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -108,6 +113,8 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
 }
 
 impl FeatureHandler for AddEmoji {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -132,7 +139,28 @@ impl FeatureHandler for AddEmoji {
     }
 }
 
+fn authorize_removal(
+    request: &RemoveEmoji,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    let creator = emoji_named(context.rooms(), &request.name)?.creator;
+    if creator == context.account() || context.chat_rank() >= ChatRank::Administrator {
+        return context.require_authority_over(creator, None);
+    }
+    let reason = text!(
+        "custom-emoji-not-yours",
+        "only administrators and the person who added an emoji can remove it"
+    );
+    Err((Why::Forbidden, reason))
+}
+
 impl FeatureHandler for RemoveEmoji {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::Rule("Administrator, except for one's own", authorize_removal),
+        Audit::One(&[AuditAction::EmojiRemoved]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -142,13 +170,10 @@ impl FeatureHandler for RemoveEmoji {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (rooms, account) = (context.rooms(), context.account());
-        if emoji_named(rooms, &self.name)?.creator != account && owner(rooms) != Some(account) {
-            let reason = text!(
-                "custom-emoji-not-yours",
-                "only the owner and the person who added an emoji can remove it"
-            );
-            return Err((Why::Forbidden, reason));
+        let (creator, account) =
+            (emoji_named(context.rooms(), &self.name)?.creator, context.account());
+        if creator != account {
+            context.audit(Draft::new(AuditAction::EmojiRemoved, account).target(creator));
         }
         let value = ImageChange::default();
         context.change(registers::emoji(subkey(&self.name)), &value)?;

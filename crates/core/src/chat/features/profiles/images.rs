@@ -3,9 +3,11 @@
 pub use chatty_protocol::features::profiles::images::{GetImageTicket, ImageTicket, SetPhoto};
 
 use super::visibility::Viewer;
+use crate::chat::access::Scope;
 use crate::chat::features::profiles::emoji::stored_emoji;
 use crate::chat::features::timeline::files::authorize_transfer;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
@@ -28,6 +30,9 @@ pub(super) fn photo_of(rooms: &Rooms, account: AccountId) -> Option<ImageId> {
 }
 
 impl FeatureHandler for SetPhoto {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::ACCOUNT.and(Scope::ApiToken), Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -48,13 +53,14 @@ impl FeatureHandler for SetPhoto {
 }
 
 impl FeatureHandler for GetImageTicket {
+    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let bearer = Bearer::User(context.account(), context.login());
-        let ticket = FileTicket::new(bearer, ALL_IMAGES, context.clock_ms());
+        let ticket = FileTicket::new(context.bearer(), ALL_IMAGES, context.clock_ms());
         let sealed = ticket.seal(&context.node.config.token_key);
         context.answer(Item::Fact(ImageTicket::new(sealed, ticket.expires_ms).to_fact()));
         context.done();

@@ -7,8 +7,9 @@ pub use chatty_protocol::features::profiles::profile::{
 use super::images::photo_of;
 use super::update::resembles_label;
 use super::visibility::Viewer;
-use crate::chat::features::admin::suspend::suspension;
+use crate::chat::access::suspension;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::profiles::ProfileField;
 use crate::chat::{Chat, registers};
 use crate::text;
@@ -49,6 +50,8 @@ pub(crate) fn user_profile(chat: &Chat, now_ms: u64, account: AccountId) -> User
 }
 
 impl FeatureHandler for GetProfiles {
+    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

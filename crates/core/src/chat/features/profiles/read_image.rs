@@ -5,6 +5,7 @@ pub use chatty_protocol::features::profiles::read_image::{ImageData, ReadImage};
 use super::images::locate_for;
 use crate::chat::Chat;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::node::Node;
 use crate::store::{Entry, Query};
@@ -28,6 +29,8 @@ pub(crate) fn finish_read(
 }
 
 impl FeatureHandler for ReadImage {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

@@ -7,7 +7,9 @@ pub use chatty_protocol::features::profiles::update::{
 use serde::{Deserialize, Serialize};
 
 use super::UserStatus;
+use crate::chat::access::Scope;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::TypedKey;
 use crate::chat::rooms::profiles::{ProfileField, skeleton};
@@ -138,6 +140,9 @@ fn write_field<T: Serialize + for<'a> Deserialize<'a> + Default + PartialEq>(
 }
 
 impl FeatureHandler for UpdateProfile {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::ACCOUNT.and(Scope::ApiToken), Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }

@@ -9,10 +9,9 @@ pub use chatty_protocol::features::room::add::{
 
 use crate::bugs::bug;
 use crate::chat::access::{Denied, Permission};
-use crate::chat::features::account::settings::ignores;
-use crate::chat::features::admin::suspend::suspension;
-use crate::chat::features::moderation::admit::check_admissible;
+use crate::chat::features::moderation::admit::{check_admissible, not_addable};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::ADDED;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::messages::mentions::at_mentions;
@@ -20,12 +19,19 @@ use crate::chat::sessions::request::write::Author;
 use crate::chat::{access, registers};
 use crate::store::register::RegisterKey;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::{Item, Why};
 
 impl FeatureHandler for AddMember {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::AddMember, |request| request.room),
+        Audit::One(&[AuditAction::UserAdded]),
+    );
+
     fn cost(&self) -> u64 {
         2 * cost::WRITE
     }
@@ -36,7 +42,6 @@ impl FeatureHandler for AddMember {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = self.room;
-        context.authorize(room, Permission::AddMember)?;
         let account = context.resolve_user(&self.user)?;
         check_addable(context, room, account)?;
         context.require_writable(RegisterKey::Member(room, account))?;
@@ -108,17 +113,8 @@ fn check_addable(
     }
     let is_kept_out = access::removal_of(rooms, now_ms, account, room).is_some()
         || context.chat.check_access(now_ms, account, room, Permission::Join).is_err();
-    if (is_kept_out && !is_moderator)
-        || account.is_webhook()
-        || account.is_imported()
-        || rooms.is_account_deleted(account)
-        || suspension(rooms, now_ms, account).is_some()
-        || (ignores(rooms, account, context.account()) && !bug!(BlockerAdded))
-    {
-        return Err((
-            Why::Forbidden,
-            text!("rooms-add-refused", "{nick} can't be added to this room", nick),
-        ));
+    if (is_kept_out && !is_moderator) || !context.can_add(account) {
+        return Err(not_addable(context, account));
     }
     Ok(())
 }
@@ -131,6 +127,12 @@ pub(crate) fn added_by(rooms: &Rooms, room: RoomId, account: AccountId) -> Optio
 }
 
 impl FeatureHandler for FindMentionedOutsiders {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::AddMember, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
@@ -140,7 +142,6 @@ impl FeatureHandler for FindMentionedOutsiders {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::AddMember)?;
         let rooms = context.rooms();
         let users = at_mentions(&self.text, |name| rooms.account(name))
             .into_iter()

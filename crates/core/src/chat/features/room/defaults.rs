@@ -9,21 +9,28 @@ pub use chatty_protocol::features::room::defaults::{
 
 use crate::chat::access::Permission;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::DEFAULT_ROOM;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::rules::is_archived;
 use crate::chat::{Chat, access, registers};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::RoomId;
 use crate::wire::session::Why;
 
 impl FeatureHandler for SetDefaultRoom {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Administrator),
+        Audit::One(&[AuditAction::DefaultRoomAdded, AuditAction::DefaultRoomRemoved]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_administrator()?;
         let (Self { room, is_default, .. }, rooms) = (*self, context.rooms());
         if is_default && !can_be_default(rooms, room) {
             let reason = text!(

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 pub use chatty_protocol::features::room::directory::{DirectoryMarks, ListAllRooms, ListRooms};
 
-use crate::chat::access::{directory_visibility, is_public};
+use crate::chat::access::{Permission, directory_visibility, is_public};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::imported_direct::is_direct;
 use crate::chat::rooms::rules::is_archived;
 use crate::wire::session::{Item, RoomInfo, RoomList};
@@ -14,6 +15,9 @@ use crate::wire::session::{Item, RoomInfo, RoomList};
 const MARKED_MAX: usize = 500;
 
 impl FeatureHandler for ListRooms {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::PerRoom(Permission::Find), Audit::None);
+
     fn cost(&self) -> u64 {
         2 * cost::READ
     }
@@ -32,6 +36,9 @@ impl FeatureHandler for ListRooms {
 }
 
 impl FeatureHandler for ListAllRooms {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Find), Audit::None);
+
     fn cost(&self) -> u64 {
         2 * cost::READ
     }

@@ -13,11 +13,13 @@ use crate::chat::features::moderation::admit;
 use crate::chat::features::room::open::open_with_key;
 use crate::chat::features::room::policy::room_details;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::modes::privileges;
 use crate::chat::sessions::gateway::activity::own_sessions;
 use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
 use crate::wire::frame::RawEphemeral;
@@ -35,6 +37,9 @@ fn as_open(join: &JoinRoom, context: &RequestContext<'_>) -> Open {
 }
 
 impl FeatureHandler for JoinRoom {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Join), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -70,7 +75,27 @@ pub(super) fn check_entry(
         .map_err(|denied| denied.to_refusal(id_and_name(room_ref).1, Permission::Join))
 }
 
+fn authorize_invitation(
+    request: &InviteUser,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    // IRC reports an unknown name first.
+    context.account_named(&request.nick)?;
+    let room = find_as_member(context, &request.room)?;
+    if !context.rooms().is_member(room, context.account()) {
+        return Err(not_in(&request.room));
+    }
+    let is_private = RoomRules::of(context.rooms(), room).door == Door::Invited;
+    if is_private { context.authorize(room, Permission::LetIn) } else { Ok(()) }
+}
+
 impl FeatureHandler for InviteUser {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::Rule("A member, or a moderator if the room is private", authorize_invitation),
+        Audit::One(&[AuditAction::UserAdmitted]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -81,16 +106,10 @@ impl FeatureHandler for InviteUser {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let invited = context.account_named(&self.nick)?;
-        let (room, by) = (find_as_member(context, &self.room)?, context.account());
-        if !context.rooms().is_member(room, by) {
-            return Err(not_in(&self.room));
-        }
-        let admits = context.authorize(room, Permission::LetIn);
-        if RoomRules::of(context.rooms(), room).door == Door::Invited {
-            admits.clone()?;
-        }
+        let (room, by) = (context.room(&self.room)?, context.account());
         admit::check_admissible(context, room, invited)?;
-        if admits.is_ok() {
+        if context.authorize(room, Permission::LetIn).is_ok() {
+            admit::require_addable(context, invited)?;
             // Written even if they are already admitted, so that they are notified again.
             admit::write_admission(context, room, invited)?;
         } else {
@@ -163,6 +182,9 @@ pub(crate) fn announce(
 }
 
 impl FeatureHandler for ListInvitedRooms {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Join), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

@@ -7,6 +7,7 @@ use crate::chat::access;
 use crate::chat::access::{DirectoryVisibility, Permission};
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::types::id::{AccountId, ClusterId, RoomId};
@@ -40,6 +41,12 @@ impl ListEntry for (AccountId, String) {
 }
 
 impl FeatureHandler for NextExportStep {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::PerRoom(Permission::Read),
+        Audit::One(&[AuditAction::ExportStarted]),
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }

@@ -6,14 +6,14 @@ pub use chatty_protocol::features::room::export_details::{
 use chatty_protocol::features::room::export_details::{ExportDetailsFields, ExportedUserFields};
 
 use crate::chat::Chat;
-use crate::chat::access::Permission;
+use crate::chat::access::{Permission, suspension};
 use crate::chat::features::account::favourites::is_favourite;
-use crate::chat::features::admin::suspend::suspension;
 use crate::chat::features::profiles::profile::user_profile;
 use crate::chat::features::room::defaults::default_rooms;
 use crate::chat::features::room::group::group_members;
 use crate::chat::features::timeline::pins::pinned;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::PINS;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::imported_direct::is_direct;
@@ -41,12 +41,17 @@ pub(crate) fn export_details(
 }
 
 impl FeatureHandler for GetExportDetails {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::Read, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::Read)?;
         if context.pay_list(context.rooms().features(PINS, self.room).count()) {
             let (rooms, account) = (context.rooms(), context.account());
             let member = rooms.is_member(self.room, account).then_some(account);

@@ -7,6 +7,7 @@ pub use chatty_protocol::features::room::flags::{
 
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::{self, TypedKey};
 use crate::chat::rooms::Rooms;
 use crate::types::audit::AuditAction;
@@ -15,24 +16,34 @@ use crate::types::id::RoomId;
 use crate::wire::session::Fact;
 
 impl FeatureHandler for SetArchived {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::Archive, |request| request.room),
+        Audit::One(&[AuditAction::RoomArchived, AuditAction::RoomUnarchived]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::Archive)?;
         set(context, registers::archived(self.room), self.is_archived)
     }
 }
 
 impl FeatureHandler for SetRoomMentions {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::SetRoom, |request| request.rule.room),
+        Audit::One(&[AuditAction::RoomAccessChanged]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let RoomMentionRule { room, is_restricted, .. } = self.rule;
-        context.authorize(room, Permission::SetRoom)?;
         set(context, registers::room_mentions_restricted(room), is_restricted)
     }
 }
@@ -61,12 +72,19 @@ pub(crate) fn member_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<Item 
     archived.map(|is_archived| ArchiveStatus::new(room, is_archived).to_fact()).into_iter()
 }
 
-/// How the audit log records a change, if it sets a flag and is recorded.
-pub(crate) fn audit_action(room: RoomId, change: &Change) -> Option<AuditAction> {
+/// The audit log's action and detail for a change, if it sets a flag.
+pub(crate) fn audit_entry(room: RoomId, change: &Change) -> Option<(AuditAction, &'static str)> {
     let (flag, on, off) = match change.feature {
-        registers::ARCHIVED => {
-            (registers::archived(room), AuditAction::RoomArchived, AuditAction::RoomUnarchived)
-        }
+        registers::ARCHIVED => (
+            registers::archived(room),
+            (AuditAction::RoomArchived, ""),
+            (AuditAction::RoomUnarchived, ""),
+        ),
+        registers::ROOM_MENTIONS => (
+            registers::room_mentions_restricted(room),
+            (AuditAction::RoomAccessChanged, "@channel = moderators"),
+            (AuditAction::RoomAccessChanged, "@channel = all"),
+        ),
         _ => return None,
     };
     Some(if flag.decode(&change.value)? { on } else { off })

@@ -19,8 +19,8 @@ use super::policy;
 use super::policy::{Door, RoomRules};
 use crate::bugs::bug;
 use crate::chat::features::account::push::notify_all_by_default;
-use crate::chat::features::account::settings::ignores;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::GENERATED_NAME;
 use crate::chat::rooms::{Naming, Rooms, imported_direct};
 use crate::chat::{access, registers};
@@ -36,6 +36,8 @@ const NAMES_MAX: usize = 100;
 const SUFFIX_CHARS: usize = 7;
 
 impl FeatureHandler for CreateGroup {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         // One write each for the room, its join policy, the requester and the other members.
         let users = u64::try_from(self.people.len()).unwrap_or(u64::MAX);
@@ -102,7 +104,8 @@ impl FeatureHandler for CreateGroup {
                 ),
             ));
         }
-        if let Some(account) = users.iter().find(|account| ignores(context.rooms(), **account, me))
+        if let Some(account) =
+            users.iter().find(|account| **account != me && !context.can_add(**account))
         {
             let nick = context.nick_of(*account);
             let reason = text!(

@@ -6,8 +6,10 @@ pub use chatty_protocol::features::room::imported_direct::{
     DirectState, ImportedDirect, ReadDirectHistory,
 };
 
+use crate::chat::access::Permission;
 use crate::chat::features::timeline::read_messages::check_selection;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::imported_direct::{earlier_rooms, is_direct, is_marked, peer};
 use crate::chat::sessions::request::search::may_read;
@@ -32,6 +34,9 @@ pub(crate) fn imported_direct(
 }
 
 impl FeatureHandler for ReadDirectHistory {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

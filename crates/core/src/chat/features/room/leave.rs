@@ -4,10 +4,18 @@ pub use chatty_protocol::features::room::leave::LeaveRoom;
 
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::wire::session::{TOPIC_BYTES_MAX, Why, id_and_name};
 
 impl FeatureHandler for LeaveRoom {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::Nothing,
+        Audit::One(&[AuditAction::RoomTransferred, AuditAction::ModeratorRemoved]),
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }

@@ -11,6 +11,7 @@ use chatty_protocol::features::room::policy::{Door, Listing, RoomRules};
 
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::BANS;
 use crate::chat::rooms::bans::StoredBan;
@@ -26,6 +27,9 @@ pub(crate) use set::{changed, resume_moderating};
 const LISTED_USERS_MAX: usize = 500;
 
 impl FeatureHandler for GetRoomModes {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

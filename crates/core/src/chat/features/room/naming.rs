@@ -19,10 +19,12 @@ use crate::chat::access::Permission;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::ROOM;
 use crate::store::register::RegisterKey;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event::{Rank, RoomCreate};
 use crate::types::id::RoomId;
 use crate::types::strings::name::{composed, fold};
@@ -54,6 +56,12 @@ fn name_taken(name: &str) -> Refusal {
 }
 
 impl FeatureHandler for RenameRoom {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::Rename, |request| request.room),
+        Audit::One(&[AuditAction::RoomRenamed]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -63,7 +71,6 @@ impl FeatureHandler for RenameRoom {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::Rename)?;
         let before = context.name_of(self.room)?;
         validate_room(&self.name).map_err(|error| (Why::Invalid, error))?;
         let name = composed(&self.name);
@@ -91,15 +98,26 @@ impl FeatureHandler for RenameRoom {
     }
 }
 
+fn authorize_deletion(
+    request: &DeleteRoom,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    let authorized = context.authorize(request.room, Permission::Delete);
+    authorized.map_err(|rejection| refusal_for_owner(request, context).unwrap_or(rejection))
+}
+
 impl FeatureHandler for DeleteRoom {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::Rule("Can delete it, or the owner if it has no members", authorize_deletion),
+        Audit::One(&[AuditAction::RoomDeleted]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context
-            .authorize(self.room, Permission::Delete)
-            .map_err(|rejection| refusal_for_owner(self, context).unwrap_or(rejection))?;
         check_all_linked(context)?;
         // Message IDs use the clock of any server, which may be this far ahead of ours.
         let ahead_ms = context.max_skew_ms().saturating_mul(2);
@@ -129,7 +147,7 @@ fn check_all_linked(context: &RequestContext<'_>) -> Result<(), Refusal> {
 /// The refusal for the cluster's owner about a room that they see in their list but otherwise
 /// cannot access.
 fn refusal_for_owner(request: &DeleteRoom, context: &RequestContext<'_>) -> Option<Refusal> {
-    context.require_owner().ok()?;
+    context.require_rank(ChatRank::Owner).ok()?;
     context.authorize(request.room, Permission::Find).err()?;
     let name = context.name_of(request.room).ok()?;
     let reason = text!(
@@ -141,6 +159,8 @@ fn refusal_for_owner(request: &DeleteRoom, context: &RequestContext<'_>) -> Opti
 }
 
 impl FeatureHandler for MakeRoom {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
@@ -177,6 +197,9 @@ impl FeatureHandler for MakeRoom {
 }
 
 impl FeatureHandler for FindRoom {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::PerRoom(Permission::Find), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }

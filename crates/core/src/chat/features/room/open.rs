@@ -7,10 +7,12 @@
 pub use chatty_protocol::features::room::open::{Close, Open};
 
 use super::entry::check_entry;
-use crate::chat::access::is_restricted;
+use crate::chat::access::{Permission, is_restricted};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::types::audit::AuditAction;
 use crate::types::event::{Join, Leave};
 use crate::wire::session::{ClosedWhy, Mode};
 
@@ -33,6 +35,9 @@ pub(super) fn open_with_key(
 }
 
 impl FeatureHandler for Open {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::PerRoom(Permission::Join), Audit::None);
+
     fn cost(&self) -> u64 {
         match self.mode {
             Mode::Join => cost::READ,
@@ -59,6 +64,12 @@ impl FeatureHandler for Open {
 }
 
 impl FeatureHandler for Close {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API,
+        Needs::Nothing,
+        Audit::One(&[AuditAction::RoomTransferred, AuditAction::ModeratorRemoved]),
+    );
+
     fn cost(&self) -> u64 {
         WATCH_COST
     }

@@ -7,18 +7,23 @@ pub use chatty_protocol::features::room::policy::{
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::chat::access::Permission;
+use crate::bugs::bug;
+use crate::chat::access::{Permission, is_founder};
 use crate::chat::features::room::naming;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, cost, fixed_texts,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::{ROOM, Trailing, TypedKey};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::rules::{LISTING, WRITERS};
 use crate::store::register::RegisterKey;
+use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::RoomId;
+use crate::wire::session::Why;
 
 pub(crate) use crate::chat::rooms::rules::JOIN_POLICY;
 
@@ -28,16 +33,25 @@ pub(crate) fn room_details(rooms: &Rooms, room: RoomId, to_you: RoomRelation) ->
 }
 
 impl FeatureHandler for SetRoom {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::SetRoom, |request| request.room),
+        Audit::One(&[AuditAction::RoomAccessChanged]),
+    );
+
     fn cost(&self) -> u64 {
         let given = [self.door.is_some(), self.listing.is_some(), self.writers.is_some()];
         cost::WRITE * given.into_iter().map(u64::from).sum::<u64>().max(1)
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::SetRoom)?;
         // Write all settings or none.
         for about in [JOIN_POLICY, LISTING, WRITERS] {
             context.require_writable(RegisterKey::Feature(ROOM, self.room, about))?;
+        }
+        context.describe_as(summary(self));
+        if self.listing == Some(Listing::Hidden) {
+            require_lasting_role(context, self.room)?;
         }
         if self.door == Some(Door::Invited) {
             keep_requester_in(context, self.room)?;
@@ -74,13 +88,64 @@ impl FeatureHandler for SetRoom {
     }
 }
 
+/// The audit log's words for all that a request sets.
+fn summary(request: &SetRoom) -> String {
+    let words = [
+        request.door.map(door_word),
+        request.listing.map(listing_word),
+        request.writers.map(writers_words),
+    ];
+    Vec::from_iter(words.into_iter().flatten()).join(", ")
+}
+
+pub(crate) const fn door_word(join_policy: Door) -> &'static str {
+    match join_policy {
+        Door::Open => "public",
+        Door::Invited => "private",
+    }
+}
+
+pub(crate) const fn listing_word(listing: Listing) -> &'static str {
+    match listing {
+        Listing::Listed => "listed",
+        Listing::Hidden => "hidden",
+    }
+}
+
+pub(crate) const fn writers_words(writers: Writers) -> &'static str {
+    match writers {
+        Writers::All => "writers = all",
+        Writers::Members => "writers = members",
+        Writers::Registered => "writers = registered",
+        Writers::Ops => "writers = moderators",
+    }
+}
+
+/// Checks that the requester still moderates a room once it is private, hidden or has a key.
+pub(super) fn require_lasting_role(
+    context: &RequestContext<'_>,
+    room: RoomId,
+) -> Result<(), Refusal> {
+    let (rooms, account) = (context.rooms(), context.account());
+    if rooms.rank(room, account) >= Rank::Op || is_founder(rooms, room, account) {
+        return Ok(());
+    }
+    let reason = text!(
+        "administrator-cannot-close",
+        "you couldn't undo that, because administrators moderate only listed public rooms without a key; ask the room's moderators or the owner"
+    );
+    Err((Why::OpsOnly, reason))
+}
+
 /// Adds a moderator who makes a room private from outside, and would otherwise lock themselves out.
 pub(super) fn keep_requester_in(
     context: &mut RequestContext<'_>,
     room: RoomId,
 ) -> Result<(), Refusal> {
     let (rooms, account) = (context.rooms(), context.account());
-    if rooms.is_member(room, account) || rooms.rank(room, account) < Rank::Op {
+    require_lasting_role(context, room)?;
+    let is_left_out = bug!(OwnerLockedOut) && rooms.rank(room, account) < Rank::Op;
+    if rooms.is_member(room, account) || is_left_out {
         return Ok(());
     }
     context.require_changes_enabled()?;

@@ -4,13 +4,21 @@ pub use chatty_protocol::features::room::set_retention::Keep;
 
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::store::register::RegisterKey;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event;
 use crate::types::event::{Body, KEEP_MESSAGES_MAX};
 use crate::wire::session::Why;
 
 impl FeatureHandler for Keep {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InNamedRoom(Permission::Keep, |request| &request.room),
+        Audit::One(&[AuditAction::RoomRetentionChanged]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -20,7 +28,7 @@ impl FeatureHandler for Keep {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = context.authorize_named(&self.room, Permission::Keep)?;
+        let room = context.room(&self.room)?;
         if self.keep.messages > KEEP_MESSAGES_MAX {
             let reason = text!(
                 "retention-too-large",

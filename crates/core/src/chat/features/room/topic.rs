@@ -3,13 +3,22 @@
 pub use chatty_protocol::features::room::topic::{Topic, TopicLine};
 
 use crate::chat::access::Permission;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::features::{
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::store::register::RegisterKey;
 use crate::types::event;
 use crate::types::event::Body;
 use crate::wire::session::{Item, TOPIC_BYTES_MAX, TopicIs};
 
 impl FeatureHandler for TopicLine {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::Read, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -19,7 +28,6 @@ impl FeatureHandler for TopicLine {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::Read)?;
         match context.rooms().winner(&RegisterKey::Topic(self.room)) {
             // It is not a message, so it is in no timeline.
             Some(set) => context.read_event(self.room, set),
@@ -30,6 +38,9 @@ impl FeatureHandler for TopicLine {
 }
 
 impl FeatureHandler for Topic {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::SetTopic), Audit::None);
+
     fn cost(&self) -> u64 {
         if self.text.is_some() { cost::WRITE } else { cost::LOOKUP }
     }
@@ -59,6 +70,11 @@ impl FeatureHandler for Topic {
         // Answer with the current topic, which someone may have changed since.
         Self { text: None, ..self.clone() }.execute(context)
     }
+}
+
+/// Erases the topic of a room that is deleted.
+pub(crate) fn changed(context: &mut CommitContext<'_, event::Topic>) {
+    context.erase_if_room_is_deleted();
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@
 //!
 //! A webhook belongs to its room. It keeps working when its creator leaves, stops being a moderator
 //! or deletes their account, because alerts must not stop unnoticed. But its creator knows the
-//! secret, so it is paused while they are kicked, banned or suspended.
+//! secret, so it is paused while they are removed from the room or from the chat.
 //!
 //! - `stored.rs`: secrets, registers, and whether a webhook can post
 //! - `post.rs`: the request that posts a message
@@ -28,10 +28,12 @@ use crate::chat::features::capacity::RECENT_MS;
 use crate::chat::features::{
     FeatureHandler, Refusal, RequestContext, Tell, TextField, cost, fixed_texts,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::WEBHOOK;
 use crate::chat::rooms::Rooms;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::strings::name::fold;
@@ -46,6 +48,12 @@ const STORED_PER_ACCOUNT_MAX: usize = 1000;
 const STORED_MAX: usize = 100_000;
 
 impl FeatureHandler for CreateWebhook {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::InRoom(Permission::ManageWebhooks, |request| request.room),
+        Audit::One(&[AuditAction::WebhookCreated]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -55,7 +63,6 @@ impl FeatureHandler for CreateWebhook {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::ManageWebhooks)?;
         let name = self.name_or_default();
         validate_nick(name).map_err(|error| {
             (
@@ -109,6 +116,12 @@ impl FeatureHandler for CreateWebhook {
 }
 
 impl FeatureHandler for ListWebhooks {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::ManageWebhooks, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -118,7 +131,6 @@ impl FeatureHandler for ListWebhooks {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::ManageWebhooks)?;
         if !pay_scan(context) {
             return Ok(());
         }
@@ -132,6 +144,12 @@ impl FeatureHandler for ListWebhooks {
 }
 
 impl FeatureHandler for RevokeWebhook {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::ManageWebhooks, |request| request.room),
+        Audit::One(&[AuditAction::WebhookRevoked]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -141,7 +159,6 @@ impl FeatureHandler for RevokeWebhook {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::ManageWebhooks)?;
         if !pay_scan(context) {
             return Ok(());
         }
@@ -151,6 +168,7 @@ impl FeatureHandler for RevokeWebhook {
         match found {
             Some(webhook) if webhook.is_revoked(context.rooms()) => context.done(),
             Some(webhook) => {
+                context.require_authority_over(webhook.creator, Some(self.room))?;
                 context.change(registers::webhook_revocation(webhook.account), &())?;
                 context.rerun_when_settled();
             }

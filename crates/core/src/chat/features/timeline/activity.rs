@@ -7,12 +7,17 @@ pub use chatty_protocol::features::timeline::activity::{
     REPLIERS_NAMED, RoomActivity, ThreadSummaries, ThreadSummary, UnreadItem, WatchActivity,
 };
 
+use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::activity::{requests, watchers};
 
 pub use crate::store::activity::{ActivityFilter, ActivityKind};
 
 impl FeatureHandler for WatchActivity {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -24,6 +29,9 @@ impl FeatureHandler for WatchActivity {
 }
 
 impl FeatureHandler for ListActivity {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -39,6 +47,9 @@ impl FeatureHandler for ListActivity {
 }
 
 impl FeatureHandler for GetThreads {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

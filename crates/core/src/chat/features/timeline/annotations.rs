@@ -13,6 +13,7 @@ use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::profiles::emoji::emoji_named;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::text;
 use crate::types::annotation::{
@@ -24,7 +25,24 @@ use crate::types::id::Mid;
 use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, Reaction};
 use crate::wire::session::{Why, validate_text};
 
+fn authorize_edit(request: &EditMessage, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    context.authorize_conversation(request.message.room, Permission::Say).map_err(
+        // `CannotWrite` tells a client to give up on a message, which this is not.
+        |(code, reason)| (if code == Why::CannotWrite { Why::Forbidden } else { code }, reason),
+    )?;
+    if context.rooms().is_author(context.account(), request.message.account) {
+        return Ok(());
+    }
+    Err((Why::Forbidden, text!("edit-own-only", "you can only edit your own messages")))
+}
+
 impl FeatureHandler for EditMessage {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API,
+        Needs::Rule("The author, if they can post", authorize_edit),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -34,16 +52,6 @@ impl FeatureHandler for EditMessage {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize_conversation(self.message.room, Permission::Say).map_err(
-            // `CannotWrite` tells a client to give up on a message, which this is not.
-            |(code, reason)| (if code == Why::CannotWrite { Why::Forbidden } else { code }, reason),
-        )?;
-        if !context.rooms().is_author(context.account(), self.message.account) {
-            return Err((
-                Why::Forbidden,
-                text!("edit-own-only", "you can only edit your own messages"),
-            ));
-        }
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         // A file's caption may be empty.
         let labelled = details.file.map(|file| file.text_with(&self.text));
@@ -54,7 +62,35 @@ impl FeatureHandler for EditMessage {
     }
 }
 
+fn authorize_deletion(
+    request: &DeleteMessage,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    let (Identity { room, account: author, .. }, account) = (request.message, context.account());
+    if context.rooms().is_author(account, author) {
+        return context.authorize_conversation(room, Permission::Read);
+    }
+    if context.rooms().direct_with(room, account).is_some() {
+        let reason = text!(
+            "delete-own-only",
+            "in a direct conversation, you can only delete your own messages"
+        );
+        return Err((Why::Forbidden, reason));
+    }
+    context.authorize(room, Permission::DeleteMessages)?;
+    context.require_authority_over(
+        context.rooms().identity_holder(author).unwrap_or(author),
+        Some(room),
+    )
+}
+
 impl FeatureHandler for DeleteMessage {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API,
+        Needs::Rule("Can delete anyone's messages, except for one's own", authorize_deletion),
+        Audit::One(&[AuditAction::MessageDeleted]),
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -62,15 +98,7 @@ impl FeatureHandler for DeleteMessage {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (room, account) = (self.message.room, context.account());
         let is_own = context.rooms().is_author(account, self.message.account);
-        let permission = if is_own { Permission::Read } else { Permission::DeleteMessages };
-        context.authorize_conversation(room, permission)?;
-        if !is_own && context.rooms().direct_with(room, account).is_some() {
-            let reason = text!(
-                "delete-own-only",
-                "in a direct conversation, you can only delete your own messages"
-            );
-            return Err((Why::Forbidden, reason));
-        }
+
         if context.lookup == MessageLookup::Deleted {
             context.done();
             return Ok(());
@@ -79,7 +107,6 @@ impl FeatureHandler for DeleteMessage {
         context.check_annotation(room)?;
         if !is_own {
             let author = self.message.account;
-            context.require_authority_over(author, Some(room))?;
             context
                 .audit(Draft::new(AuditAction::MessageDeleted, account).target(author).room(room));
         }
@@ -90,6 +117,9 @@ impl FeatureHandler for DeleteMessage {
 }
 
 impl FeatureHandler for React {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::PerRoom(Permission::React), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -162,6 +192,12 @@ impl FeatureHandler for React {
 }
 
 impl FeatureHandler for ClearReaction {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::DeleteMessages, |request| request.message.room),
+        Audit::One(&[AuditAction::ReactionCleared]),
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -172,7 +208,6 @@ impl FeatureHandler for ClearReaction {
 
     /// A message names only its first reactors, so this runs again until none are left.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.message.room, Permission::DeleteMessages)?;
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         let mut reactions = details.annotations.unwrap_or_default().reactions.into_iter();
         let Some(Reaction { emoji, users, .. }) =
@@ -181,7 +216,12 @@ impl FeatureHandler for ClearReaction {
             context.done();
             return Ok(());
         };
-        context.check_annotation(self.message.room)?;
+        let Identity { room, account: author, .. } = self.message;
+        context.check_annotation(room)?;
+        users.iter().try_for_each(|(user, _)| context.require_authority_over(*user, Some(room)))?;
+        context.audit(
+            Draft::new(AuditAction::ReactionCleared, context.account()).target(author).room(room),
+        );
         for (user, _) in users {
             // It must beat any ID that the user could have chosen.
             let mid = Mid::at(

@@ -6,10 +6,15 @@ pub use chatty_protocol::features::timeline::conversations::{
     PREVIEW_BYTES_MAX, ReadUpto, UNREAD_COUNT_MAX,
 };
 
+use crate::chat::access::Permission;
 use crate::chat::features::room::defaults;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 
 impl FeatureHandler for FollowAccount {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

@@ -7,6 +7,7 @@ use crate::chat::access::Permission;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::room::imported_direct::readable_history;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::store::is_before_cutoff;
 use crate::wire::session::Item;
 
@@ -14,6 +15,9 @@ use crate::wire::session::Item;
 const SCANNED_MAX: usize = 1000;
 
 impl FeatureHandler for ListFiles {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Download), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

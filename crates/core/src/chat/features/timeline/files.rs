@@ -5,16 +5,13 @@ pub use chatty_protocol::features::timeline::files::{
 };
 
 use crate::bugs::bug;
-use crate::chat::access::Permission;
-use crate::chat::features::account::provider::expiry;
-use crate::chat::features::admin::suspend::suspension;
+use crate::chat::access::{Credential, Permission, Scope};
 use crate::chat::features::timeline::read_messages::SELECTED_MAX;
 use crate::chat::features::timeline::replies::message_texts;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
-use crate::chat::rooms::Rooms;
+use crate::chat::gate::{Access, Audit, Needs, Scopes, check_credential};
 use crate::chat::{Chat, access};
 use crate::node::Node;
-use crate::node::files::FILES_MAX;
 use crate::text;
 use crate::types::event::Msg;
 use crate::types::file::{Attachment, FileState};
@@ -27,6 +24,8 @@ use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
 /// A new message's file counts as being uploaded for this long, even before a piece has arrived.
 const UPLOAD_STARTS_MS: u64 = 60_000;
+/// One account can have one in this many of the files that the cluster can hold.
+const FILE_SHARES: usize = 5;
 
 /// Checks a file and the text of its message.
 pub(super) fn check_attachment(file: &Attachment, text: &str) -> Result<(), Refusal> {
@@ -38,6 +37,9 @@ pub(super) fn check_attachment(file: &Attachment, text: &str) -> Result<(), Refu
 }
 
 impl FeatureHandler for SendFile {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::PerRoom(Permission::Say), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -57,13 +59,14 @@ impl FeatureHandler for SendFile {
 }
 
 impl FeatureHandler for CheckUpload {
+    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let checked =
-            check_limits(context.node, context.rooms(), context.account(), self.size, self.size);
+        let checked = check_limits(context.node, context.account(), self.size, self.size);
         checked.map_err(|(code, reason)| {
             // This code makes the client try the other servers.
             let may_fit_elsewhere =
@@ -78,7 +81,6 @@ impl FeatureHandler for CheckUpload {
 /// Checks that an account may add a file of this size, which takes `bytes` with its thumbnail.
 pub(crate) fn check_limits(
     node: &Node,
-    rooms: &Rooms,
     account: AccountId,
     size: u64,
     bytes: u64,
@@ -86,16 +88,9 @@ pub(crate) fn check_limits(
     let (limits, ledger) = (&node.config.limits, &node.broadcast.files);
     let left = |limit: u64, of| limit.saturating_sub(ledger.used_bytes(of));
     let (own, all) = (limits.account_file_bytes, limits.cluster_file_bytes);
-    // A user can't delete their files in a room that they can no longer read.
-    let now_ms = node.clock.last().ms();
-    let is_lost = |room| {
-        rooms.name(room).is_some()
-            && !account.is_imported()
-            && access::authorize(rooms, now_ms, account, room, Permission::Read).is_err()
-    };
-    let lost = ledger.usage_by_room(account).filter(|(room, _)| is_lost(*room));
-    let allowed = lost.map(|(_, bytes)| bytes).fold(own, u64::saturating_add);
-    let (own_left, all_left) = (left(allowed, Some(account)), left(all, None));
+    let (own_left, all_left) = (left(own, Some(account)), left(all, None));
+    let files_max = node.files_limit();
+    let own_files_max = files_max.div_ceil(FILE_SHARES);
     let problem = if bug!(FileLimitsIgnored) {
         return Ok(());
     } else if limits.file_bytes == 0 {
@@ -128,12 +123,18 @@ pub(crate) fn check_limits(
             left,
             limit
         )
-    } else if ledger.count() >= FILES_MAX {
+    } else if ledger.count() >= files_max {
         text!(
             "limit-files",
             "the file is {size}, but the cluster has reached the limit of {max} files; delete some first",
             size = Arg::Bytes(size),
-            max = FILES_MAX
+            max = files_max
+        )
+    } else if ledger.count_of(account) >= own_files_max && !account.is_imported() {
+        text!(
+            "limit-own-files",
+            "your account has reached the limit of {max} files; delete some first",
+            max = own_files_max
         )
     } else if ledger.free_bytes.is_some_and(|free| bytes > free) {
         text!(
@@ -148,6 +149,12 @@ pub(crate) fn check_limits(
 }
 
 impl FeatureHandler for GetFileTickets {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API,
+        Needs::InConversation(Permission::Download, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -159,9 +166,7 @@ impl FeatureHandler for GetFileTickets {
                 format!("request at most {SELECTED_MAX} tickets at once").into(),
             ));
         }
-        context.authorize_conversation(self.room, Permission::Download)?;
-        let (bearer, now_ms) =
-            (Bearer::User(context.account(), context.login()), context.clock_ms());
+        let (bearer, now_ms) = (context.bearer(), context.clock_ms());
         let access = |message: &MessageRef| {
             let identity = message.in_room(self.room);
             let state = context.node.file_state(context.now.time, &identity);
@@ -200,16 +205,13 @@ pub(crate) fn authorize_transfer(
     if bug!(TicketKeepsAccess) {
         return Ok(());
     }
-    if chat.rooms.is_account_deleted(account) {
-        return Err(forbidden("this account was deleted"));
-    }
-    if !bug!(TicketKeepsLogin) {
-        chat.rooms.accepts_token(account, login.as_ref()).map_err(|reason| forbidden(&reason))?;
-    }
-    expiry::refusal(&chat.rooms, account).map_or(Ok(()), |(_, reason)| Err(forbidden(&reason)))?;
-    if let Some(reason) = suspension(&chat.rooms, now_ms, account) {
-        return Err(forbidden(&reason));
-    }
+    let checked = match bug!(TicketKeepsLogin) {
+        true => access::check_active(&chat.rooms, now_ms, account, Scope::Login),
+        false => check_credential(&chat.rooms, now_ms, account, Credential::of_ticket(login)),
+    };
+    checked.map_err(
+        |(code, reason)| if code == Why::NotReady { behind() } else { forbidden(&reason) },
+    )?;
     // Tickets for a direct conversation are only issued to its two users, who never lose access.
     let room = ticket.message.room;
     if chat.rooms.name(room).is_some()

@@ -7,9 +7,12 @@ pub use chatty_protocol::features::timeline::flags::{
 };
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::activity::requests;
 
 impl FeatureHandler for SetFlags {
+    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -24,6 +27,8 @@ impl FeatureHandler for SetFlags {
 }
 
 impl FeatureHandler for MarkAllRead {
+    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -34,6 +39,8 @@ impl FeatureHandler for MarkAllRead {
 }
 
 impl FeatureHandler for MarkPosition {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ / 2
     }

@@ -2,12 +2,17 @@
 
 pub use chatty_protocol::features::timeline::history::History;
 
+use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::id::RoomId;
 use crate::types::time::Key;
 use crate::wire::session::{PAGE_LINES_MAX, Target};
 
 impl FeatureHandler for History {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

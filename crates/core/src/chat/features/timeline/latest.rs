@@ -2,9 +2,14 @@
 
 pub use chatty_protocol::features::timeline::latest::ReadLatest;
 
+use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 
 impl FeatureHandler for ReadLatest {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         // It scans as much as an attach that looks for unread direct messages.
         10 * cost::READ

@@ -4,12 +4,15 @@
 pub use chatty_protocol::features::timeline::mark_read::Mark;
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::activity::watchers;
 use crate::types::id::RoomId;
 use crate::types::time::Key;
 use crate::wire::session::{MARKS_MAX, Why};
 
 impl FeatureHandler for Mark {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ / 2
     }

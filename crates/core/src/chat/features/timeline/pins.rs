@@ -6,6 +6,7 @@ pub use chatty_protocol::features::timeline::pins::{
 
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::PINS;
 use crate::chat::rooms::Rooms;
@@ -31,12 +32,17 @@ pub(crate) fn pinned_messages(rooms: &Rooms, room: RoomId) -> Option<PinnedMessa
 }
 
 impl FeatureHandler for Pin {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::Pin, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::Pin)?;
         let name = context.name_of(self.room)?;
         let pinned: Vec<Identity> = pinned(context.rooms(), self.room).collect();
         let message = Identity { room: self.room, account: self.author, mid: self.line };
@@ -88,6 +94,12 @@ pub(super) fn unpin_deleted(
 }
 
 impl FeatureHandler for ListPins {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::Read, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -97,7 +109,6 @@ impl FeatureHandler for ListPins {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize(self.room, Permission::Read)?;
         // The scan includes unpinned entries.
         let entries = context.rooms().features(PINS, self.room).count();
         if !context.pay_list(entries) {

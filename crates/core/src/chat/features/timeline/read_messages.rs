@@ -4,11 +4,18 @@ pub use chatty_protocol::features::timeline::read_messages::{ReadMessages, SELEC
 
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::Why;
 
 pub use crate::store::Selection;
 
 impl FeatureHandler for ReadMessages {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API,
+        Needs::InConversation(Permission::Read, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -19,7 +26,6 @@ impl FeatureHandler for ReadMessages {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_selection(&self.selection)?;
-        context.authorize_conversation(self.room, Permission::Read)?;
         context.read_selection(self.room, self.selection.clone());
         Ok(())
     }

@@ -4,11 +4,16 @@ pub use chatty_protocol::features::timeline::search::{
     HITS_MAX, QUERY_BYTES_MAX, Search, SearchHit, SearchResults,
 };
 
+use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::request::search;
 use crate::wire::session::Target;
 
 impl FeatureHandler for Search {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::PerRoom(Permission::Read), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

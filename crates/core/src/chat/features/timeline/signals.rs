@@ -9,6 +9,7 @@ use super::replies::message_texts;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::node::Node;
 use crate::types::id::{EventId, RoomId};
 use crate::wire::frame::RawEphemeral;
@@ -18,6 +19,9 @@ use crate::wire::session::{Request, Target};
 pub(crate) const SIGNAL_EVENT: u16 = 26;
 
 impl FeatureHandler for SendSignal {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Say), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }

@@ -3,11 +3,16 @@
 pub use chatty_protocol::features::timeline::tagged::{SendTagged, TAGS_BYTES_MAX};
 
 use super::replies::message_texts;
+use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::message::Extras;
 use crate::wire::session::Level;
 
 impl FeatureHandler for SendTagged {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Say), Audit::None);
+
     fn cost(&self) -> u64 {
         1
     }

@@ -8,6 +8,7 @@ pub use chatty_protocol::features::timeline::typing::{
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::node::Node;
 use crate::types::id::{AccountId, EventId, RoomId};
 use crate::wire::frame::RawEphemeral;
@@ -16,13 +17,18 @@ use crate::wire::frame::RawEphemeral;
 pub(crate) const TYPING_EVENT: u16 = 7;
 
 impl FeatureHandler for StartTyping {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InConversation(Permission::Say, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::READ
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (room, account) = (self.room, context.account());
-        context.authorize_conversation(room, Permission::Say)?;
         let RequestContext { chat, node, .. } = context;
         let in_room = chat.rooms.direct_with(room, account).is_none().then_some(room);
         // It does not travel in this server's log, so it must name that log's changes too.

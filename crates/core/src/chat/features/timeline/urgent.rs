@@ -8,11 +8,15 @@ use super::replies::message_texts;
 use crate::chat::access::Permission;
 use crate::chat::features::timeline::files::check_attachment;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::id::Slot;
 use crate::types::message::Extras;
 use crate::wire::session::Item;
 
 impl FeatureHandler for SendMessage {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::PerRoom(Permission::Say), Audit::None);
+
     fn cost(&self) -> u64 {
         if self.file.is_some() { cost::WRITE } else { 1 }
     }
@@ -36,12 +40,17 @@ impl FeatureHandler for SendMessage {
 }
 
 impl FeatureHandler for GetMissingSites {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InConversation(Permission::Read, |request| request.room),
+        Audit::None,
+    );
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.authorize_conversation(self.room, Permission::Read)?;
         let (node, event) = (&*context.node, self.key.event());
         let mut has_it: BTreeMap<Option<&Slot>, bool> = BTreeMap::new();
         for server in &node.members().all {

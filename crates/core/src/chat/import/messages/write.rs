@@ -136,7 +136,7 @@ impl MessageWriter<'_> {
         });
         let total = node.broadcast.files.used_bytes(None).saturating_add(all);
         let bytes = if total > node.config.limits.cluster_file_bytes { all } else { own };
-        check_limits(node, &self.chat.rooms, account, file.size, bytes)
+        check_limits(node, account, file.size, bytes)
             .map_err(|(_, reason)| ImportOutcome::FileRefused(reason.into()))
     }
 

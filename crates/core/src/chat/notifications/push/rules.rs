@@ -4,11 +4,10 @@ use super::reminders::LATE_MAX_MS;
 use super::{AGE_MAX_MS, alerts};
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::access::Permission;
+use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::features::account::push::notifies_all;
 use crate::chat::features::account::settings::{Setting, Settings, settings_of};
-use crate::chat::features::admin::suspend::suspension;
 use crate::store::is_retained;
 use crate::types::attention::RoomMention;
 use crate::types::id::{AccountId, RoomId};
@@ -188,7 +187,6 @@ fn has_access(chat: &Chat, now_ms: u64, medium: Medium, account: AccountId, room
             && (chat.rooms.is_member(room, account) || is_watching)
             && chat.check_access(now_ms, account, room, Permission::Watch).is_ok()
     };
-    suspension(&chat.rooms, now_ms, account).is_none()
-        && !chat.rooms.is_login_expired(account)
+    check_active(&chat.rooms, now_ms, account, Scope::Login).is_ok()
         && (chat.rooms.direct_with(room, account).is_some() || is_in_room())
 }

@@ -7,38 +7,38 @@
 use serde::Serialize;
 
 use super::throttle::LoginThrottle;
+use crate::chat::access::Credential;
 use crate::chat::accounts::{DeviceAccess, StoredDevice, device_name_exhausted};
-use crate::chat::features::account::api_tokens::{self, ApiTokenId};
 use crate::chat::features::account::provider;
-use crate::chat::features::account::reset::logout_reason;
 use crate::chat::features::{Refusal, feature};
+use crate::chat::gate::Scopes;
 use crate::chat::registers::{Trailing, TypedKey};
 use crate::chat::sessions::delivery::pending::PendingResponse;
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
-use crate::chat::sessions::request::refuse::{SESSION, refusal};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::sessions::{Phase, Sessions};
 use crate::chat::{Chat, registers};
 use crate::io::{PasswordDone, PasswordWork};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::event::Event;
+use crate::types::file_ticket::Bearer;
 use crate::types::id::{AccountId, DeviceId, Mid, ReadToken, SessionId};
 use crate::types::password::normalize;
 use crate::types::time::{Now, Time};
-use crate::types::token::{AddressHash, LoginClaims};
+use crate::types::token::{AddressHash, DeviceScope, LoginClaims};
 use crate::wire::session::Why;
 
 /// How a session authenticated.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Credentials {
-    /// Its login, if its account has a password.
-    pub(crate) given: Option<LoginClaims>,
-    /// The API token that it attached with. `given` is then the login that created the token.
-    pub(crate) api_token: Option<ApiTokenId>,
-    /// The credentials that take effect once the password that it set is on disk.
-    pending: Option<(Mid, LoginClaims)>,
+    pub(crate) current: Credential,
+    /// The credential that takes effect once the password that it set is on disk.
+    pending: Option<(Mid, Credential)>,
+    /// Whether it has set a password, and the gate is to check it again after the response.
+    awaits_review: bool,
     /// The result of a request's password check, and the password that the account had at the time.
     pub(crate) proved: Option<(Option<Mid>, PasswordDone)>,
 }
@@ -48,7 +48,7 @@ impl Credentials {
     /// take effect.
     fn written(&mut self, event: Mid) {
         if let Some((_, renewed)) = self.pending.take_if(|(password, _)| *password == event) {
-            self.given = Some(renewed);
+            (self.current, self.awaits_review) = (renewed, true);
         }
     }
 }
@@ -131,7 +131,9 @@ impl RequestContext<'_> {
         changes.password.since =
             self.change_as(by, registers::password(account), &(event, &hash))?.hlc;
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
-            session.credentials.pending = Some((event, changes.generation().claims(id)));
+            let (login, now_ms) = (changes.generation().claims(id), changes.password.since.ms());
+            session.credentials.pending =
+                Some((event, Credential::new(login, DeviceScope::Full, now_ms)));
         }
         self.chat.answer_later(self.node, self.id, PendingResponse::Token);
         Ok(())
@@ -151,14 +153,25 @@ impl RequestContext<'_> {
         }
         // A new password comes with a full login, which an app password must not gain without a code.
         if rooms.password(account).is_none() || rooms.has_second_factor(account) {
-            self.require_full_login()?;
+            self.chat.check_scope(self.id, Scopes::LOGIN)?;
         }
         Ok(())
     }
 
     /// How the requester logged in, if the account has a password.
     pub(crate) fn login(&self) -> Option<LoginClaims> {
-        self.chat.sessions.all.get(&self.id)?.credentials.given
+        self.chat.sessions.credential(self.id)?.login
+    }
+
+    /// The same, for a request that only logins can send.
+    pub(crate) fn require_login(&self) -> Result<LoginClaims, Refusal> {
+        self.login().ok_or_else(|| (Why::Forbidden, "log in first".into()))
+    }
+
+    /// The holder of the requester's file tickets.
+    pub(crate) fn bearer(&self) -> Bearer {
+        let credential = self.chat.sessions.credential(self.id).unwrap_or_default();
+        Bearer::User(self.account(), credential.to_ticket())
     }
 
     /// The requesting device, if the account has a password.
@@ -270,25 +283,31 @@ impl Chat {
         }
         self.pump(node, now, id);
     }
+}
 
-    /// Handles a change to an account's password, devices or API tokens. Sessions that used a
-    /// replaced password, a revoked device or a revoked token end.
-    pub(crate) fn credentials_changed(&mut self, node: &mut Node, event: &Event) {
-        let account = event.actor;
-        let ids: Vec<SessionId> = self.sessions.index.of(account).collect();
-        for id in ids {
-            let Some(session) = self.sessions.all.get_mut(&id) else { continue };
-            session.credentials.written(event.mid);
-            let given = session.credentials.given;
-            if let Some(token) = session.credentials.api_token {
-                if let Err((code, reason)) = api_tokens::check(&self.rooms, account, token) {
-                    self.reject_session(node, id, refusal(SESSION, code, reason));
-                }
-            } else if let Err(reason) = self.rooms.accepts_token(account, given.as_ref()) {
-                let reason = logout_reason(&self.rooms, account, given.as_ref(), reason);
-                self.reject_session(node, id, refusal(SESSION, Why::BadToken, reason));
-            }
+impl Sessions {
+    /// A session's credential, if it has attached.
+    pub(crate) fn credential(&self, id: SessionId) -> Option<Credential> {
+        let session = self.all.get(&id).filter(|session| session.phase != Phase::New)?;
+        Some(session.credentials.current)
+    }
+
+    /// Gives its new credential to the session that set a password with this event.
+    pub(crate) fn password_written(&mut self, event: &Event) {
+        for id in self.index.of(event.actor) {
+            self.all.get_mut(&id).into_iter().for_each(|it| it.credentials.written(event.mid));
         }
+    }
+
+    /// Whether a session's review waits for the response to its new password.
+    pub(crate) fn awaits_review(&self, id: SessionId) -> bool {
+        self.all.get(&id).is_some_and(|session| session.credentials.awaits_review)
+    }
+
+    /// Whether that response has now been sent.
+    pub(crate) fn take_due_review(&mut self, id: SessionId) -> bool {
+        let session = self.all.get_mut(&id).filter(|session| session.pending.answers.is_empty());
+        session.is_some_and(|session| std::mem::take(&mut session.credentials.awaits_review))
     }
 }
 
@@ -300,13 +319,14 @@ mod tests {
     #[test]
     fn new_password_takes_effect_once_persisted() {
         let (password, device) = (Mid::new(2), DeviceId::new(3));
-        let new = LoginClaims { password, set_at: Hlc::default(), device };
+        let login = LoginClaims { password, set_at: Hlc::default(), device };
+        let new = Credential::new(login, DeviceScope::Full, 0);
         let mut credentials =
             Credentials { pending: Some((password, new)), ..Credentials::default() };
         let given = [1, 2].map(|event| {
             credentials.written(Mid::new(event));
-            credentials.given
+            credentials.current.login
         });
-        assert_eq!(given, [None, Some(new)]);
+        assert_eq!(given, [None, Some(login)]);
     }
 }

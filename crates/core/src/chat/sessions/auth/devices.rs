@@ -6,12 +6,11 @@ use crate::chat::accounts::{
     DEVICES_MAX, DeviceAccess, DeviceOrigin, StoredDevice, device_name_exhausted,
 };
 use crate::chat::features::account::approval::Approvals;
-use crate::chat::features::account::login::LoggedIn;
 use crate::chat::features::account::second_factor::CodeGuard;
 use crate::chat::features::{Refusal, Tell as _};
 use crate::chat::registers::{SECOND_FACTOR, Trailing, TypedKey};
 use crate::chat::rooms::logins::Generation;
-use crate::chat::sessions::connect::tokens::seal;
+use crate::chat::sessions::connect::tokens::logged_in;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::write::Author;
 use crate::chat::{Chat, registers};
@@ -21,7 +20,7 @@ use crate::types::event::{Body, Nick};
 use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::Hlc;
-use crate::types::token::LoginClaims;
+use crate::types::token::{DeviceScope, LoginClaims};
 use crate::wire::session::{Item, Why};
 
 /// The longest chain of devices that each approved the next and are all still logged in.
@@ -40,29 +39,6 @@ impl RequestContext<'_> {
     /// Checks that all servers know the ways to log in that 0.3.0 added.
     pub(crate) fn require_login_features(&self) -> Result<(), Refusal> {
         self.node.check_feature(SECOND_FACTOR).map_err(|error| (Why::Forbidden, error))
-    }
-
-    /// The requester's login, unless they are a guest or used an app password or a certificate.
-    pub(crate) fn require_full_login(&self) -> Result<LoginClaims, Refusal> {
-        let guest =
-            text!("devices-need-login", "register first, to use your account on other devices");
-        self.refuse_app_login()?;
-        self.login().ok_or((Why::Forbidden, guest))
-    }
-
-    /// Checks that the requester used neither an app password nor a certificate.
-    pub(crate) fn refuse_app_login(&self) -> Result<(), Refusal> {
-        if self
-            .device()
-            .is_some_and(|id| self.rooms().device_origin(self.account(), id).is_for_app())
-        {
-            let reason = text!(
-                "app-login-restricted",
-                "an app password or a certificate can't do that; use a device on which you logged in"
-            );
-            return Err((Why::Forbidden, reason));
-        }
-        Ok(())
     }
 
     /// Adds a device to the requester's account. It has their generation, and so can't outlast it.
@@ -115,14 +91,18 @@ impl RequestContext<'_> {
                 &(stored, Trailing::ABSENT, Trailing::ABSENT),
             )?;
         }
-        self.answer_logged_in(account, generation.claims(id));
+        self.answer_logged_in(account, generation.claims(id), DeviceScope::Full);
         Ok(())
     }
 
     /// Responds with a token.
-    pub(crate) fn answer_logged_in(&mut self, account: AccountId, claims: LoginClaims) {
-        let token = seal(self.node, account, Some(claims), self.node.broadcast.not_everywhere());
-        self.answer(Item::Fact(LoggedIn { account, token }.to_fact()));
+    pub(crate) fn answer_logged_in(
+        &mut self,
+        account: AccountId,
+        claims: LoginClaims,
+        scope: DeviceScope,
+    ) {
+        self.answer(Item::Fact(logged_in(self.node, account, claims, scope).to_fact()));
     }
 
     /// Writes a second factor or a link to the provider, after the account's other credentials.

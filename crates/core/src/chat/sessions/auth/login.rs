@@ -11,12 +11,13 @@
 use super::throttle::Familiar;
 use crate::chat::Chat;
 use crate::chat::features::account::app_passwords;
+use crate::chat::features::account::login::LoginWithCode;
 use crate::chat::features::account::login::with_code::complete_login;
-use crate::chat::features::account::login::{LoggedIn, LoginWithCode};
 use crate::chat::features::account::register::check_device;
 use crate::chat::features::{self, Tell as _};
+use crate::chat::gate::Handler;
 use crate::chat::sessions::auth::login_cache::PasswordProof;
-use crate::chat::sessions::connect::tokens::seal;
+use crate::chat::sessions::connect::tokens::logged_in;
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::{BUSY_MS, RequestRejection, busy, refusal};
@@ -27,7 +28,7 @@ use crate::text;
 use crate::types::id::{AccountId, Mid, RequestId, SessionId};
 use crate::types::strings::name::fold;
 use crate::types::time::Now;
-use crate::types::token::AddressHash;
+use crate::types::token::{AddressHash, DeviceScope};
 use crate::types::translatable::Text;
 use crate::wire::session::{Asked, Item, Request, Why};
 
@@ -105,9 +106,9 @@ impl Chat {
         let (mut found, mut hashes) = (Vec::new(), Vec::new());
         for account in self.rooms.login_candidates(&login.name) {
             let claims = self.rooms.claims_of(account, app_passwords::device_of(&login.password));
-            if claims.is_some() && with_code.change.is_none() {
-                let token = seal(node, account, claims, node.broadcast.not_everywhere());
-                self.answer(node, id, Item::Fact(LoggedIn { account, token }.to_fact()));
+            if let Some(claims) = claims.filter(|_| with_code.change.is_none()) {
+                let response = logged_in(node, account, claims, DeviceScope::App);
+                self.answer(node, id, Item::Fact(response.to_fact()));
                 return Ok(());
             }
             let Some(password) = self.rooms.stored_password(account) else { continue };
@@ -241,7 +242,8 @@ impl Chat {
             raw_request: &Request::Feature(raw_request.clone()),
             lookup: MessageLookup::Unknown,
         };
-        complete_login(login, &mut context, account)
+        context
+            .with_audit(Handler::audit(login), |context| complete_login(login, context, account))
             .map_err(|(code, reason)| refusal(*request, code, reason))?;
         self.record_login(now, account, Some(proof), from);
         Ok(())

@@ -7,7 +7,6 @@ use crate::chat::features::Refusal;
 use crate::chat::features::account::reset::ResetLink;
 use crate::chat::registers::values::StoredLink;
 use crate::chat::registers::{Trailing, TypedKey};
-use crate::chat::sessions::Phase;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::write::Author;
 use crate::chat::{Chat, registers};
@@ -21,14 +20,6 @@ use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Why};
 const OPERATOR_LINKS: &str = "chatty 1 password reset links of operators";
 
 impl RequestContext<'_> {
-    /// For requests that are sent before the attach: refuses them after it, and while the server takes no clients.
-    pub(crate) fn require_before_attach(&self) -> Result<(), Refusal> {
-        if self.chat.sessions.all.get(&self.id).is_none_or(|session| session.phase != Phase::New) {
-            return Err((Why::Invalid, "send this before attaching, on a new connection".into()));
-        }
-        Ok(Chat::check_ready(self.node, self.request)?)
-    }
-
     /// Whether this session could attach without an account: guests are welcome, or it has shown a valid link.
     pub(crate) fn admits_newcomer(&mut self) -> bool {
         let (token, cursor, rooms) = (Vec::new(), Vector::new(), Vec::new());

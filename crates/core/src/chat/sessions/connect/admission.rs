@@ -10,9 +10,10 @@
 //! would count later. The use is not refunded either, or a client could create unlimited accounts
 //! with a single-use link by disconnecting each time.
 
+use crate::chat::features::admin::owner;
 use crate::chat::features::invite;
 use crate::chat::features::invite::{UseInvitation, Validator};
-use crate::chat::features::{Feature as _, Refusal, admin::owner, admin::suspend};
+use crate::chat::features::{Feature as _, Refusal};
 use crate::chat::registers::values::{Invitation, InvitationAudience};
 use crate::chat::sessions::auth::address_bans::is_identifying;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
@@ -22,7 +23,7 @@ use crate::io::{ClientSource, GuestPolicy};
 use crate::node::Node;
 use crate::node::setting_table::GUESTS;
 use crate::text;
-use crate::types::id::{AccountId, SessionId};
+use crate::types::id::SessionId;
 use crate::types::secret::Secret;
 use crate::types::secret_link::OwnerPass;
 use crate::types::time::Now;
@@ -163,11 +164,5 @@ impl Chat {
         if let Some(from) = from {
             self.ephemeral_outbox.push(self.addresses.record_local(now.wall_ms, account, from));
         }
-    }
-
-    /// The refusal for a suspended account.
-    pub(crate) fn suspended(&self, now_ms: u64, account: AccountId) -> Option<RequestRejection> {
-        let reason = suspend::suspension(&self.rooms, now_ms, account)?;
-        Some(refusal(SESSION, Why::Forbidden, reason))
     }
 }

@@ -7,55 +7,16 @@
 //! is a member, including those that it joins later.
 
 use super::attach::Admitted;
-use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::access::Permission;
+use crate::chat::access::{Credential, Permission};
 use crate::chat::features::account::api_tokens::{self, API_TOKEN_PREFIX};
-use crate::chat::features::account::delete::deletion;
-use crate::chat::features::profiles::{
-    GetImageTicket, GetProfiles, SearchPeople, SetPhoto, UpdateProfile,
-};
-use crate::chat::features::room::naming::FindRoom;
-use crate::chat::features::timeline::activity::ListActivity;
-use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
-use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFile};
-use crate::chat::features::timeline::flags::{MarkAllRead, SetFlags};
-use crate::chat::features::timeline::read_messages::ReadMessages;
-use crate::chat::features::timeline::replies::SendReply;
-use crate::chat::features::timeline::search::Search;
-use crate::chat::features::timeline::urgent::SendMessage;
-use crate::chat::features::{Close, Feature as _, LegacyRequest as _, Open, cost};
+use crate::chat::features::cost;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
 use crate::chat::sessions::{OpenRoom, Session, Sessions};
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
-use crate::wire::session::{Attach, Direct, Request, Why};
-
-/// The features that an API token can use.
-const FEATURES: [u16; 21] = [
-    Open::NUMBER,
-    Close::NUMBER,
-    FindRoom::NUMBER,
-    ReadMessages::NUMBER,
-    Search::NUMBER,
-    ListActivity::NUMBER,
-    SetFlags::NUMBER,
-    MarkAllRead::NUMBER,
-    SendReply::NUMBER,
-    SendMessage::NUMBER,
-    EditMessage::NUMBER,
-    DeleteMessage::NUMBER,
-    React::NUMBER,
-    CheckUpload::NUMBER,
-    SendFile::NUMBER,
-    GetFileTickets::NUMBER,
-    GetProfiles::NUMBER,
-    SearchPeople::NUMBER,
-    UpdateProfile::NUMBER,
-    SetPhoto::NUMBER,
-    GetImageTicket::NUMBER,
-];
+use crate::wire::session::{Attach, Direct, Why};
 
 /// Whether an attach presents an API token. A session token starts with the cluster's random ID.
 pub(super) fn has_api_token(attach: &Attach) -> bool {
@@ -65,23 +26,7 @@ pub(super) fn has_api_token(attach: &Attach) -> bool {
 impl Session {
     /// Whether it attached with an API token.
     pub(crate) const fn is_api(&self) -> bool {
-        self.credentials.api_token.is_some()
-    }
-
-    /// Whether its credentials allow this kind of request.
-    pub(crate) fn allows(&self, request: &Request) -> bool {
-        let is_listed = match request {
-            Request::Feature(feature_request) => FEATURES.contains(&feature_request.number),
-            Request::Send(_)
-            | Request::History(_)
-            | Request::Rooms(_)
-            | Request::Who(_)
-            | Request::Open(_)
-            | Request::Close(_)
-            | Request::Ping(_) => true,
-            _ => false,
-        };
-        is_listed || !self.is_api() || bug!(ApiTokenUnrestricted)
+        self.credentials.current.api_token.is_some()
     }
 }
 
@@ -105,13 +50,17 @@ impl Chat {
             let reason = "that is not an API token of this cluster; check that it is complete";
             return Err(refusal(SESSION, Why::BadToken, reason));
         };
-        deletion(&self.rooms, account).map_or(Ok(()), Err).map_err(refused)?;
-        let given = api_tokens::check(&self.rooms, account, id).map_err(refused)?;
+        // The gate refuses a token that has no login to look up.
+        let login = api_tokens::check(&self.rooms, account, id).unwrap_or_default();
+        let credential = Credential { login, api_token: Some(id), ..Credential::default() };
+        let credential = self
+            .admit_credential(node, node.clock.client_time_ms(now), account, credential)
+            .map_err(refused)?;
         let cost = if attach.direct == Direct::Take { 2 * cost::READ } else { cost::LOOKUP };
         self.sessions.rates.pay_as(now.time, account, node.config.limits.session_rate, cost)?;
         (attach.nick, attach.rooms) = (None, Vec::new());
         let (seen, need) = (Hlc::default(), attach.cursor.clone());
-        Ok(Admitted { account, given, api_token: Some(id), seen, need })
+        Ok(Admitted { account, credential, seen, need })
     }
 
     /// Opens all of its account's rooms in a session, if it is an event stream.

@@ -9,13 +9,8 @@ use std::sync::Arc;
 use chatty_protocol::features::cause::Cause;
 
 use super::api::has_api_token;
-use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::features::account::api_tokens::ApiTokenId;
-use crate::chat::features::account::delete::deletion;
-use crate::chat::features::account::provider::expiry;
-use crate::chat::features::account::reset::logout_reason;
-use crate::chat::features::account::second_factor;
+use crate::chat::access::Credential;
 use crate::chat::features::cost;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::auth::nick_claims::NickClaim;
@@ -29,7 +24,7 @@ use crate::text;
 use crate::types::event::{Body, Nick};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Now, Time};
-use crate::types::token::{LoginClaims, Token};
+use crate::types::token::Token;
 use crate::types::vector::Vector;
 use crate::wire::session::{
     Attach, Direct, ROOMS_OPEN_MAX, ServerState, Why, validate_nick, validate_room,
@@ -88,10 +83,7 @@ impl Attaching {
 /// An admitted client.
 pub(super) struct Admitted {
     pub(super) account: AccountId,
-    /// The credentials behind the token, if the account has a password.
-    pub(super) given: Option<LoginClaims>,
-    /// The API token, if it presented one.
-    pub(super) api_token: Option<ApiTokenId>,
+    pub(super) credential: Credential,
     /// The timestamp that its events must exceed.
     pub(super) seen: Hlc,
     /// See [`Attaching::need`].
@@ -125,24 +117,14 @@ impl Chat {
         let account_origin =
             if attach.token.is_empty() { AccountOrigin::Created } else { AccountOrigin::Existing };
         match self.admit(node, now, id, &mut attach) {
-            Ok(Admitted { account, given, api_token, seen, need }) => {
-                if let Some(rejection) = self.suspended(node.clock.client_time_ms(now), account) {
-                    return self.reject_session(node, id, rejection);
-                }
-                let lacks_factor = api_token.is_none() && self.rooms.lacks_required_factor(account);
-                let pause = lacks_factor.then(second_factor::required);
-                if let Some((code, reason)) =
-                    pause.or_else(|| expiry::refusal(&self.rooms, account))
-                {
-                    return self.reject_session(node, id, refusal(SESSION, code, reason));
-                }
+            Ok(Admitted { account, credential, seen, need }) => {
+                let is_api = credential.api_token.is_some();
                 attach.token = Vec::new();
                 let need = need.without_imports();
                 let until = now.time + node.config.timing.attach_wait;
                 let Some(session) = self.sessions.all.get_mut(&id) else { return };
-                (session.account, session.credentials.given) = (account, given);
-                session.credentials.api_token = api_token;
-                session.client.unattended |= api_token.is_some();
+                (session.account, session.credentials.current) = (account, credential);
+                session.client.unattended |= is_api;
                 let from = session.client.admission.from;
                 session.attached_at = now.time;
                 session.causal.seen = seen;
@@ -157,11 +139,11 @@ impl Chat {
                 }));
                 self.sessions.index.attach(account, id);
                 self.sessions.schedule.blocked.insert(id);
-                if api_token.is_none() {
+                if !is_api {
                     self.presence.enter(account, None);
                     self.record_address(now, id);
                 }
-                if given.is_some() && api_token.is_none() {
+                if credential.login.is_some() && !is_api {
                     self.record_login(now, account, None, from);
                 }
                 self.advance(node, now, id);
@@ -212,7 +194,7 @@ impl Chat {
                 let nick = attach.nick.as_deref();
                 let account = GatewayContext::new(self, node, now).admit_visitor(id, nick)?;
                 let (seen, need) = (Hlc::default(), Vector::new());
-                return Ok(Admitted { account, given: None, api_token: None, seen, need });
+                return Ok(Admitted { account, credential: Credential::default(), seen, need });
             }
             if self.rooms.accounts() >= node.config.limits.accounts {
                 let reason = text!(
@@ -232,7 +214,7 @@ impl Chat {
             guests.take(now.time, 1).map_err(too_fast)?;
             let account = AccountId::of_guest(now.wall_ms, node.rng.bits128());
             let (seen, need) = (Hlc::default(), attach.cursor.clone());
-            return Ok(Admitted { account, given: None, api_token: None, seen, need });
+            return Ok(Admitted { account, credential: Credential::default(), seen, need });
         }
         if has_api_token(attach) {
             return self.admit_api_client(node, now, attach);
@@ -241,18 +223,15 @@ impl Chat {
         let Some(token) = Token::open(&attach.token, &config.token_key, config.me.cluster) else {
             return Err(refusal(SESSION, Why::BadToken, Cause::ForeignToken.text()));
         };
-        let Token { account, given, hlc: seen, .. } = token;
-        if let Some((code, reason)) = deletion(&self.rooms, account)
-            && !bug!(DeletedAccountAttaches)
-        {
-            return Err(refusal(SESSION, code, reason));
-        }
-        let taken = self.rooms.accepts_token(account, given.as_ref());
-        let reason = |cause| logout_reason(&self.rooms, account, given.as_ref(), cause);
-        taken.map_err(|cause| refusal(SESSION, Why::BadToken, reason(cause)))?;
+        let (account, seen) = (token.account, token.hlc);
+        let (credential, now_ms) =
+            (Credential::of_token(&token, &attach.token), node.clock.client_time_ms(now));
+        let credential = self
+            .admit_credential(node, now_ms, account, credential)
+            .map_err(|(code, reason)| refusal(SESSION, code, reason))?;
         let mut need = self.bounded(node, token.vector);
         need.join(&attach.cursor);
-        Ok(Admitted { account, given, api_token: None, seen, need })
+        Ok(Admitted { account, credential, seen, need })
     }
 
     /// Checks that this server accepts clients.

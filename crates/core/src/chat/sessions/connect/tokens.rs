@@ -2,11 +2,13 @@
 //! knows what it must have first.
 
 use crate::chat::Chat;
+use crate::chat::access::Credential;
+use crate::chat::features::account::login::LoggedIn;
 use crate::chat::sessions::Session;
 use crate::node::Node;
 use crate::types::id::{AccountId, SessionId};
 use crate::types::time::Now;
-use crate::types::token::{LoginClaims, Token};
+use crate::types::token::{DeviceScope, LoginClaims, Token};
 use crate::types::vector::Vector;
 use crate::wire::session::{Item, Line, TokenBytes};
 
@@ -69,7 +71,7 @@ impl Session {
         if self.is_api() || self.is_visitor() {
             return Vec::new();
         }
-        seal(node, self.account, self.credentials.given, vector)
+        seal(node, self.account, self.credentials.current, vector)
     }
 }
 
@@ -78,10 +80,22 @@ impl Session {
 pub(crate) fn seal(
     node: &Node,
     account: AccountId,
-    given: Option<LoginClaims>,
+    credential: Credential,
     vector: Vector,
 ) -> Vec<u8> {
     let config = &node.config;
     let (cluster, hlc) = (config.me.cluster, node.clock.last());
-    Token { cluster, account, vector, hlc, given }.seal(&config.token_key)
+    let token = Token { cluster, account, vector, hlc, given: credential.login };
+    token.seal_with(&config.token_key, Some(credential.device))
+}
+
+/// The response to a login. The server has the device's record, or has just written it.
+pub(crate) fn logged_in(
+    node: &Node,
+    account: AccountId,
+    login: LoginClaims,
+    scope: DeviceScope,
+) -> LoggedIn {
+    let credential = Credential::new(login, scope, node.clock.last().ms());
+    LoggedIn { account, token: seal(node, account, credential, node.broadcast.not_everywhere()) }
 }

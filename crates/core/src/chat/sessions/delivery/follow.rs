@@ -305,7 +305,7 @@ impl Chat {
         }
         self.sessions.followers.insert(id, follower);
         // Send mute settings before anything that could trigger a notification.
-        self.send_account_state(node, account, &[id]);
+        self.send_account_state(node, now, account, &[id]);
         let servers = self.servers_update(node);
         self.send_update(node, vec![id], &servers);
         self.load_histories(node);

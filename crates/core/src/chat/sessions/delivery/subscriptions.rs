@@ -183,7 +183,7 @@ impl Chat {
         for account in std::mem::take(&mut self.sessions.subscriptions.own) {
             let sessions = self.sessions.followers_of(account);
             if !sessions.is_empty() {
-                self.send_account_state(node, account, &sessions);
+                self.send_account_state(node, now, account, &sessions);
             }
         }
         if std::mem::take(&mut self.sessions.subscriptions.servers) {
@@ -271,10 +271,11 @@ impl Chat {
     pub(crate) fn send_account_state(
         &mut self,
         node: &mut Node,
+        now: Now,
         account: AccountId,
         sessions: &[SessionId],
     ) {
-        for update in features::account_updates(self, account) {
+        for update in features::account_updates(self, node.clock.client_time_ms(now), account) {
             self.deliver_answer(node, sessions.to_vec(), Item::Fact(update));
         }
     }

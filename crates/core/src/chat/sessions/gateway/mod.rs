@@ -32,7 +32,6 @@ use notices::Inboxes;
 pub(crate) use session::{GatewaySession, Progress};
 use users::Users;
 use visitors::Homes;
-pub(crate) use visitors::needs_account;
 
 /// The state that a server's gateway sessions share.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]

@@ -49,7 +49,7 @@ impl Session {
 
     /// Whether its user has no account, and therefore gets no token.
     pub(crate) const fn is_visitor(&self) -> bool {
-        self.account.is_of_visitor() && self.credentials.given.is_none()
+        self.account.is_of_visitor() && self.credentials.current.login.is_none()
     }
 
     /// Whether it waits for the linked servers.
@@ -127,7 +127,6 @@ impl Gateways {
 
 impl RequestContext<'_> {
     pub(crate) fn start_gateway(&mut self, start: &StartGateway) -> Result<(), Refusal> {
-        self.require_before_attach()?;
         self.node.require_version(GATEWAYS_FROM).map_err(|error| (Why::Forbidden, error))?;
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
             session.gateway = Some(Box::new(GatewaySession {

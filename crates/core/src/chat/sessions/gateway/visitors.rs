@@ -11,18 +11,9 @@ use super::{GatewayContext, Progress};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Permission};
-use crate::chat::features::account::api_tokens::CreateApiToken;
-use crate::chat::features::account::delete::DeleteAccount;
-use crate::chat::features::account::notifications::SetNotificationPreferences;
-use crate::chat::features::account::push::{SetNotifyAll, SubscribePush};
-use crate::chat::features::account::settings::ChangeSetting;
-use crate::chat::features::admin::owner::ClaimOwnership;
+use crate::chat::features::Refusal;
 use crate::chat::features::admin::suspend;
-use crate::chat::features::invite::{ClaimIdentity, Invite};
 use crate::chat::features::members::activity::UserChange;
-use crate::chat::features::profiles::{AddEmoji, SetPhoto, UpdateProfile};
-use crate::chat::features::room::webhooks::CreateWebhook;
-use crate::chat::features::{Feature as _, Refusal};
 use crate::chat::rooms::members;
 use crate::chat::rooms::visitors::{NameClaim, Visit, Visitor, VisitorTrace};
 use crate::chat::sessions::auth::nick_claims::nick_taken;
@@ -34,7 +25,7 @@ use crate::types::id::{AccountId, EventId, Origin, RoomId, SessionId};
 use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key, Time};
 use crate::types::to_bytes;
-use crate::wire::session::{ClosedWhy, ROOMS_OPEN_MAX, Request, Why};
+use crate::wire::session::{ClosedWhy, ROOMS_OPEN_MAX, Why};
 
 /// How long the visitors of an unreachable server stay. Some clients take five minutes to reconnect.
 const LOST_GRACE: Duration = Duration::from_secs(6 * 60);
@@ -44,26 +35,6 @@ const VISITORS_MAX: usize = 1 << 20;
 const CONNECTION_LOST: &str = "Connection closed";
 /// The context that the token key signs to derive a visitor's host from their address.
 const HOST_CONTEXT: &str = "chatty host of a visitor";
-
-/// Whether a request stores something for its user that would outlast a visitor.
-pub(crate) fn needs_account(request: &Request) -> bool {
-    let numbers = [
-        ChangeSetting::NUMBER,
-        ClaimIdentity::NUMBER,
-        ClaimOwnership::NUMBER,
-        CreateApiToken::NUMBER,
-        CreateWebhook::NUMBER,
-        DeleteAccount::NUMBER,
-        Invite::NUMBER,
-        SetNotificationPreferences::NUMBER,
-        SetNotifyAll::NUMBER,
-        SubscribePush::NUMBER,
-        UpdateProfile::NUMBER,
-        SetPhoto::NUMBER,
-        AddEmoji::NUMBER,
-    ];
-    matches!(request, Request::Feature(feature_request) if numbers.contains(&feature_request.number))
-}
 
 /// Where a visitor is connected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -284,14 +284,8 @@ impl Chat {
             ));
         }
         if let Some(file) = &extras.file {
-            files::check_limits(
-                node,
-                &self.rooms,
-                self.sessions.account(id),
-                file.size,
-                file.stored_bytes(),
-            )
-            .map_err(refused)?;
+            files::check_limits(node, self.sessions.account(id), file.size, file.stored_bytes())
+                .map_err(refused)?;
         }
         let draft = Draft { room, author: self.sessions.account(id), body, extras };
         let (mentions, attention) = draft.resolve(self, node, now).map_err(refused)?;

@@ -2,17 +2,17 @@
 //!
 //! It mostly just marks who is affected. They are sent the then-current state a moment later.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::de::DeserializeOwned;
 
-use super::refuse::{SESSION, refusal};
 use crate::bugs::bug;
+use crate::chat::features;
 use crate::chat::features::account::approval::Approvals;
-use crate::chat::features::account::second_factor;
 use crate::chat::features::admin::cluster_settings;
+use crate::chat::features::fixed_texts;
 use crate::chat::features::profiles::watchers::PeopleWatchers;
-use crate::chat::features::{self, Refusal};
 use crate::chat::registers::Audience;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::gateway::{GatewayContext, replay};
@@ -178,28 +178,34 @@ impl<What> CommitContext<'_, What> {
         self.chat.open_rooms()
     }
 
-    /// Ends the sessions of an account.
-    pub(crate) fn end_sessions(&mut self, account: AccountId, cause: Refusal) {
-        let (code, reason) = cause;
-        let rejection = refusal(SESSION, code, reason);
-        let sessions = Vec::from_iter(self.chat.sessions.index.of(account));
-        for id in sessions {
-            self.chat.reject_session(self.node, id, rejection.clone());
+    /// Ends those of an account's sessions that no longer pass the gate.
+    pub(crate) fn review_sessions(&mut self, account: AccountId) {
+        self.chat.sessions.password_written(self.event);
+        self.chat.review_sessions(self.node, self.clock_ms(), account);
+    }
+
+    /// The same for every connected user.
+    pub(crate) fn review_all_sessions(&mut self) {
+        let accounts = BTreeSet::from_iter(self.chat.sessions.index.all().map(|(it, _)| it));
+        accounts.into_iter().for_each(|account| self.review_sessions(account));
+    }
+
+    /// Closes the rooms that a user could watch only through a role in the chat that they have lost.
+    pub(crate) fn review_open_rooms(&mut self, account: AccountId) {
+        let cause =
+            ClosedWhy::Kicked { by: String::new(), reason: fixed_texts::CLOSED_BY_MASK.into() };
+        let sessions = &self.chat.sessions;
+        let own = sessions.index.of(account).filter_map(|id| sessions.all.get(&id));
+        for room in BTreeSet::from_iter(own.flat_map(|session| session.rooms.keys().copied())) {
+            self.chat.evict_unauthorized(self.node, self.now, room, [account].into(), &cause);
         }
     }
 
-    /// Ends the author's sessions whose password or device is no longer valid.
-    pub(crate) fn end_old_logins(&mut self) {
-        self.chat.credentials_changed(self.node, self.event);
-    }
-
-    /// Ends the sessions of everyone who lacks a required second factor, except those of API tokens.
-    pub(crate) fn end_sessions_without_factor(&mut self) {
-        let (code, reason) = second_factor::required();
-        for (account, id) in Vec::from_iter(self.chat.sessions.index.all()) {
-            if self.rooms().lacks_required_factor(account) && !self.chat.sessions.is_api(id) {
-                self.chat.reject_session(self.node, id, refusal(SESSION, code, reason.clone()));
-            }
+    /// Has the topic and the key of the event's room erased, if that is deleted.
+    pub(crate) fn erase_if_room_is_deleted(&mut self) {
+        if self.rooms().is_deleted(self.event.room) {
+            self.erase_superseded();
+            self.chat.clear_soon(self.now, self.event.room);
         }
     }
 

@@ -176,7 +176,11 @@ impl RequestContext<'_> {
     }
 
     fn check_access(&self, room: RoomId, permission: Permission) -> Result<(), Denied> {
-        self.chat.check_access(self.clock_ms(), self.account(), room, permission)
+        let account = self.account();
+        self.chat.check_access(self.clock_ms(), account, room, permission)?;
+        let is_allowed = access::role_suffices(self.rooms(), room, account, permission)
+            || self.actor().scope.is_full();
+        if is_allowed { Ok(()) } else { Err(Denied::LimitedLogin) }
     }
 
     /// Whether a user is currently banned from a room, by account or by a mask.

@@ -10,23 +10,17 @@ use super::inbox::Queued;
 use super::refuse::{BUSY_MS, busy, refusal};
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::features::account::approval::AwaitApproval;
-use crate::chat::features::account::check_name::CheckName;
-use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
+use crate::chat::access::Scope;
+use crate::chat::features;
+use crate::chat::features::account::gateway::{Quit, Synchronize};
 use crate::chat::features::account::login::{Login, LoginWithCode};
-use crate::chat::features::account::provider::ProviderLogin;
-use crate::chat::features::account::reset::ResetPassword;
-use crate::chat::features::admin::health::GetHealth;
-use crate::chat::features::admin::roster::GetRoster;
-use crate::chat::features::invite::GetIdentityOffer;
-use crate::chat::features::room::webhooks::{PostUrgentWebhook, PostWebhook};
 use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::tagged::SendTagged;
 use crate::chat::features::timeline::urgent::SendMessage;
-use crate::chat::features::{self, Effect, Feature as _, FeatureHandler, feature};
+use crate::chat::features::{Effect, Feature as _, feature};
+use crate::chat::gate::{Handler, scopes_of};
 use crate::chat::sessions::connect::admission::is_invitation;
-use crate::chat::sessions::gateway::needs_account;
 use crate::chat::sessions::messages::recent::MidLookup;
 use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
 use crate::io::Output;
@@ -93,7 +87,7 @@ impl Chat {
             (Phase::New, Request::Feature(requested)) if is_invitation(&requested) => {
                 self.present_invitation(node, id, &requested);
             }
-            (Phase::New, request) if !precedes_attach(&request) => {
+            (Phase::New, request) if !scopes_of(&request).contains(Scope::Anonymous) => {
                 self.protocol_error(node, id, "the first request must be an attach");
             }
             (_, Request::Attach(_)) => self.protocol_error(node, id, "this session is already attached"),
@@ -114,16 +108,6 @@ impl Chat {
                     let reason = text!("request-unsupported", "this server does not support that request: it runs a different \
                                version than your client; upgrade the older one");
                     let rejection = refusal(request_id(&request), Why::UnknownRequest, reason);
-                    return self.refuse_at_once(node, id, rejection);
-                }
-                if !session.allows(&request) {
-                    let reason = "an API token can only read and post; log in to do that";
-                    let rejection = refusal(request_id(&request), Why::Forbidden, reason);
-                    return self.refuse_at_once(node, id, rejection);
-                }
-                if session.is_visitor() && needs_account(&request) {
-                    let reason = "you need an account for that; register first";
-                    let rejection = refusal(request_id(&request), Why::Forbidden, reason);
                     return self.refuse_at_once(node, id, rejection);
                 }
                 if let Some(reason) = size::too_long(&request) {
@@ -197,6 +181,9 @@ impl Chat {
         if let Some(handler) = feature(&request) {
             return self.run_feature(node, now, id, request, &*handler, MessageLookup::Unknown);
         }
+        if let Err((code, reason)) = self.check_scope(id, scopes_of(&request)) {
+            return self.refuse(node, id, refusal(requested, code, reason));
+        }
         match request {
             Request::Send(send) => self.send_request(node, now, id, send, Extras::default()),
             Request::Ping(Plain { request }) => self.pong(node, now, id, request),
@@ -233,7 +220,7 @@ impl Chat {
         now: Now,
         id: SessionId,
         request: Request,
-        handler: &dyn FeatureHandler,
+        handler: &dyn Handler,
         sought: MessageLookup,
     ) {
         let requested = request_id(&request);
@@ -275,10 +262,7 @@ impl Chat {
             context.report_change(key);
         }
         let first_seq = context.node.broadcast.next_seq();
-        let result = match made {
-            Some(_) if !bug!(MadeTwice) => handler.execute_retry(&mut context),
-            _ => handler.execute(&mut context),
-        };
+        let result = context.pass_gate(handler, made.is_some() && !bug!(MadeTwice));
         let next_seq = context.node.broadcast.next_seq();
         if next_seq > first_seq && result.is_ok() {
             let (hlc, origin) = (context.node.clock.last(), context.node.config.me.origin);
@@ -314,23 +298,6 @@ const fn is_inert(request: &Request) -> bool {
 
 fn is_login(request: &Request) -> bool {
     matches!(request, Request::Feature(feature_request) if [Login::NUMBER, LoginWithCode::NUMBER].contains(&feature_request.number))
-}
-
-/// Features that are queued and run like any other, but before the session has an account.
-fn precedes_attach(request: &Request) -> bool {
-    let numbers = [
-        ResetPassword::NUMBER,
-        ProviderLogin::NUMBER,
-        AwaitApproval::NUMBER,
-        CheckName::NUMBER,
-        GetIdentityOffer::NUMBER,
-        GetHealth::NUMBER,
-        GetRoster::NUMBER,
-        PostWebhook::NUMBER,
-        PostUrgentWebhook::NUMBER,
-        StartGateway::NUMBER,
-    ];
-    matches!(request, Request::Feature(feature_request) if numbers.contains(&feature_request.number))
 }
 
 /// Requests that need not wait for the session's own writes: they read no shared state.

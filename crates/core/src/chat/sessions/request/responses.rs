@@ -93,12 +93,12 @@ impl Chat {
                 self.named(request, account)
             }
             PendingResponse::Token => {
-                let Some((account, given)) =
-                    self.sessions.all.get(&id).map(|s| (s.account, s.credentials.given))
+                let Some((account, credential)) =
+                    self.sessions.all.get(&id).map(|s| (s.account, s.credentials.current))
                 else {
                     return;
                 };
-                let token = seal(node, account, given, node.broadcast.not_everywhere());
+                let token = seal(node, account, credential, node.broadcast.not_everywhere());
                 // It carries no cursor, because some messages may still be missing.
                 Item::Token(TokenBytes { token, vector: Vector::new() })
             }
@@ -116,6 +116,10 @@ impl Chat {
                 && let Some(answer) = session.pending.take_answer(durable)
             {
                 self.send_answer(node, id, answer);
+            }
+            if self.sessions.take_due_review(id) {
+                let (now_ms, account) = (node.clock.client_time_ms(now), self.sessions.account(id));
+                self.review_sessions(node, now_ms, account);
             }
             self.pump(node, now, id);
         }

@@ -10,6 +10,7 @@ use chatty_protocol::features::timeline::search::SearchResultsFields;
 
 use super::context::RequestContext;
 use super::disk_reads::ReadPurpose;
+use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility};
 use crate::chat::features::members::authors::{self, Authors};
@@ -136,6 +137,9 @@ fn visible_conversations(chat: &Chat, account: AccountId) -> BTreeSet<RoomId> {
 
 /// Those of the requester's visible conversations that they can read.
 pub(crate) fn readable_conversations(context: &RequestContext<'_>) -> BTreeSet<RoomId> {
+    if bug!(SearchInAllRooms) {
+        return context.rooms().rooms().map(|(room, _)| room).collect();
+    }
     let mut rooms = visible_conversations(context.chat, context.account());
     rooms.retain(|room| may_read(context.chat, context.clock_ms(), context.account(), *room));
     rooms
@@ -145,7 +149,8 @@ pub(crate) fn readable_conversations(context: &RequestContext<'_>) -> BTreeSet<R
 pub(crate) fn may_read(chat: &Chat, now_ms: u64, account: AccountId, room: RoomId) -> bool {
     chat.rooms.direct_with(room, account).is_some()
         || (chat.rooms.name(room).is_some()
-            && chat.check_access(now_ms, account, room, Permission::Read).is_ok())
+            && (chat.check_access(now_ms, account, room, Permission::Read).is_ok()
+                || bug!(SearchInAllRooms)))
 }
 
 impl PendingSearch {

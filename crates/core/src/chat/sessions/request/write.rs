@@ -81,7 +81,7 @@ impl Chat {
         let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
         let EncodedBody(kind, bytes) = body.into();
         if let Some(record) = describe_event(account, room, kind, &bytes) {
-            record.write(&self.rooms, node, now, mid, seen);
+            self.audit(node, now, record, mid, seen);
         }
         let key = node
             .append_kind(now, seen, (room, account, name), (kind, bytes))
@@ -122,7 +122,7 @@ impl Chat {
         let seen = self.min_timestamp(node, now, seen, register)?;
         let change = Change { nick: self.nick_of(account), ..change };
         if let Some(record) = describe_change(&self.rooms, account, room, &change) {
-            record.write(&self.rooms, node, now, mid, seen);
+            self.audit(node, now, record, mid, seen);
         }
         let key = node
             .append_change(now, seen, (room, account, name), &change)

@@ -1,11 +1,13 @@
 //! Room creation. Joining or posting to a room that does not exist creates it.
 
-use crate::chat::Chat;
+use crate::bugs::bug;
 use crate::chat::features::Refusal;
+use crate::chat::features::capacity::{RECENT_MS, too_many_changes};
 use crate::chat::rooms::Naming;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::rate_limit::NEW_ROOM;
 use crate::chat::sessions::request::write::RegisterWrite;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::text;
@@ -17,6 +19,10 @@ use crate::wire::session::Why;
 
 /// The context that the token key signs to derive a new group's ID.
 const GROUP_ID_CONTEXT: &str = "chatty 1 ids of rooms";
+
+/// A deleted room leaves a tombstone for ever, and counts towards no limit. This multiple of each limit bounds the
+/// tombstones of the cluster, and those that one account leaves in a month.
+const TOMBSTONES_FACTOR: usize = 10;
 
 impl Chat {
     /// Whether no room with this ID exists or is being created.
@@ -40,9 +46,11 @@ impl Chat {
         self.rooms.check_unreserved(self.sessions.account(id), name, naming)?;
         self.check_name(node, now, name)?;
         let limits = &node.config.limits;
-        if self.rooms.count() + self.sessions.uncommitted.creating.len() >= limits.rooms {
+        let existing = self.rooms.existing_count() + self.sessions.uncommitted.creating.len();
+        if existing >= limits.rooms
+            || self.rooms.count() >= limits.rooms.saturating_mul(TOMBSTONES_FACTOR)
+        {
             let max = limits.rooms;
-            // Deleted rooms count, because their tombstones are stored forever.
             let reason = text!(
                 "limit-rooms",
                 "can't create {name}: the cluster has reached the limit of {max} rooms; the server operator can raise the limit",
@@ -51,7 +59,18 @@ impl Chat {
             );
             return Err((Why::Full, reason));
         }
-        let founded = self.sessions.all.get(&id).map_or(0, |s| self.rooms.founded(s.account));
+        let (now_ms, mut founded, mut deleted) = (node.clock.client_time_ms(now), 0, 0);
+        for room in self.rooms.created_by(self.sessions.account(id)) {
+            match self.rooms.written_ms(registers::room_deletion(room)) {
+                0 => founded += 1,
+                _ if bug!(DeletedRoomsCount) => founded += 1,
+                deleted_ms => deleted += usize::from(now_ms.saturating_sub(deleted_ms) < RECENT_MS),
+            }
+        }
+        let deleted_max = limits.rooms_founded.saturating_mul(TOMBSTONES_FACTOR);
+        if deleted >= deleted_max.max(1) {
+            return Err(too_many_changes(deleted_max));
+        }
         if founded >= limits.rooms_founded {
             let reason = text!(
                 "limit-own-rooms",

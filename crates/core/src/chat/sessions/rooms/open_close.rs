@@ -6,6 +6,7 @@ use crate::chat::access::Permission;
 use crate::chat::features::{Close, Open, Refusal};
 use crate::chat::rooms::Naming;
 use crate::chat::rooms::imported_direct::is_direct;
+use crate::chat::rooms::rules::is_archived;
 use crate::chat::sessions::OpenRoom;
 use crate::chat::sessions::delivery::pages::newest_entries;
 use crate::chat::sessions::gateway::GatewayContext;
@@ -66,11 +67,15 @@ impl Chat {
     ) -> Result<(), Refusal> {
         let (room, name) = self.room_to_enter(node, now, id, &open.room)?;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
-        let is_exempt = |room: RoomId| session.gateway.is_some() && is_direct(&self.rooms, room);
+        let is_gateway = session.gateway.is_some();
+        let is_exempt = |room: RoomId| {
+            is_gateway && (is_direct(&self.rooms, room) || is_archived(&self.rooms, room))
+        };
         let is_new = !session.rooms.contains_key(&room);
         // A gateway hears of a room when its user becomes a member, which they already are here.
-        let needs_announcing = is_new && is_exempt(room);
-        if is_new && session.rooms.keys().filter(|it| !is_exempt(**it)).count() >= ROOMS_OPEN_MAX {
+        let needs_announcing = is_new && is_gateway && is_direct(&self.rooms, room);
+        let counted = session.rooms.keys().filter(|open| !is_exempt(**open)).count();
+        if is_new && !is_exempt(room) && counted >= ROOMS_OPEN_MAX {
             let reason = text!(
                 "limit-open-rooms",
                 "you have {max} rooms open; close one first",

@@ -91,6 +91,14 @@ impl AuditEntry {
         let Some(action) = AuditAction::from_code(&self.action) else {
             return format!("{actor}: {} {target} {room}", self.action).trim_end().into();
         };
+        // The owner is not told the rest of what happened in other users' private rooms.
+        let target =
+            if target.is_empty() { text!("audit-someone", "someone") } else { target.into() };
+        let room = if room.is_empty() {
+            text!("audit-private-room", "a private room")
+        } else {
+            room.into()
+        };
         let code = format!("audit-{}", action.code());
         Text::new(
             &code,

@@ -6,6 +6,7 @@ pub use chatty_protocol::features::account::login::status::{GetLoginStatus, Logi
 use crate::chat::features::account::provider::{expiry, has_former_issuer};
 use crate::chat::features::account::second_factor;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::node::setting_table::{
@@ -45,6 +46,8 @@ pub(crate) fn login_status_if_in_use(rooms: &Rooms, account: AccountId) -> Optio
 }
 
 impl FeatureHandler for GetLoginStatus {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
     fn cost(&self) -> u64 {
         cost::LOOKUP
     }
@@ -61,8 +64,9 @@ impl FeatureHandler for GetLoginStatus {
 pub(crate) fn setting_changed(context: &mut CommitContext<'_>) {
     let about = context.change.about;
     let is_changed = |setting| registers::cluster_setting(setting).key.about == about;
-    if is_changed(REQUIRE_SECOND_FACTOR) {
-        context.end_sessions_without_factor();
+    // Without a provider, passwords count again.
+    if is_changed(REQUIRE_SECOND_FACTOR) || is_changed(SSO_ISSUER) {
+        context.review_all_sessions();
     }
     if [REQUIRE_SECOND_FACTOR, SSO_ISSUER, SSO_NAME, SSO_DAYS, SSO_ADMIN_GROUP]
         .into_iter()

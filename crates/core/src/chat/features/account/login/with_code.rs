@@ -5,18 +5,33 @@
 
 pub use chatty_protocol::features::account::login::with_code::{LoginChange, LoginWithCode};
 
+use crate::chat::access::{Inactivity, factor_required};
+use crate::chat::features::account::provider;
 use crate::chat::features::account::provider::{Proof, accounts};
 use crate::chat::features::account::second_factor::{Attempt, RETRY_MS};
-use crate::chat::features::account::{provider, second_factor};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::rooms::logins::{CredentialChanges, StoredFactor};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, Mid};
 use crate::types::to_bytes;
 use crate::wire::session::Why;
 
 impl FeatureHandler for LoginWithCode {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ANONYMOUS,
+        Needs::Secret,
+        Audit::Each(&[
+            AuditAction::SecondFactorAdded,
+            AuditAction::SecondFactorRemoved,
+            AuditAction::ProviderLinked,
+            AuditAction::AdministratorGroupJoined,
+            AuditAction::AdministratorGroupLeft,
+        ]),
+    );
+
     fn cost(&self) -> u64 {
         self.login.cost()
     }
@@ -50,6 +65,9 @@ fn apply_login_change(
 ) -> Result<CredentialChanges, Refusal> {
     let (account, rooms) = (attempt.account, context.rooms());
     let current = rooms.credential_changes(account);
+    if login.change.is_some() {
+        Inactivity::Suspended.check(rooms, context.clock_ms(), account)?;
+    }
     if let Some(LoginChange::LinkProvider { proof }) = &login.change {
         let proof = Proof::open(context, proof)?;
         proof.check_unrevoked(context, account)?;
@@ -83,7 +101,7 @@ fn apply_login_change(
             attempt.check_code(context, &login.code)?;
             None
         }
-        _ if rooms.lacks_required_factor(account) => return Err(second_factor::required()),
+        _ if rooms.lacks_required_factor(account) => return Err(factor_required()),
         _ => return attempt.check_code(context, &login.code).map(|()| current),
     };
     let register = registers::second_factor(account);

@@ -5,8 +5,8 @@
 
 use super::{Proof, ProviderIdentity, hash};
 use crate::bugs::bug;
+use crate::chat::access::suspension;
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::admin::suspend;
 use crate::chat::features::profiles::imported_field;
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::registers;
@@ -164,10 +164,10 @@ fn inherit_restrictions(
     account: AccountId,
 ) -> Result<(), Refusal> {
     let now_ms = context.clock_ms();
-    let (rooms, suspension) = (context.rooms(), registers::suspension(earlier));
-    if suspend::suspension(rooms, now_ms, earlier).is_some()
-        && rooms.written_ms(registers::suspension(account)) < rooms.written_ms(suspension)
-        && let Some(Written { value: (term, reason, _), by, .. }) = rooms.written(suspension)
+    let (rooms, register) = (context.rooms(), registers::suspension(earlier));
+    if suspension(rooms, now_ms, earlier).is_some()
+        && rooms.written_ms(registers::suspension(account)) < rooms.written_ms(register)
+        && let Some(Written { value: (term, reason, _), by, .. }) = rooms.written(register)
     {
         let reason = reason.to_owned();
         context.write_own_of(

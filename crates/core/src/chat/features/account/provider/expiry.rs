@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::ProviderIdentity;
 use super::accounts::Resolution;
-use crate::chat::features::{CommitContext, Refusal};
+use crate::chat::features::CommitContext;
 use crate::chat::registers::{PROVIDER_LINK, TypedKey};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::logins::Lapse;
@@ -18,10 +18,9 @@ use crate::chat::sessions::request::write::Author;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::node::setting_table::SSO_DAYS;
-use crate::text;
 use crate::types::id::AccountId;
 use crate::types::time::Now;
-use crate::wire::session::{ServerState, Why};
+use crate::wire::session::ServerState;
 
 const HOUR_MS: u64 = 3_600_000;
 /// The length of an extension. It is renewed when half of it is left.
@@ -30,17 +29,6 @@ const EXTENSION_MS: u64 = 24 * HOUR_MS;
 const OUTAGE_MS: u64 = HOUR_MS / 2;
 /// The maximum number of writes for each check. The rest wait for the next one.
 const BATCH_MAX: usize = 1000;
-
-/// The refusal for an account whose login has expired.
-pub(crate) fn refusal(rooms: &Rooms, account: AccountId) -> Option<Refusal> {
-    rooms.is_login_expired(account).then(|| {
-        let reason = text!(
-            "login-expired",
-            "your single sign-on has expired; log in to the web app again, which also resumes your other devices"
-        );
-        (Why::LoginExpired, reason)
-    })
-}
 
 pub(crate) fn validity_ms(rooms: &Rooms) -> u64 {
     let days = rooms.cluster_setting(SSO_DAYS);
@@ -103,7 +91,7 @@ pub(crate) fn on_checked(chat: &mut Chat, node: &mut Node, now: Now, is_reachabl
 /// Pauses the account of a user whom the provider has authenticated, but who is no longer admitted.
 pub(crate) fn on_denied(chat: &mut Chat, node: &mut Node, now: Now, identity: &ProviderIdentity) {
     let account = Resolution::of(&chat.rooms, identity.subject).account;
-    if chat.rooms.link(account).is_some() && !chat.rooms.is_login_expired(account) {
+    if chat.rooms.link(account).is_some() && !chat.rooms.is_refused_by_provider(account) {
         let confirmed_by_ms = chat.rooms.confirmation(account).at_ms;
         write(
             chat,
@@ -111,7 +99,7 @@ pub(crate) fn on_denied(chat: &mut Chat, node: &mut Node, now: Now, identity: &P
             now,
             account,
             registers::lapse(account),
-            &Lapse { confirmed_by_ms, extended_to_ms: u64::MAX },
+            &Lapse::refusal(confirmed_by_ms),
         );
     }
 }
@@ -131,9 +119,8 @@ fn write<V: Serialize>(
 /// Ends the sessions of a paused account.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let account = context.event.actor;
-    if let Some(refusal) = refusal(context.rooms(), account) {
-        context.end_sessions(account, refusal);
-    }
+    context.review_sessions(account);
     // It may have become an administrator, or ceased to be one.
     context.changed_everywhere(account);
+    context.review_open_rooms(account);
 }

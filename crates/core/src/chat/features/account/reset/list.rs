@@ -7,10 +7,12 @@ pub use chatty_protocol::features::account::reset::list::{
 
 use super::REVOKED;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::values::StoredLink;
 use crate::chat::registers::{RESET_LINK, Trailing};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{Item, Why};
 
@@ -18,6 +20,9 @@ use crate::wire::session::{Item, Why};
 const LISTED_MAX: usize = 1000;
 
 impl FeatureHandler for ListResetLinks {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::FULL, Needs::Rank(ChatRank::Owner), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -27,7 +32,6 @@ impl FeatureHandler for ListResetLinks {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_owner()?;
         let accounts = context.rooms().subjects(RESET_LINK, RoomId::cluster()).map(AccountId::new);
         let mut links = Vec::from_iter(accounts.filter_map(|account| {
             let link = StoredLink::of(context.rooms(), account)?;
@@ -50,12 +54,17 @@ impl FeatureHandler for ListResetLinks {
 }
 
 impl FeatureHandler for RevokeResetLink {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Owner),
+        Audit::One(&[AuditAction::ResetLinkRevoked]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_owner()?;
         let link = StoredLink::of(context.rooms(), self.0);
         let link = link.ok_or((
             Why::Unknown,

@@ -3,19 +3,22 @@
 //! A detail must never hold a secret, a message's text, or anything that is erased with an account, such as a device's name.
 
 use chatty_protocol::features::room::modes::MaskList;
-use chatty_protocol::features::room::policy::{Door, Listing, Writers};
 
 use super::{AuditAction as Action, Draft};
-use crate::chat::accounts::DeviceAccess;
+use crate::bugs::bug;
+use crate::chat::access::moderates;
+use crate::chat::accounts::{DeviceAccess, PASSWORD};
 use crate::chat::features::account::api_tokens::ApiTokenId;
 use crate::chat::features::account::app_passwords::APP_PASSWORD_PREFIX;
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::admin::suspend::Term;
 use crate::chat::features::invite::{InvitationId, StoredInvitation, invitation_of_use};
 use crate::chat::features::room::flags;
+use crate::chat::features::room::policy::{door_word, listing_word, writers_words};
 use crate::chat::registers as kinds;
 use crate::chat::registers::values::Invitation;
 use crate::chat::rooms::logins::CONFIRMED;
+use crate::chat::rooms::masks::StoredMask;
 use crate::chat::rooms::ownership::owner;
 use crate::chat::rooms::{Rooms, rules};
 use crate::node::setting_table;
@@ -107,13 +110,30 @@ fn describe_in_room(
         ))
         .target(subject),
         (kinds::ROOM_MASKS, _) => {
-            let stored = kinds::room_mask(room, change.about)
-                .decode(value)
-                .filter(|stored| stored.list == MaskList::Bans)?;
-            draft(either(stored.is_listed, Action::BanMaskAdded, Action::BanMaskRemoved))
-                .detail(&stored.mask)
+            let StoredMask { list, mask, is_listed, .. } =
+                kinds::room_mask(room, change.about).decode(value)?;
+            let no = if is_listed { "" } else { "no " };
+            match list {
+                MaskList::Bans => {
+                    draft(either(is_listed, Action::BanMaskAdded, Action::BanMaskRemoved))
+                        .detail(&mask)
+                }
+                MaskList::BanExceptions => access(&format!("{no}except-mask {mask}")),
+                MaskList::Invited => access(&format!("{no}invite-mask {mask}")),
+            }
         }
 
+        // Users admit themselves by using a link, which has its own record.
+        (kinds::INVITED, _) if subject != actor && !bug!(AdmissionUnaudited) => {
+            draft(Action::UserAdmitted).target(subject)
+        }
+        (kinds::ADDED, _) if moderates(rooms, room, actor) => {
+            draft(Action::UserAdded).target(subject)
+        }
+        (kinds::VOICED, _) => {
+            let is_voiced = kinds::voiced(room, subject).decode(value)?;
+            draft(either(is_voiced, Action::VoiceGiven, Action::VoiceRemoved)).target(subject)
+        }
         (kinds::ROOM, rules::FOUNDER) => {
             let founder = kinds::founder(room).decode(value)?;
             let is_inherited = founder == actor && rooms.successor(room) == Some(founder);
@@ -121,32 +141,37 @@ fn describe_in_room(
         }
         (kinds::ROOM, rules::DELETED) => draft(Action::RoomDeleted),
         (kinds::ROOM, rules::JOIN_POLICY) => {
-            access(if kinds::join_policy(room).decode(value)? == Door::Open {
-                "public"
-            } else {
-                "private"
-            })
+            access(door_word(kinds::join_policy(room).decode(value)?))
         }
-        (kinds::ROOM, rules::LISTING) => {
-            access(if kinds::listing(room).decode(value)? == Listing::Listed {
-                "listed"
-            } else {
-                "hidden"
-            })
+        (kinds::ROOM, rules::LISTING) => access(listing_word(kinds::listing(room).decode(value)?)),
+        (kinds::ROOM, rules::WRITERS) => {
+            access(writers_words(kinds::writers(room).decode(value)?.0))
         }
-        (kinds::ROOM, rules::WRITERS) => access(match kinds::writers(room).decode(value)?.0 {
-            Writers::All => "writers = all",
-            Writers::Members => "writers = members",
-            Writers::Registered => "writers = registered",
-            Writers::Ops => "writers = moderators",
-        }),
         (kinds::ROOM, about) if rules::is_name(about) => {
             draft(Action::RoomRenamed).detail(kinds::room_name(room, about).decode(value)?)
         }
         (kinds::ROOM_MODES, about) if about == kinds::room_key(room).key.about => {
             access(if kinds::room_key(room).decode(value)?.is_some() { "key" } else { "no key" })
         }
-        _ => draft(flags::audit_action(room, change)?),
+        (kinds::ROOM_MODES, about) if about == kinds::member_limit(room).key.about => {
+            let limit = kinds::member_limit(room).decode(value)?;
+            access(&limit.map_or("no limit".into(), |limit| format!("limit = {limit}")))
+        }
+        (kinds::ROOM_MODES, about) if about == kinds::topic_locked(room).key.about => {
+            access(if kinds::topic_locked(room).decode(value)? {
+                "topic-lock"
+            } else {
+                "no topic-lock"
+            })
+        }
+        (kinds::ROOM_MODES, _) => {
+            let has_stepped_down = kinds::stepped_down(room).decode(value)?.is_some();
+            draft(either(has_stepped_down, Action::ModeratorRemoved, Action::ModeratorAdded))
+                .target(rooms.founder(room)?)
+        }
+        _ => {
+            flags::audit_entry(room, change).map(|(action, detail)| draft(action).detail(detail))?
+        }
     })
 }
 
@@ -185,8 +210,6 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
             _ => draft(Action::ResetLinkCreated),
         }
         .target(subject),
-        kinds::DELETED_ACCOUNT => draft(Action::AccountDeleted).target(subject),
-        kinds::ERASED_ACCOUNT => draft(Action::AccountErased).target(subject),
         kinds::INVITATION => {
             let Invitation { room, until_ms, .. } = kinds::invitation(about).decode(value)?.0;
             let action =
@@ -206,10 +229,7 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
         kinds::REVOKED_BEFORE if about == kinds::key_replacement().key.about => {
             draft(Action::KeysReplaced).occurrence(kinds::key_replacement().decode(value)?.into())
         }
-        // The same request also writes one for each room that it covers.
-        kinds::REVOKED_BEFORE if subject == actor || about == RoomId::cluster().bits() => {
-            draft(Action::AllInvitationsRevoked)
-        }
+
         kinds::WEBHOOK => draft(Action::WebhookCreated)
             .target(subject)
             .room(kinds::webhook(subject).decode(value)?.0),
@@ -252,6 +272,8 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
 fn describe_credential(rooms: &Rooms, actor: AccountId, change: &Change) -> Option<Draft> {
     let draft = |action: Action| Draft::new(action, actor);
     Some(match change.feature {
+        kinds::ACCOUNT if change.about == PASSWORD => draft(Action::PasswordSet)
+            .occurrence(kinds::password(actor).decode(&change.value)?.0.bits()),
         kinds::RESET_RECORD => draft(Action::PasswordReset).occurrence(change.about),
         kinds::API_TOKEN => {
             draft(either(change.merge == Merge::First, Action::TokenRevoked, Action::TokenCreated))

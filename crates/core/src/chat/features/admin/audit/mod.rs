@@ -12,4 +12,4 @@ pub use crate::types::audit::{AuditAction, AuditCategory};
 pub(crate) use describe::{describe_change, describe_event};
 pub(crate) use read::finish_read;
 pub use read::{AuditEntry, AuditPage, AuditUser, ENTRIES_PER_PAGE, ReadAuditLog};
-pub(crate) use write::{Draft, due_cutoff_ms, erasure_warning};
+pub(crate) use write::{AuditFilter, Draft, due_cutoff_ms, erasure_warning};

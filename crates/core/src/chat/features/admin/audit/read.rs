@@ -6,8 +6,8 @@ pub use chatty_protocol::features::admin::audit::read::{
 use chatty_protocol::features::admin::audit::read::{AuditEntryFields, AuditPageFields};
 
 use crate::chat::access::Permission;
-use crate::chat::features::admin::administrators::require_administrator;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::owner;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
@@ -17,7 +17,7 @@ use crate::node::Node;
 use crate::store::Query;
 use crate::store::audit::{AuditQuery, FoundRecords};
 use crate::types::audit::AuditRecord;
-use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
+use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::wire::session::{Item, Plain};
 
@@ -52,7 +52,22 @@ fn is_visible(rooms: &Rooms, now_ms: u64, reader: AccountId, record: &AuditRecor
     (record.public_name.is_some() && knows_room) || moderates(rooms, now_ms, reader, room)
 }
 
+/// What the owner sees of a record about another user's private room.
+fn redacted(record: AuditRecord) -> AuditRecord {
+    AuditRecord {
+        target: None,
+        room: None,
+        public_name: None,
+        detail: String::new(),
+        until_ms: None,
+        ..record
+    }
+}
+
 impl FeatureHandler for ReadAuditLog {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
+
     fn cost(&self) -> u64 {
         cost::READ
     }
@@ -62,15 +77,16 @@ impl FeatureHandler for ReadAuditLog {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_administrator()?;
         let (rooms, now_ms, reader) = (context.rooms(), context.clock_ms(), context.account());
         let query = AuditQuery {
             category: self.category,
             user: self.user,
-            moderated: rooms
-                .memberships(reader)
-                .filter(|room| moderates(rooms, now_ms, reader, *room))
-                .collect(),
+            moderated: (context.chat_rank() < ChatRank::Owner).then(|| {
+                rooms
+                    .memberships(reader)
+                    .filter(|room| moderates(rooms, now_ms, reader, *room))
+                    .collect()
+            }),
             before: self.before.unwrap_or(Key::MAX),
             limit: ENTRIES_PER_PAGE,
             within: context.node.broadcast.durable().clone(),
@@ -98,13 +114,20 @@ pub(crate) fn finish_read(
 ) {
     let (rooms, now_ms, reader) =
         (&chat.rooms, node.clock.client_time_ms(now), chat.sessions.account(session));
-    if let Err((code, reason)) = require_administrator(rooms, reader) {
+    if let Err((code, reason)) = chat.actor(session).require(rooms, ChatRank::Administrator) {
         return chat.refuse(node, session, refusal(request_id, code, reason));
     }
-    let entries = (found.records.into_iter())
-        .filter(|(.., record)| is_visible(rooms, now_ms, reader, record))
-        .map(|(key, id, record)| audit_entry(rooms, id.to_string(), key.hlc.ms(), record))
-        .collect();
+    let shown = |(key, id, record): (Key, Mid, AuditRecord)| {
+        let record = if is_visible(rooms, now_ms, reader, &record) {
+            record
+        } else {
+            // A filter by user must not reveal the target.
+            let is_selected = request.user.is_none() || request.user == record.actor;
+            (owner(rooms) == Some(reader) && is_selected).then(|| redacted(record))?
+        };
+        Some(audit_entry(rooms, id.to_string(), key.hlc.ms(), record))
+    };
+    let entries = found.records.into_iter().filter_map(shown).collect();
     let page = AuditPageFields {
         request,
         entries,

@@ -14,12 +14,14 @@ use crate::chat::features::room::policy;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::{ROOM_MASKS, ROOM_MODES, Trailing};
 use crate::chat::rooms::masks::StoredMask;
 use crate::chat::rooms::modes::Posting;
 use crate::chat::rooms::{masks, modes};
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
@@ -27,7 +29,35 @@ use crate::wire::session::Why;
 /// The maximum number of masks in a room, and of voiced users in it.
 const STORED_MAX: usize = 10_000;
 
+fn authorize_mode(request: &SetRoomMode, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    find_as_member(context, &request.room)?;
+    let permission = match request.mode {
+        RoomMode::Moderator(..) => Permission::Appoint,
+        RoomMode::Mask(MaskList::Bans, ..) => Permission::Ban,
+        _ => Permission::SetRoom,
+    };
+    context.authorize_named(&request.room, permission).map(drop)
+}
+
 impl FeatureHandler for SetRoomMode {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::Rule(
+            "Can change its moderators, ban or change its settings, by the mode",
+            authorize_mode,
+        ),
+        Audit::One(&[
+            AuditAction::RoomAccessChanged,
+            AuditAction::ModeratorAdded,
+            AuditAction::ModeratorRemoved,
+            AuditAction::VoiceGiven,
+            AuditAction::VoiceRemoved,
+            AuditAction::BanMaskAdded,
+            AuditAction::BanMaskRemoved,
+            AuditAction::BanLifted,
+        ]),
+    );
+
     fn cost(&self) -> u64 {
         cost::WRITE
     }
@@ -45,13 +75,7 @@ impl FeatureHandler for SetRoomMode {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = find_as_member(context, &self.room)?;
-        let permission = match self.mode {
-            RoomMode::Moderator(..) => Permission::Appoint,
-            RoomMode::Mask(MaskList::Bans, ..) => Permission::Ban,
-            _ => Permission::SetRoom,
-        };
-        context.authorize_named(&self.room, permission)?;
+        let room = context.room(&self.room)?;
         // Letting outsiders post is recorded even though it is the default.
         let is_set = settings(context.rooms(), room).contains(&self.mode)
             && self.mode != RoomMode::MembersOnly(false);
@@ -86,10 +110,18 @@ fn write_mode(
     context: &mut RequestContext<'_>,
     room: RoomId,
 ) -> Result<(), Refusal> {
+    if matches!(
+        request.mode,
+        RoomMode::Private(true) | RoomMode::Hidden(true) | RoomMode::Key(Some(_))
+    ) {
+        policy::require_lasting_role(context, room)?;
+    }
     let posting = Posting::of(context.rooms(), room);
     match &request.mode {
         RoomMode::Private(on) => {
             context.require_writable(registers::join_policy(room).raw())?;
+            let join_policy = if *on { Door::Invited } else { Door::Open };
+            context.describe_as(policy::door_word(join_policy).into());
             // The default listing follows the join policy, so the current one is stored first.
             let listing = RoomRules::of(context.rooms(), room).listing;
             if !context.rooms().has(registers::listing(room)) {
@@ -98,7 +130,6 @@ fn write_mode(
             if *on {
                 policy::keep_requester_in(context, room)?;
             }
-            let join_policy = if *on { Door::Invited } else { Door::Open };
             policy::set(context, registers::join_policy(room), Some(join_policy))
         }
         RoomMode::Hidden(on) => {
@@ -217,6 +248,11 @@ fn set_voice(
     account: AccountId,
     on: bool,
 ) -> Result<(), Refusal> {
+    if on {
+        context.require_eligible(account)?;
+    } else {
+        context.require_authority_over(account, Some(room))?;
+    }
     if modes::is_voiced(context.rooms(), room, account) == on && context.is_caught_up() {
         return Ok(());
     }

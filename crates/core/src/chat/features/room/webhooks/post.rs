@@ -6,6 +6,7 @@ pub use chatty_protocol::features::room::webhooks::post::{
 
 use super::StoredWebhook;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::secret_link::SECRET_BYTES_MAX;
 
@@ -14,7 +15,6 @@ fn post_message(
     context: &mut RequestContext<'_>,
     is_urgent: bool,
 ) -> Result<(), Refusal> {
-    context.require_before_attach()?;
     let (rooms, now_ms) = (context.rooms(), context.clock_ms());
     let webhook = StoredWebhook::authenticate(rooms, context.token_key(), now_ms, &request.secret)?;
     if request.text.is_empty() {
@@ -26,6 +26,8 @@ fn post_message(
 }
 
 impl FeatureHandler for PostWebhook {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
+
     fn cost(&self) -> u64 {
         1
     }
@@ -43,6 +45,8 @@ impl FeatureHandler for PostWebhook {
 }
 
 impl FeatureHandler for PostUrgentWebhook {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
+
     fn cost(&self) -> u64 {
         self.post.cost()
     }

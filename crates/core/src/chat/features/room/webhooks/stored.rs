@@ -4,7 +4,8 @@
 //! write wins and the revocation is a register of its own, so no order of arrival undoes it.
 
 use crate::bugs::bug;
-use crate::chat::features::admin::suspend;
+use crate::chat::access::Scope;
+use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::registers::WEBHOOK;
 use crate::chat::rooms::Rooms;
@@ -132,6 +133,18 @@ impl StoredWebhook {
     pub(super) fn is_paused(&self, rooms: &Rooms, now_ms: u64) -> bool {
         access::removal_of(rooms, now_ms, self.creator, self.room).is_some()
             || access::is_silenced(rooms, self.room, self.creator)
-            || suspend::suspension(rooms, now_ms, self.creator).is_some()
+            || access::check_active(rooms, now_ms, self.creator, Scope::Webhook).is_err()
+            || self.has_lost_identity(rooms)
+    }
+
+    /// Whether its creator was in a private room only through an imported identity, which has been reassigned since.
+    fn has_lost_identity(&self, rooms: &Rooms) -> bool {
+        let created = rooms.written_by(&registers::webhook(self.account).raw());
+        let is_reassigned =
+            |identity| rooms.written_by(&registers::assignment(identity).raw()) > created;
+        rooms.membership(self.room, self.creator).is_none()
+            && RoomRules::of(rooms, self.room).door == Door::Invited
+            && !rooms.is_account_deleted(self.creator)
+            && rooms.imported_members(self.room).into_iter().any(is_reassigned)
     }
 }

@@ -139,7 +139,15 @@ fn private_room_is_shown_only_to_its_current_moderators() {
     );
     cluster.succeeds(&bob, &ban("den", "ada"));
     assert_eq!(cluster.audit_page(&ada, ReadAuditLog::default()), before);
-    assert_eq!(cluster.audit_log(&olga).len(), INITIAL_ENTRIES);
+    let log = cluster.audit_log(&olga);
+    assert_eq!(log.len(), INITIAL_ENTRIES + 4);
+    assert_eq!(
+        log[..2],
+        [
+            "bob banned someone from a private room",
+            "bob made someone a moderator of a private room"
+        ]
+    );
 }
 
 #[test]

@@ -65,7 +65,9 @@ fn shorter_age_is_counted_and_not_applied_until_it_is_confirmed() {
 fn offline_policy_is_sent_once_it_has_been_set() {
     let (mut world, ann) = owned();
     let policy = |world: &World| {
-        account_updates(&world.replica.chat, AccountId::new(1)).iter().find_map(OfflinePolicy::read)
+        account_updates(&world.replica.chat, 0, AccountId::new(1))
+            .iter()
+            .find_map(OfflinePolicy::read)
     };
     assert_eq!(policy(&world), None);
     let defaults = SettingValues::of(&Limits::default(), <_>::default());

@@ -117,7 +117,7 @@ fn login_after_attach_is_refused() {
     let (mut world, ann, _) = registered();
     let (name, device) = ("ann".to_string(), "phone".to_string());
     let login = Login { name, password: Secret::new(PASSWORD), device };
-    let expected = "#2 Invalid: log in before attaching, on a new connection";
+    let expected = "#2 Invalid: send this before attaching, on a new connection";
     assert_eq!(world.exchange(ann, |n| numbered_request(n, &login)), [expected]);
 }
 

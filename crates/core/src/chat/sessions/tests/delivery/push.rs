@@ -102,7 +102,7 @@ fn notify_all_rooms_are_listed_and_erased_with_the_account_like_subscriptions() 
     let (account, room) = (welcome.account, RoomId::public("tea"));
     world.open(ann, "tea", Mode::Join);
     let listed = |world: &World| {
-        account_updates(&world.replica.chat, account).iter().find_map(NotifyAllRooms::read)
+        account_updates(&world.replica.chat, 0, account).iter().find_map(NotifyAllRooms::read)
     };
     assert_eq!(listed(&world), None);
     for (to, rooms) in [(Switch::On, vec![room]), (Switch::Off, Vec::new())] {

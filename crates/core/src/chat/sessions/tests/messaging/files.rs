@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::devices::RevokeDevice;
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
+use crate::chat::features::admin::cluster_settings::SetClusterSetting;
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::policy::{Door, SetRoom};
@@ -329,7 +330,7 @@ fn edit_changes_or_removes_only_the_caption() {
 }
 
 #[test]
-fn files_in_a_private_room_that_the_user_left_use_no_quota() {
+fn files_in_a_private_room_that_the_user_left_still_use_their_quota() {
     let mut setup = Setup::new();
     setup.limits().account_file_bytes = 1000;
     setup.succeeds(
@@ -342,8 +343,24 @@ fn files_in_a_private_room_that_the_user_left_use_no_quota() {
     setup
         .world
         .submit(setup.bob.0, Close { request, room: "tea".into(), mode: CloseMode::Leave }.into());
-    setup.succeeds(setup.bob, &CheckUpload::new(1000));
-    assert!(submit(&mut setup.world, setup.bob.0, &CheckUpload::new(1001)).contains("delete some"));
+    assert!(submit(&mut setup.world, setup.bob.0, &CheckUpload::new(1)).contains("delete some"));
+}
+
+#[test]
+fn one_account_gets_a_fifth_of_the_number_of_files() {
+    let mut setup = Setup::new();
+    let limit =
+        |files: &str| SetClusterSetting::new("limits.files".into(), Some(files.into()), false);
+    setup.succeeds(setup.ann, &limit("10"));
+    (0..2).for_each(|_| _ = setup.send(setup.bob, 1).unwrap());
+    assert!(
+        setup.send(setup.bob, 1).unwrap_err().contains("your account has reached the limit of 2")
+    );
+    setup.send(setup.ann, 1).unwrap();
+    setup.succeeds(setup.ann, &limit("3"));
+    assert!(setup.send(setup.ann, 1).unwrap_err().contains("reached the limit of"));
+    setup.succeeds(setup.ann, &limit("15"));
+    setup.send(setup.bob, 1).unwrap();
 }
 
 #[test]

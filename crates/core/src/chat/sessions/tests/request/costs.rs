@@ -7,7 +7,8 @@ use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::features::members::away::SetAway;
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{FeatureHandler, ListRooms, Mark, feature};
+use crate::chat::features::{ListRooms, Mark, feature};
+use crate::chat::gate::Handler;
 use crate::chat::sessions::tests::room::leaks::all_tries;
 use crate::chat::sessions::tests::world::numbered_request;
 use crate::types::id::{RequestId, RoomId};
@@ -16,7 +17,7 @@ use crate::wire::session::Request;
 /// Groups the request numbers by a property.
 fn by<T: Ord>(
     requests: &[Request],
-    property: impl Fn(&dyn FeatureHandler) -> T,
+    property: impl Fn(&dyn Handler) -> T,
 ) -> BTreeMap<T, BTreeSet<u16>> {
     let mut by: BTreeMap<T, BTreeSet<u16>> = BTreeMap::new();
     for request in requests {

@@ -438,17 +438,18 @@ fn ignored_user_cannot_add_to_group() {
 }
 
 #[test]
-fn admission_by_ignored_user_works_without_notification() {
+fn admission_by_ignored_user_is_refused() {
     let (mut world, [ann, ..]) = populated_room();
     execute(&mut world, ann, &set_join_policy(Door::Invited));
     let [cid, dan] = ["cid", "dan"].map(|nick| world.guest(nick).0);
     ignores_ann(&mut world, dan);
     let received = [(cid, "cid"), (dan, "dan")].map(|(id, nick)| {
         execute(&mut world, id, &FollowAccount {});
-        assert_eq!(execute(&mut world, ann, &AdmitUser { room: tea(), whom: whom(nick) }), "done");
-        (world.transcript(id).len(), opens(&mut world, id, Mode::Join))
+        let response = execute(&mut world, ann, &AdmitUser { room: tea(), whom: whom(nick) });
+        (response, world.transcript(id).len(), opens(&mut world, id, Mode::Join) == "open tea: ")
     });
-    assert_eq!(received, [1, 0].map(|received| (received, "open tea: ".to_string())));
+    let refusal = "Forbidden: dan can't be added to this room";
+    assert_eq!(received, [("done".into(), 1, true), (refusal.into(), 0, false)]);
 }
 
 #[test]

@@ -244,7 +244,7 @@ const LOSSES: &[Row] = &[
     }),
     ("enrolment", |it| it.switch_to(Method::SecondFactor)),
     ("linking", |it| it.switch_to(Method::Provider)),
-    ("expired login", |it| {
+    ("refusal by the provider", |it| {
         it.world.replica.provider_denied(it.world.now, &logins::identity());
         it.world.run_until_idle();
         it.world.replica.chat.rooms.is_login_expired(it.message.account)

@@ -106,6 +106,6 @@ fn invitation_reaches_invited_user_and_other_moderators() {
     let blocked = world.replica.chat.rooms.account("ann").unwrap();
     execute(world, own, &ChangeSetting { what: Setting::Ignored(blocked), to: Switch::On })
         .unwrap();
-    execute(world, ann, &invite("eve")).unwrap();
-    assert_eq!(received(world), [0, 1, 0]);
+    execute(world, ann, &invite("eve")).unwrap_err();
+    assert_eq!(received(world), [0, 0, 0]);
 }

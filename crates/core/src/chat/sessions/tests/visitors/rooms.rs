@@ -4,6 +4,7 @@ use super::cluster::{Client, Cluster, NOTHING};
 use crate::chat::features::Kick;
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::room::flags::SetArchived;
 use crate::chat::features::room::group::CreateGroup;
 use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::policy::{Door, SetRoom};
@@ -162,4 +163,21 @@ fn synchronize_waits_for_a_transfer_on_a_slow_local_disk() {
         assert!(cluster.is_done(bob));
         assert_eq!(founder(&cluster), "bob");
     }
+}
+
+#[test]
+fn archived_rooms_do_not_count_towards_a_gateways_open_rooms() {
+    let mut cluster = Cluster::new();
+    let (ann, welcome) = cluster.guest(0, "ann");
+    let irc = cluster.start(0, None, &welcome.token);
+    cluster.outcome(irc).unwrap();
+    let is_refused = |cluster: &mut Cluster, room: &str| {
+        cluster.servers.advance(std::time::Duration::from_secs(2));
+        cluster.join(irc, room);
+        cluster.shown(irc).iter().any(|line| line.starts_with("refused"))
+    };
+    assert!((0..ROOMS_OPEN_MAX).all(|n| !is_refused(&mut cluster, &format!("r{n}"))));
+    assert!(is_refused(&mut cluster, "tea"));
+    cluster.submit(ann, &SetArchived::new(RoomId::public("r0"), true));
+    assert!(!is_refused(&mut cluster, "tea"));
 }

@@ -6,6 +6,7 @@ use crate::chat::features::Open;
 use crate::chat::features::account::api_tokens::{CreateApiToken, CreatedApiToken};
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::provider::*;
+use crate::chat::features::admin::census::{CensusPage, GetCensus};
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::profiles::UpdateProfile;
@@ -14,6 +15,7 @@ use crate::chat::rooms::profiles::ProfileField;
 use crate::kit::with;
 use crate::node::setting_table::{SSO_ADMIN_GROUP, SSO_ISSUER, Setting};
 use crate::replica::Replica;
+use crate::types::id::AccountId;
 use crate::types::time::Now;
 use crate::wire::session::Mode;
 
@@ -171,6 +173,8 @@ fn bans_and_suspensions_follow_the_subject() {
     cluster.succeeds(&owner, &suspend(again.account, Term::ForGood));
     cluster.succeeds(&owner, &DeleteAccount::new(again.account, false));
     refused(cluster.sign_on(2, "ann"), "suspended");
+    let log = cluster.audit_log(&owner);
+    assert_eq!(log.iter().filter(|entry| entry.contains(" suspended ")).count(), 1, "{log:?}");
     let third = cluster.converged().account("ann").unwrap();
     cluster.succeeds(&owner, &suspend(third, Term::Over));
     cluster.sign_on(2, "ann").unwrap();
@@ -198,6 +202,9 @@ fn lapse_needs_the_provider_and_pauses_everything_but_the_owner() {
     [&ann, &tablet, &bot].into_iter().for_each(|it| drop(cluster.resume(2, it).unwrap()));
     cluster.on_server(0, |it, now| it.provider_denied(now, &identity("ann")));
     refused(cluster.resume(2, &ann), "has expired");
+    cluster.succeeds(&owner, &GetCensus::People(AccountId::new(0)));
+    let page = format!("{:?}", cluster.update::<CensusPage>());
+    assert!(page.contains("refused by the sign-on provider"), "{page}");
 }
 
 #[test]

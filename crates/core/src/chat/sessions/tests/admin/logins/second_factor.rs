@@ -1,8 +1,10 @@
 //! One-time codes and recovery codes.
 
 use super::*;
+use crate::chat::features::account::devices::ListDevices;
 use crate::chat::features::account::login::{GetLoginStatus, LoginStatus};
 use crate::chat::features::account::password::ChangePassword;
+use crate::chat::features::account::second_factor::WrongCodes;
 use crate::chat::features::admin::cluster_settings::SetClusterSetting;
 use crate::kit::with;
 use crate::types::token::TokenKey;
@@ -133,4 +135,24 @@ fn requirement_leaves_only_enrolment() {
     cluster.enter(2, &cluster.enrolment("ann")).unwrap();
     let removal = with!(recovery(0), change = Some(LoginChange::RemoveFactor));
     refused(cluster.enter(2, &removal), "not turn it off");
+}
+
+#[test]
+fn wrong_code_warns_the_user_unless_a_right_one_follows_or_the_password_changes() {
+    let (mut cluster, _) = Cluster::new();
+    let ann = cluster.with_factor("ann");
+    let is_warned = |cluster: &mut Cluster| {
+        cluster.succeeds(&ann, &ListDevices {});
+        !updates_of::<WrongCodes>(&cluster.received).is_empty()
+    };
+    cluster.skip(Duration::from_mins(10));
+    refused(cluster.enter(1, &with_code("000000")), "wrong code;");
+    cluster.enter(1, &next_code(&cluster)).unwrap();
+    assert!(!is_warned(&mut cluster));
+    cluster.skip(Duration::from_mins(10));
+    refused(cluster.enter(1, &with_code("000000")), "wrong code;");
+    assert!(is_warned(&mut cluster));
+    cluster.skip(Duration::from_mins(1));
+    cluster.succeeds(&ann, &password_change());
+    assert!(!is_warned(&mut cluster));
 }

@@ -263,7 +263,6 @@ pub(super) const SECRETS: &[SingleUse] = &[
             "password change",
             "enrolment",
             "linking",
-            "expired login",
         ],
         create: |it| {
             it.world.input(Input::WebAddresses(vec![(

@@ -27,7 +27,7 @@ impl Method {
                 self == Self::Password
             }
             "password change" => self != Self::Provider,
-            "expired login" => self == Self::Provider,
+            "refusal by the provider" => self == Self::Provider,
             _ => true,
         }
     }

@@ -1,0 +1,159 @@
+//! Whether an account is active, and what each reason for being inactive stops.
+
+#![deny(clippy::wildcard_enum_match_arm)]
+
+use chatty_protocol::features::admin::suspend::Term;
+use chatty_protocol::features::cause::Cause;
+
+use super::Scope;
+use crate::bugs::bug;
+use crate::chat::registers;
+use crate::chat::rooms::ownership::owner;
+use crate::chat::rooms::{Refusal, Rooms};
+use crate::text;
+use crate::types::id::AccountId;
+use crate::types::translatable::Text;
+use crate::wire::session::Why;
+
+const HOUR_MS: u64 = 3_600_000;
+
+/// Why an account is not active.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Inactivity {
+    Deleted,
+    Suspended,
+    /// The sign-on provider no longer admits its user.
+    RefusedByProvider,
+    LacksFactor,
+    SignOnExpired,
+}
+
+impl Inactivity {
+    /// In the order in which they are reported.
+    pub(crate) const ALL: [Self; 5] = [
+        Self::Deleted,
+        Self::Suspended,
+        Self::RefusedByProvider,
+        Self::LacksFactor,
+        Self::SignOnExpired,
+    ];
+
+    /// Whether it stops the account's credentials of this scope, and what they receive.
+    pub(crate) const fn stops(self, scope: Scope) -> bool {
+        match scope {
+            Scope::Anonymous | Scope::Visitor | Scope::Guest | Scope::Login | Scope::App => true,
+            Scope::ApiToken => !matches!(self, Self::LacksFactor),
+            // A room's alerts must not stop because someone has left or is on holiday.
+            Scope::Webhook => matches!(self, Self::Suspended | Self::RefusedByProvider),
+        }
+    }
+
+    /// The refusal for an account that is in this state.
+    fn refusal(self, rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Refusal> {
+        let expired = || {
+            let reason = text!(
+                "login-expired",
+                "your single sign-on has expired; log in to the web app again, which also resumes your other devices"
+            );
+            (Why::LoginExpired, reason)
+        };
+        match self {
+            Self::Deleted => rooms.account_deletion(account).map(|_| {
+                let is_erased = rooms.is_account_erased(account);
+                let cause = if is_erased { Cause::AccountErased } else { Cause::AccountDeleted };
+                (Why::BadToken, cause.text())
+            }),
+            Self::Suspended => Some((Why::Forbidden, suspension(rooms, now_ms, account)?)),
+            Self::RefusedByProvider => rooms.is_refused_by_provider(account).then(expired),
+            Self::LacksFactor => rooms.lacks_required_factor(account).then(factor_required),
+            Self::SignOnExpired => rooms.is_login_expired(account).then(expired),
+        }
+    }
+
+    pub(crate) fn check(
+        self,
+        rooms: &Rooms,
+        now_ms: u64,
+        account: AccountId,
+    ) -> Result<(), Refusal> {
+        self.refusal(rooms, now_ms, account).map_or(Ok(()), Err)
+    }
+}
+
+/// Checks that an account can act, and receive, with credentials of this scope.
+pub(crate) fn check_active(
+    rooms: &Rooms,
+    now_ms: u64,
+    account: AccountId,
+    scope: Scope,
+) -> Result<(), Refusal> {
+    let is_ignored = |state| match state {
+        Inactivity::Deleted => bug!(DeletedAccountAttaches),
+        Inactivity::RefusedByProvider => bug!(RefusedUsersWebhookPosts),
+        Inactivity::Suspended | Inactivity::LacksFactor | Inactivity::SignOnExpired => false,
+    };
+    let mut states = Inactivity::ALL.into_iter().filter(|it| it.stops(scope) && !is_ignored(*it));
+    states.try_for_each(|state| state.check(rooms, now_ms, account))
+}
+
+/// Whether an account is inactive for a reason that its user can't end. It then gets no roles and no rooms.
+pub(crate) fn is_removed(rooms: &Rooms, now_ms: u64, account: AccountId) -> bool {
+    [Inactivity::Deleted, Inactivity::Suspended, Inactivity::RefusedByProvider]
+        .into_iter()
+        .any(|state| state.check(rooms, now_ms, account).is_err())
+}
+
+/// The refusal for an account that has to set up a second factor.
+pub(crate) fn factor_required() -> Refusal {
+    let reason = text!(
+        "second-factor-required",
+        "this chat requires a second factor; log in with the web app or `chatty login` to set one up"
+    );
+    (Why::SecondFactorRequired, reason)
+}
+
+/// The message for a currently suspended user, or `None` if not suspended. The owner never is.
+pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Text> {
+    let (term, reason, _) = rooms.get(registers::suspension(account))?;
+    let duration = match term {
+        Term::Over => return None,
+        Term::Until(until_ms) => Some(format_duration(until_ms.checked_sub(now_ms)?)?),
+        Term::ForGood => None,
+    };
+    if owner(rooms) == Some(account) || bug!(SuspendedStays) {
+        return None;
+    }
+    let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };
+    Some(match duration {
+        Some(duration) => text!(
+            "account-suspended-for",
+            "your account is suspended for {duration}{reason}",
+            duration,
+            reason
+        ),
+        None => text!("account-suspended", "your account is suspended{reason}", reason),
+    })
+}
+
+/// Formats a remaining time, or returns `None` if it is zero.
+fn format_duration(ms: u64) -> Option<Text> {
+    let hours = ms.div_ceil(HOUR_MS);
+    match hours {
+        0 => None,
+        1 => Some(text!("duration-hour", "an hour")),
+        2..48 => Some(text!("duration-hours", "{count} hours", count = hours)),
+        _ => Some(text!("duration-days", "{count} days", count = hours.div_ceil(24))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn remaining_time_is_shown_in_hours_then_days() {
+        let texts = [0, 1, HOUR_MS, HOUR_MS + 1, 47 * HOUR_MS, 47 * HOUR_MS + 1, 72 * HOUR_MS];
+        let texts = texts.map(|ms| format_duration(ms).unwrap_or_default());
+        assert_eq!(texts, ["", "an hour", "an hour", "2 hours", "47 hours", "2 days", "3 days"]);
+    }
+}

@@ -1,0 +1,237 @@
+//! The gate: the one place that decides who is acting, and whether a request gets to its handler.
+//!
+//! - Every attach and file ticket passes [`check_credential`], and so does every session when its account changes.
+//! - Every request passes [`RequestContext::pass_gate`], with what its feature declares: see `declaration.rs`.
+//! - Pushes, webhooks and links have no session, and ask [`access::check_active`] about their account.
+//!
+//! `tables.rs` describes all of this for `docs/reference/permissions.md`.
+
+#![deny(clippy::wildcard_enum_match_arm)]
+
+mod declaration;
+mod sessions;
+#[cfg(test)]
+mod tables;
+
+pub(crate) use declaration::{Access, Audit, Handler, Needs, Scopes, scopes_of};
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::{self, Credential, Inactivity, Scope};
+use crate::chat::features::account::api_tokens;
+use crate::chat::features::account::reset::logout_reason;
+use crate::chat::features::account::settings::ignores;
+use crate::chat::features::admin::audit::AuditFilter;
+use crate::chat::features::{Refusal, RequestContext};
+use crate::chat::rooms::Rooms;
+use crate::chat::rooms::ownership::owner;
+use crate::text;
+use crate::types::event::Rank;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::token::DeviceScope;
+use crate::wire::session::Why;
+
+/// A role in the chat as a whole. Each has the permissions of the earlier ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ChatRank {
+    Member,
+    Inviter,
+    Administrator,
+    Owner,
+}
+
+impl ChatRank {
+    /// The role that an account has, whatever credential it uses.
+    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Self {
+        if owner(rooms) == Some(account) {
+            Self::Owner
+        } else if rooms.is_administrator(account) {
+            Self::Administrator
+        } else if rooms.rank(RoomId::cluster(), account) >= Rank::Op {
+            Self::Inviter
+        } else {
+            Self::Member
+        }
+    }
+}
+
+/// Who is acting.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Actor {
+    pub(crate) account: AccountId,
+    pub(crate) scope: Scope,
+}
+
+impl Actor {
+    /// The role that counts with this credential.
+    pub(crate) fn rank(self, rooms: &Rooms) -> ChatRank {
+        match ChatRank::of(rooms, self.account) {
+            _ if !self.scope.is_full() => ChatRank::Member,
+            ChatRank::Administrator if rooms.lacks_required_login(self.account) => ChatRank::Member,
+            rank @ (ChatRank::Member
+            | ChatRank::Inviter
+            | ChatRank::Administrator
+            | ChatRank::Owner) => rank,
+        }
+    }
+
+    pub(crate) fn require(self, rooms: &Rooms, required: ChatRank) -> Result<(), Refusal> {
+        let reason = if self.rank(rooms) >= required {
+            return Ok(());
+        } else if ChatRank::of(rooms, self.account) >= required && !self.scope.is_full() {
+            access::limited_login()
+        } else if ChatRank::of(rooms, self.account) >= required {
+            text!(
+                "administrator-must-register",
+                "this chat requires a second factor, so register before you administer it"
+            )
+        } else if required == ChatRank::Inviter {
+            text!(
+                "inviters-only",
+                "only the owner and inviters can invite people to the cluster; \
+                 moderators can invite people to their rooms"
+            )
+        } else if owner(rooms).is_some() {
+            text!("owner-only", "only the owner of this cluster can do that")
+        } else {
+            text!(
+                "no-owner-yet",
+                "this cluster has no owner yet; run `chatty-server owner` on a server to get an owner's link"
+            )
+        };
+        Err((Why::Forbidden, reason))
+    }
+}
+
+/// Checks that a credential has not ended, and that its account is active.
+pub(crate) fn check_credential(
+    rooms: &Rooms,
+    now_ms: u64,
+    account: AccountId,
+    credential: Credential,
+) -> Result<(), Refusal> {
+    // A deletion erases the account's credentials, which would give the wrong reason.
+    if !rooms.is_account_deleted(account) {
+        if let Some(token) = credential.api_token {
+            api_tokens::check(rooms, account, token)?;
+        } else if let Err(reason) = rooms.accepts_token(account, credential.login.as_ref()) {
+            let reason = logout_reason(rooms, account, credential.login.as_ref(), reason);
+            return Err((Why::BadToken, reason));
+        }
+    }
+    access::check_active(rooms, now_ms, account, credential.scope(rooms, account))
+}
+
+impl RequestContext<'_> {
+    pub(crate) fn actor(&self) -> Actor {
+        self.chat.actor(self.id)
+    }
+
+    /// The requester's role in the chat, as far as their credential has it.
+    pub(crate) fn chat_rank(&self) -> ChatRank {
+        self.actor().rank(self.rooms())
+    }
+
+    pub(crate) fn require_rank(&self, rank: ChatRank) -> Result<(), Refusal> {
+        self.actor().require(self.rooms(), rank)
+    }
+
+    /// Executes a request, if its declaration allows that.
+    pub(crate) fn pass_gate(
+        &mut self,
+        handler: &dyn Handler,
+        is_retry: bool,
+    ) -> Result<(), Refusal> {
+        self.chat.check_scope(self.id, handler.scopes())?;
+        if handler.scopes() == Scopes::ANONYMOUS {
+            Chat::check_ready(self.node, self.request)?;
+        }
+        match (handler.authorize(self), is_retry) {
+            (Ok(()), false) => self.with_audit(handler.audit(), |it| handler.execute(it)),
+            (Ok(()), true) => self.with_audit(handler.audit(), |it| handler.execute_retry(it)),
+            (Err(refusal), false) => Err(refusal),
+            // The change may itself have ended the permission, as a transfer does. But any request can claim to be a
+            // retry, so nothing more is executed.
+            (Err(_), true) => {
+                self.done();
+                Ok(())
+            }
+        }
+    }
+
+    /// Runs a handler, whose writes leave only the declared audit entries.
+    pub(crate) fn with_audit<T>(&mut self, audit: Audit, run: impl FnOnce(&mut Self) -> T) -> T {
+        let outer = self.chat.audit_filter.replace(AuditFilter::new(audit));
+        let result = run(self);
+        self.chat.audit_filter = outer;
+        result
+    }
+
+    /// Checks that the requester does not use an administrator's powers on the owner or another administrator.
+    /// A moderator of `room` does not need those powers.
+    pub(crate) fn require_authority_over(
+        &self,
+        target: AccountId,
+        room: Option<RoomId>,
+    ) -> Result<(), Refusal> {
+        let (rooms, requester) = (self.rooms(), self.account());
+        if !rooms.can_administer(target)
+            || target == requester
+            || owner(rooms) == Some(requester)
+            || room.is_some_and(|room| access::has_room_role(rooms, room, requester, Rank::Op))
+        {
+            return Ok(());
+        }
+        let reason = text!(
+            "administrator-protected",
+            "administrators can't do that to the owner or to an administrator"
+        );
+        Err((Why::Forbidden, reason))
+    }
+
+    /// Checks that a user can be given a role. Only administrators learn why not.
+    pub(crate) fn require_eligible(&self, user: AccountId) -> Result<(), Refusal> {
+        let (rooms, now_ms) = (self.rooms(), self.clock_ms());
+        if !access::is_removed(rooms, now_ms, user) {
+            return Ok(());
+        }
+        let (nick, is_suspended) =
+            (self.nick_of(user), Inactivity::Suspended.check(rooms, now_ms, user).is_err());
+        let reason = if is_suspended && self.chat_rank() >= ChatRank::Administrator {
+            text!("user-is-suspended", "{nick} is suspended; lift the suspension first", nick)
+        } else {
+            text!("user-inactive", "the account of {nick} is not active", nick)
+        };
+        Err((Why::Forbidden, reason))
+    }
+
+    /// Whether the requester can add or admit a user to a room, as far as that user is concerned.
+    pub(crate) fn can_add(&self, user: AccountId) -> bool {
+        let is_blocked = ignores(self.rooms(), user, self.account()) && !bug!(BlockerAdded);
+        !(is_blocked
+            || user.is_webhook()
+            || user.is_imported()
+            || access::is_removed(self.rooms(), self.clock_ms(), user))
+    }
+}
+
+/// The refusal for a credential whose scope a request does not have.
+fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal {
+    if allowed == Scopes::ANONYMOUS && scope != Scope::ApiToken {
+        return (Why::Invalid, "send this before attaching, on a new connection".into());
+    }
+    let reason = match scope {
+        Scope::Anonymous | Scope::Webhook => "attach first".into(),
+        Scope::Visitor => "you need an account for that; register first".into(),
+        Scope::ApiToken => "an API token can only read and post; log in to do that".into(),
+        Scope::Guest | Scope::Login => {
+            text!("devices-need-login", "register first, to use your account on other devices")
+        }
+        Scope::App if device == DeviceScope::Unknown => text!(
+            "login-not-here",
+            "this server has not received your login yet; try again later, or log in again"
+        ),
+        Scope::App => access::limited_login(),
+    };
+    (Why::Forbidden, reason)
+}

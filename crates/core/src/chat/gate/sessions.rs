@@ -1,0 +1,88 @@
+//! Admits sessions, and ends them when their credential or their account no longer passes the gate.
+
+use chatty_protocol::features::cause::Cause;
+
+use super::{Actor, Scopes, check_credential, outside_scope};
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::{Credential, Scope};
+use crate::chat::rooms::Refusal;
+use crate::chat::sessions::request::refuse::{SESSION, refusal};
+use crate::node::Node;
+use crate::types::id::{AccountId, SessionId};
+use crate::types::token::DeviceClaims;
+use crate::wire::session::Why;
+
+/// A server that has everything from all others would have received a login's record by this time.
+const RECORD_ARRIVES_WITHIN_MS: u64 = 600_000;
+
+impl Chat {
+    pub(crate) fn actor(&self, id: SessionId) -> Actor {
+        let (account, credential) = (self.sessions.account(id), self.sessions.credential(id));
+        let scope = credential.map_or(Scope::Anonymous, |it| it.scope(&self.rooms, account));
+        Actor { account, scope }
+    }
+
+    pub(crate) fn check_scope(&self, id: SessionId, allowed: Scopes) -> Result<(), Refusal> {
+        let Actor { account, scope } = self.actor(id);
+        if allowed.contains(scope) {
+            return Ok(());
+        }
+        let credential = self.sessions.credential(id).unwrap_or_default();
+        Err(outside_scope(scope, credential.device_scope(&self.rooms, account), allowed))
+    }
+
+    /// Checks the credential of an attach, and returns it with what this server knows of its device.
+    ///
+    /// A login whose record is lost could be neither listed nor revoked, so it is refused. That isn't final, because a
+    /// returning site may bring the record.
+    pub(crate) fn admit_credential(
+        &self,
+        node: &Node,
+        now_ms: u64,
+        account: AccountId,
+        credential: Credential,
+    ) -> Result<Credential, Refusal> {
+        let rooms = &self.rooms;
+        check_credential(rooms, now_ms, account, credential)?;
+        let (Some(login), None) = (credential.login, credential.api_token) else {
+            return Ok(credential);
+        };
+        let record = rooms.active_device(account, login.device);
+        let recorded = record.filter(|(_, device)| device.password == login.password);
+        let known_ms = credential.device.known_ms;
+        let predates_restore = rooms.is_restored_since(known_ms);
+        let is_lost = match recorded {
+            // A later record is of a new login under the same name, and this token may have been revoked.
+            Some((at, _)) => predates_restore && at.ms() > known_ms,
+            None if predates_restore => true,
+            // An account whose registration is lost is a guest again, and has no other way in.
+            None => {
+                known_ms.saturating_add(RECORD_ARRIVES_WITHIN_MS) < now_ms
+                    && node.is_fully_synced()
+                    && rooms.generation(account).is_some()
+            }
+        };
+        if is_lost && !bug!(UnrecordedLoginWorks) {
+            return Err((Why::BadToken, Cause::LoginNotRecorded.text()));
+        }
+        let known_ms = recorded.map_or(known_ms, |(at, _)| now_ms.max(at.ms()));
+        let device = DeviceClaims::new(credential.device_scope(rooms, account), known_ms);
+        Ok(Credential { device, ..credential })
+    }
+
+    /// Ends those of an account's sessions that the gate would not admit now.
+    pub(crate) fn review_sessions(&mut self, node: &mut Node, now_ms: u64, account: AccountId) {
+        for id in Vec::from_iter(self.sessions.index.of(account)) {
+            let Some(credential) = self.sessions.credential(id) else { continue };
+            match check_credential(&self.rooms, now_ms, account, credential) {
+                Ok(()) => {}
+                // A user who has just registered gets their response and their token first.
+                Err((Why::SecondFactorRequired, _)) if self.sessions.awaits_review(id) => {}
+                Err((code, reason)) => {
+                    self.reject_session(node, id, refusal(SESSION, code, reason))
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! Generates the tables of `docs/reference/permissions.md` from the declarations.
+
+use chatty_reference::{Table, assert_current};
+
+use super::{Access, Audit, ChatRank, Needs};
+use crate::chat::access::{self, Inactivity, Scope};
+use crate::chat::features::*;
+
+const SCOPES: [(Scope, &str); 6] = [
+    (Scope::Anonymous, "none"),
+    (Scope::Visitor, "visitor"),
+    (Scope::Guest, "guest"),
+    (Scope::Login, "login"),
+    (Scope::App, "app"),
+    (Scope::ApiToken, "API"),
+];
+
+fn row<R>(name: &str, access: Access<R>) -> [String; 4] {
+    let scopes = SCOPES.iter().filter(|(scope, _)| access.scopes.contains(*scope));
+    let needs = match access.needs {
+        Needs::Nothing => String::new(),
+        Needs::Secret => "Its link, password or code".into(),
+        Needs::Rank(ChatRank::Owner) => "The owner".into(),
+        Needs::Rank(rank) => format!("{rank:?}"),
+        Needs::InRoom(permission, _)
+        | Needs::InNamedRoom(permission, _)
+        | Needs::InConversation(permission, _)
+        | Needs::PerRoom(permission) => format!("Can {}", permission.description()),
+        Needs::Rule(text, _) => text.into(),
+    };
+    let (actions, separator) = match access.audit {
+        Audit::None => (&[][..], ""),
+        Audit::One(actions) => (actions, " or "),
+        Audit::Each(actions) => (actions, ", "),
+    };
+    [
+        format!("`{}`", name.rsplit(':').next().unwrap().trim()),
+        Vec::from_iter(scopes.map(|(_, name)| *name)).join(", "),
+        needs,
+        Vec::from_iter(actions.iter().map(|it| format!("`{}`", it.code()))).join(separator),
+    ]
+}
+
+macro_rules! rows {
+    ($($request:ty),*) => {
+        [$(row(stringify!($request), <$request as FeatureHandler>::ACCESS)),*]
+    };
+}
+macro_rules! legacy {
+    ($($kind:ident $(or $number:literal)? => $request:ty,)*) => { rows!($($request),*) };
+}
+
+#[test]
+fn reference_lists_what_each_request_needs() {
+    let mut rows = Vec::from(chatty_protocol::with_requests!(rows));
+    rows.extend(chatty_protocol::with_legacy_requests!(legacy));
+    rows.sort();
+    let mut table = Table::new(&["Request", "Scopes", "Needs", "Audit entry"]);
+    for row in &rows {
+        table.row(&row.each_ref().map(String::as_str));
+    }
+    assert_current("requests.md", "access", table);
+}
+
+#[test]
+fn reference_lists_what_an_inactive_account_can_do() {
+    let mut table = Table::new(&[
+        "An account that",
+        "Sessions, pushes and invitations",
+        "API tokens",
+        "Webhooks",
+    ]);
+    for state in Inactivity::ALL {
+        let name = match state {
+            Inactivity::Deleted => "Is deleted",
+            Inactivity::Suspended => "Is suspended",
+            Inactivity::RefusedByProvider => "The sign-on provider has refused",
+            Inactivity::LacksFactor => "Lacks a required second factor",
+            Inactivity::SignOnExpired => "Has an expired sign-on",
+        };
+        let [sessions, tokens, webhooks] = [Scope::Login, Scope::ApiToken, Scope::Webhook]
+            .map(|scope| if state.stops(scope) { "stop" } else { "work" });
+        table.row(&[name, sessions, tokens, webhooks]);
+    }
+    assert_current("permissions.md", "states", table);
+}
+
+#[test]
+fn reference_lists_the_permissions_in_a_room() {
+    assert_current("permissions.md", "rooms", access::tables());
+}
