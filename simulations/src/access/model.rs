@@ -98,6 +98,8 @@ pub(super) struct Holder {
     pub(super) password: usize,
     /// A server that lacks this event can't tell whether the login is newer than a password that it knows.
     pub(super) login: EventId,
+    /// A server that lacks this event can't tell which devices it came from.
+    pub(super) created: EventId,
 }
 
 #[derive(Clone, Debug)]
@@ -322,8 +324,9 @@ impl<'a> Knowledge<'a> {
     /// Whether a credential was revoked, by itself, with its device or by a new password.
     pub(super) fn has_ended(self, holder: &Holder) -> bool {
         let is_revoked = |id: &DeviceId| self.holds(Subject::DeviceRevoked(holder.account, *id));
+        let knows_origin = self.cluster.knows(self.server, holder.created);
         matches!(holder.kind, Kind::ApiToken(id) if self.holds(Subject::TokenRevoked(id)))
-            || holder.devices.iter().any(is_revoked)
+            || holder.devices.iter().take(if knows_origin { usize::MAX } else { 1 }).any(is_revoked)
             || (self.last(Subject::Password(holder.account)).1 > holder.password
                 && self.cluster.knows(self.server, holder.login))
     }

@@ -79,6 +79,7 @@ impl Explorer {
             devices: Vec::new(),
             password: 0,
             login: self.cluster.position(server),
+            created: self.cluster.position(server),
         };
         let index = self.add_credential(holder, Vec::new());
         if self.attach_as(index, server, Some(name)).is_none() {
@@ -341,6 +342,7 @@ impl Explorer {
             devices,
             password,
             login: self.cluster.position(server),
+            created: self.cluster.position(server),
         }
     }
 
@@ -429,7 +431,8 @@ impl Explorer {
             // An approved device stays when the one that approved it is revoked.
             let sources = by.devices.iter().copied().filter(|_| kind != Kind::Login);
             let devices = claims(&token).map(|it| it.device).into_iter().chain(sources).collect();
-            self.add_credential(Holder { account, kind, devices, ..by.clone() }, token);
+            let created = self.cluster.position(server);
+            self.add_credential(Holder { account, kind, devices, created, ..by.clone() }, token);
         }
     }
 }

@@ -53,13 +53,29 @@ pub(super) struct Snapshot {
     /// The members of the private rooms, by server.
     members: BTreeMap<(usize, RoomId), BTreeSet<AccountId>>,
     inactive: BTreeSet<(usize, AccountId)>,
+    /// Users who became members at another server. A server that catches up may add and remove them in one step.
+    unseen_members: BTreeSet<(usize, RoomId, AccountId)>,
 }
 
 impl Snapshot {
+    fn unseen_members_since(&self, before: &Self) -> BTreeSet<(usize, RoomId, AccountId)> {
+        let mut unseen = before.unseen_members.clone();
+        for (at @ (_, room), members) in &self.members {
+            for new in members.difference(before.members.get(at).unwrap_or(members)) {
+                unseen.extend((0..SERVERS).map(|server| (server, *room, *new)));
+            }
+        }
+        unseen.retain(|(server, room, account)| {
+            self.members.get(&(*server, *room)).is_none_or(|all| !all.contains(account))
+        });
+        unseen
+    }
+
     fn excludes(&self, server: usize, account: AccountId, place: Place) -> bool {
         match place {
             Place::Room(room) => {
                 self.members.get(&(server, room)).is_some_and(|all| !all.contains(&account))
+                    && !self.unseen_members.contains(&(server, room, account))
             }
             Place::Between(one, other) => account != one && account != other,
         }
@@ -331,6 +347,9 @@ impl Explorer {
             let inactive = subscribers.filter(|account| known.inactivity(*account).is_some());
             snapshot.inactive.extend(inactive.map(|account| (server, account)));
         }
+        if !self.cluster.is_converged() {
+            snapshot.unseen_members = snapshot.unseen_members_since(&self.before);
+        }
         snapshot
     }
 
@@ -406,7 +425,11 @@ impl Explorer {
         }
         for (id, link) in &self.model.links {
             if matches!(replica.preview_link(now, &link.secret), LinkPreview::Valid { .. }) {
-                found.extend(known.objection(&link.grant.by, "an invitation works that is from"));
+                // Setting a first password doesn't end a guest's invitations.
+                let by = &link.grant.by;
+                let password = if by.kind == Kind::Guest { usize::MAX } else { by.password };
+                let by = Holder { password, ..by.clone() };
+                found.extend(known.objection(&by, "an invitation works that is from"));
                 if known.holds(Subject::LinkRevoked(*id)) {
                     found.push((Rule::Credentials, "a revoked invitation works".into()));
                 }

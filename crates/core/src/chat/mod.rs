@@ -97,6 +97,7 @@ impl Chat {
         Self {
             invitations: InvitationUses::of(&rooms),
             pushes: Pushes::load(&rooms, loaded, now.time),
+            retention: RetentionState::new(node, &rooms, now),
             rooms,
             presence: Presence::default(),
             away_statuses: AwayStatuses::default(),
@@ -107,7 +108,6 @@ impl Chat {
                 loaded,
                 Now { wall_ms: now.wall_ms.max(node.clock.last().ms()), ..now },
             ),
-            retention: RetentionState::new(config.timing.floor_period, now),
             gateways: Gateways::default(),
             balance: Balance::default(),
             handover: Handover::new(node),

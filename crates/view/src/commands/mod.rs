@@ -8,7 +8,7 @@ pub mod grammar;
 pub mod help;
 pub mod messages;
 pub mod moderation;
-pub mod nearest;
+pub use chatty_protocol::types::strings::nearest;
 pub(crate) mod restrictions;
 pub(crate) mod rooms;
 pub(crate) mod typed;

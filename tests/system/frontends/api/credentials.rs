@@ -30,8 +30,8 @@ fn routes_accepting(api: &Api<'_>, routes: &[String], token: &str) -> Vec<String
 fn logs_in_on_irc(cluster: &TestCluster, password: &str) -> bool {
     let mut client = IrcClient::connect(cluster.irc_address("s1"));
     client.send(&format!("PASS :bob:{password}\r\nNICK bob\r\nUSER u 0 * :u"));
-    let is_result = |command: &str| matches!(command, "900" | "464" | "465" | "ERROR");
-    client.read_until("the result", |line| is_result(&line.command)).pop().unwrap().command == "900"
+    let is_result = |command: &str| matches!(command, "001" | "464" | "465" | "ERROR");
+    client.read_until("the result", |line| is_result(&line.command)).pop().unwrap().command == "001"
 }
 
 #[test]

@@ -101,6 +101,7 @@ pub(crate) fn is_removed(rooms: &Rooms, now_ms: u64, account: AccountId) -> bool
     [Inactivity::Deleted, Inactivity::Suspended, Inactivity::RefusedByProvider]
         .into_iter()
         .any(|state| state.check(rooms, now_ms, account).is_err())
+        || rooms.is_replaced(account)
 }
 
 /// The refusal for an account that has to set up a second factor.

@@ -67,9 +67,12 @@ pub(crate) struct RetentionState {
 }
 
 impl RetentionState {
-    pub(crate) fn new(period: Duration, now: Now) -> Self {
+    /// Resumes the erasures that a restart may have interrupted.
+    pub(crate) fn new(node: &Node, rooms: &Rooms, now: Now) -> Self {
+        let has_remains = rooms.cutoffs().any(|(room, ..)| needs_clearing(rooms, room));
+        let wait = if has_remains { REPLICATION_CHECK } else { node.config.timing.floor_period };
         Self {
-            check_at: now.time + period,
+            check_at: now.time + wait,
             replication_check_at: Some(now.time + REPLICATION_CHECK),
             is_postponed: false,
             awaited: BTreeMap::new(),
@@ -80,7 +83,7 @@ impl RetentionState {
             sweeping: false,
             compacting: false,
             compact_again: false,
-            deletions: Vector::new(),
+            deletions: node.broadcast.durable().iter().collect(),
         }
     }
 
@@ -163,7 +166,7 @@ impl Chat {
 
     /// Makes the periodic check due if a deleted room still has a topic or a key.
     pub(crate) fn clear_soon(&mut self, now: Now, room: RoomId) {
-        if has_topic(&self.rooms, room) || modes::key(&self.rooms, room).is_some() {
+        if needs_clearing(&self.rooms, room) {
             self.retention.check_now(now);
         }
     }
@@ -369,6 +372,10 @@ pub(crate) fn pending_cutoffs(chat: &Chat) -> impl Iterator<Item = (Log, u64)> {
     chat.rooms.cutoffs().filter(is_pending).map(|(.., key)| (key.event().log, key.seq))
 }
 
+fn needs_clearing(rooms: &Rooms, room: RoomId) -> bool {
+    rooms.is_deleted(room) && (has_topic(rooms, room) || modes::key(rooms, room).is_some())
+}
+
 fn has_topic(rooms: &Rooms, room: RoomId) -> bool {
     !(rooms.topic(room).is_empty() && rooms.imported_topic(room).is_empty())
 }
@@ -398,7 +405,6 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
 /// Replaces the topics of deleted rooms by empty ones, as events with no author.
 fn clear_deleted_topics(chat: &mut Chat, node: &mut Node, now: Now) {
     // Deleting a room sets its cutoff.
-
     let rooms: Vec<RoomId> = (chat.rooms.cutoffs().map(|(room, ..)| room))
         .filter(|room| chat.rooms.is_deleted(*room) && has_topic(&chat.rooms, *room))
         .filter(|room| chat.is_cutoff_setter(node, now, *room))

@@ -95,9 +95,11 @@ impl Lapse {
         Self { confirmed_by_ms, extended_to_ms: u64::MAX }
     }
 
-    /// A lapse that covers all confirmations is that of an account that another has replaced.
-    const fn is_refusal(self) -> bool {
-        self.extended_to_ms == u64::MAX && self.confirmed_by_ms != u64::MAX
+    /// For an account that another has replaced. No login leads to it any more.
+    pub(crate) const REPLACED: Self = Self::refusal(u64::MAX);
+
+    fn is_refusal(self) -> bool {
+        self.extended_to_ms == u64::MAX && self != Self::REPLACED
     }
 }
 
@@ -200,6 +202,12 @@ impl Rooms {
     /// Whether it is paused because the provider has refused its user.
     pub(crate) fn is_refused_by_provider(&self, account: AccountId) -> bool {
         self.get(registers::lapse(account)).is_some_and(Lapse::is_refusal)
+            && self.is_login_expired(account)
+    }
+
+    /// Whether it is paused because its user has linked another account.
+    pub(crate) fn is_replaced(&self, account: AccountId) -> bool {
+        self.get(registers::lapse(account)) == Some(Lapse::REPLACED)
             && self.is_login_expired(account)
     }
 

@@ -26,7 +26,7 @@ impl FeatureHandler for GetRoster {
         let roster = ServerRosterFields {
             sender: node.config.me.slot.clone(),
             version,
-            servers: node.members().all.clone(),
+            servers: node.members().for_clients().to_vec(),
             serving: node.members().serving().cloned().collect(),
         }
         .build();

@@ -112,8 +112,6 @@ fn write_ban(
     context.require_capacity(registers::ban(request.room, account), BANS_STORED_MAX, full)?;
     let kick = kick_event(context, account, reason);
     let member = RegisterKey::Member(request.room, account);
-    // Both are written, or neither.
-    context.require_writable(member)?;
     // New accounts from the same address are also excluded for a while: see
     // `chat/sessions/auth/address_bans.rs`.
     let ban =

@@ -49,8 +49,6 @@ impl FeatureHandler for TransferRoom {
             }
             // Both are written, or neither.
             context.require_changes_enabled()?;
-            context.require_writable(RegisterKey::Role(self.room, account))?;
-            context.require_writable(founder_register(self))?;
             // The role makes the transfer visible, and keeps the user a moderator after a later
             // transfer. It is written first, because the server may crash in between.
             set_rank(context, self.room, account, Rank::Founder)?;

@@ -44,7 +44,6 @@ impl FeatureHandler for AddMember {
         let room = self.room;
         let account = context.resolve_user(&self.user)?;
         check_addable(context, room, account)?;
-        context.require_writable(RegisterKey::Member(room, account))?;
         // Only a moderator gets here, and their admission lifts it.
         if context.chat.is_address_banned(context.clock_ms(), room, account) {
             let by = Author::without_session(context.account());

@@ -45,10 +45,6 @@ impl FeatureHandler for SetRoom {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        // Write all settings or none.
-        for about in [JOIN_POLICY, LISTING, WRITERS] {
-            context.require_writable(RegisterKey::Feature(ROOM, self.room, about))?;
-        }
         context.describe_as(summary(self));
         if self.listing == Some(Listing::Hidden) {
             require_lasting_role(context, self.room)?;

@@ -232,9 +232,7 @@ impl RequestContext<'_> {
         self.node.check_changes_supported().map_err(|error| (Why::Forbidden, error))
     }
 
-    /// Checks that a write to this register would take effect, which it does not if a clock far
-    /// ahead wrote it last. For writes that belong together, check all registers before writing the
-    /// first.
+    /// Checks that this register is not dated in the future. Tokens name the time of a password, so it can't be overridden.
     pub(crate) fn require_writable(&self, register: RegisterKey) -> Result<(), Refusal> {
         self.chat.min_timestamp(self.node, self.now, Hlc::default(), register).map(drop)
     }
@@ -308,10 +306,11 @@ impl RequestContext<'_> {
     /// Writes a join on a user's behalf.
     pub(crate) fn write_join(&mut self, room: RoomId, account: AccountId) -> Result<(), Refusal> {
         let member = RegisterKey::Member(room, account);
-        let seen = self.chat.min_timestamp(self.node, self.now, Hlc::default(), member)?;
         let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());
         let body = Body::Join(Join { nick: self.nick_of(account) });
-        let key = self.node.append(self.now, seen, (room, account, mid), &body);
+        let (identity, body) = (Identity { room, account, mid }, EncodedBody::from(&body));
+        let key =
+            self.chat.append_write(self.node, self.now, Hlc::default(), member, identity, body);
         let key = key.map_err(|error| (Why::Invalid, error))?;
         self.chat.sessions.await_own(self.id, key);
         Ok(())

@@ -132,14 +132,14 @@ fn visible_conversations(chat: &Chat, account: AccountId) -> BTreeSet<RoomId> {
     let is_visible = |room: &RoomId| {
         directory_visibility(&chat.rooms, account, *room) == DirectoryVisibility::All
     };
-    rooms.filter(is_visible).chain(chat.rooms.directs(account)).collect()
+    rooms
+        .filter(|room| is_visible(room) || bug!(SearchInAllRooms))
+        .chain(chat.rooms.directs(account))
+        .collect()
 }
 
 /// Those of the requester's visible conversations that they can read.
 pub(crate) fn readable_conversations(context: &RequestContext<'_>) -> BTreeSet<RoomId> {
-    if bug!(SearchInAllRooms) {
-        return context.rooms().rooms().map(|(room, _)| room).collect();
-    }
     let mut rooms = visible_conversations(context.chat, context.account());
     rooms.retain(|room| may_read(context.chat, context.clock_ms(), context.account(), *room));
     rooms

@@ -14,6 +14,7 @@ use crate::text;
 use crate::types::event::{Change, EncodedBody, Identity};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
+use crate::types::translatable::Text;
 use crate::wire::session::Why;
 
 /// A session's write to a built-in register.
@@ -77,14 +78,14 @@ impl Chat {
         Self::check_writable(node, RequestId(0))?;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let (account, seen) = (session.account, session.causal.seen);
-        let seen = self.min_timestamp(node, now, seen, register)?;
         let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
         let EncodedBody(kind, bytes) = body.into();
         if let Some(record) = describe_event(account, room, kind, &bytes) {
             self.audit(node, now, record, mid, seen);
         }
-        let key = node
-            .append_kind(now, seen, (room, account, name), (kind, bytes))
+        let identity = Identity { room, account, mid: name };
+        let key = self
+            .append_write(node, now, seen, register, identity, EncodedBody(kind, bytes))
             .map_err(|error| (Why::Invalid, error))?;
         if mid.is_some() {
             self.sessions.recent.mids.record(Identity::of_change(account, name), key, || 0);
@@ -119,15 +120,38 @@ impl Chat {
         let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
         Self::check_writable(node, RequestId(0))?;
         let register = RegisterKey::Feature(change.feature, room, change.about);
-        let seen = self.min_timestamp(node, now, seen, register)?;
         let change = Change { nick: self.nick_of(account), ..change };
         if let Some(record) = describe_change(&self.rooms, account, room, &change) {
             self.audit(node, now, record, mid, seen);
         }
+        let identity = Identity { room, account, mid: name };
+        let body = EncodedBody(Change::KIND, change.encode());
         let key = node
-            .append_change(now, seen, (room, account, name), &change)
+            .check_feature(change.feature)
+            .and_then(|()| self.append_write(node, now, seen, register, identity, body))
             .map_err(|error| (Why::Forbidden, error))?;
         self.sessions.recent.mids.record(Identity::of_change(account, name), key, || 0);
+        Ok(key)
+    }
+
+    /// Appends a write that supersedes the register's current value, even if that is dated in the future.
+    pub(crate) fn append_write(
+        &self,
+        node: &mut Node,
+        now: Now,
+        seen: Hlc,
+        register: RegisterKey,
+        identity: Identity,
+        body: EncodedBody,
+    ) -> Result<Key, Text> {
+        let (about, EncodedBody(kind, bytes)) =
+            ((identity.room, identity.account, identity.mid), body);
+        if let Ok(seen) = self.min_timestamp(node, now, seen, register) {
+            return node.append_kind(now, seen, about, (kind, bytes));
+        }
+        let key = node.append_kind(now, seen, about, (kind, bytes.clone()))?;
+        let winner = self.rooms.winner(&register).unwrap_or(key);
+        node.append_override(now, winner.hlc, identity, EncodedBody(kind, bytes));
         Ok(key)
     }
 

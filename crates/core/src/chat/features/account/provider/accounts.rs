@@ -114,8 +114,11 @@ pub(crate) fn link(
         id = Mid::new(hash(proof));
         if context.rooms().link(found.derived).is_some() {
             // No login leads to it any more, so the provider could not end its sessions.
-            let lapse = Lapse { confirmed_by_ms: u64::MAX, extended_to_ms: u64::MAX };
-            context.write_own_of(found.derived, registers::lapse(found.derived), &lapse)?;
+            context.write_own_of(
+                found.derived,
+                registers::lapse(found.derived),
+                &Lapse::REPLACED,
+            )?;
         }
     }
     // The link comes last, so that the next login completes what a crash interrupts.

@@ -119,7 +119,6 @@ fn write_mode(
     let posting = Posting::of(context.rooms(), room);
     match &request.mode {
         RoomMode::Private(on) => {
-            context.require_writable(registers::join_policy(room).raw())?;
             let join_policy = if *on { Door::Invited } else { Door::Open };
             context.describe_as(policy::door_word(join_policy).into());
             // The default listing follows the join policy, so the current one is stored first.

@@ -244,7 +244,7 @@ fn unknown_logs_in_cursor_are_not_retained() {
 }
 
 #[test]
-fn write_supersedes_current_value_or_is_refused() {
+fn write_supersedes_a_value_from_the_future_without_moving_the_clock() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
@@ -261,7 +261,11 @@ fn write_supersedes_current_value_or_is_refused() {
         world.submit(ann, Request::from(Topic { request, room, text }));
         refused(&world.take(ann)).first().map(|(_, code)| *code)
     };
-    assert_eq!(set(&mut world, "too soon"), Some(Code::ClockSkew));
+    for text in ["first", "second"] {
+        assert_eq!(set(&mut world, text), None);
+        assert_eq!(world.replica.chat.rooms.topic(room), text);
+    }
+    assert!(world.replica.node.clock.last().ms() <= world.now.wall_ms);
     // Now it is only slightly ahead: within reach, and above this server's own timestamps.
     world.now.wall_ms = hlc.ms() - 1000;
     world.now.time = Time::from_micros(3_600_000_000);

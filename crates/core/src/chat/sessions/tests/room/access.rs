@@ -548,17 +548,15 @@ fn ban_of_absent_user_adds_no_timeline_entry() {
 }
 
 #[test]
-fn ban_is_not_written_if_part_would_have_no_effect() {
+fn ban_overrides_a_join_from_the_future() {
     let (mut world, [ann, ..]) = populated_room();
     let bob = world.replica.rooms().account("bob").unwrap();
     // Bob joined on a server whose clock was an hour ahead.
     let key = Key { hlc: Hlc::at_ms(WALL_MS + 3_600_000), ..Key::MIN };
     let joined = Register::Member { key, state: Membership::Joined };
     world.replica.chat.rooms.write_for_tests(RegisterKey::Member(tea(), bob), joined);
-    let written = world.written.len();
-    let response = execute(&mut world, ann, &ban("bob", 0));
-    assert!(response.starts_with("ClockSkew: "), "{response}");
-    assert_eq!(world.written.len(), written);
+    assert_eq!(execute(&mut world, ann, &ban("bob", 0)), "done");
+    assert!(!world.replica.rooms().is_member(tea(), bob));
 }
 
 #[test]
