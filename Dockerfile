@@ -12,7 +12,7 @@ COPY --from=build /image/system/ /
 # A new volume takes its owner from the folder that it is mounted on.
 COPY --from=build --chown=7400:7400 /image/writable/ /
 USER 7400:7400
-ENV PATH=/usr/bin HOME=/var/lib/chatty CHATTY_DIR=/var/lib/chatty
+ENV PATH=/usr/bin HOME=/var/lib/chatty CHATTY_DIR=/var/lib/chatty CHATTY_BACKUPS=/backups
 VOLUME /var/lib/chatty
 EXPOSE 443/tcp 7400/tcp 7400/udp
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m CMD ["chatty-server", "status", "--ready"]

@@ -23,24 +23,27 @@ services:
     environment:
       <<: *environment
       CHATTY_ADDRESS: s1
+      CHATTY_CLIENT_ADDRESS: 127.0.0.1:7400
       CHATTY_WEB_ADDRESS: http://localhost:7400
-    ports: ["127.0.0.1:7400:7400"]
+    ports: ["127.0.0.1:7400:7400", "127.0.0.1:7400:7400/udp"]
     volumes: ["s1:/var/lib/chatty", "secret:/secret"]
   s2:
     <<: *server
     environment:
       <<: *environment
       CHATTY_ADDRESS: s2
+      CHATTY_CLIENT_ADDRESS: 127.0.0.1:7401
       CHATTY_WEB_ADDRESS: http://localhost:7401
-    ports: ["127.0.0.1:7401:7400"]
+    ports: ["127.0.0.1:7401:7400", "127.0.0.1:7401:7400/udp"]
     volumes: ["s2:/var/lib/chatty", "secret:/secret"]
   s3:
     <<: *server
     environment:
       <<: *environment
       CHATTY_ADDRESS: s3
+      CHATTY_CLIENT_ADDRESS: 127.0.0.1:7402
       CHATTY_WEB_ADDRESS: http://localhost:7402
-    ports: ["127.0.0.1:7402:7400"]
+    ports: ["127.0.0.1:7402:7400", "127.0.0.1:7402:7400/udp"]
     volumes: ["s3:/var/lib/chatty", "secret:/secret"]
 
 volumes:

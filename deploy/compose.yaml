@@ -16,8 +16,13 @@ services:
       - "443:443"
     volumes:
       - data:/var/lib/chatty
-      - backups:/backups
+      # A folder on the host, so that `down -v` doesn't delete the backups.
+      - ./backups:/backups
 
 volumes:
   data:
-  backups:
+
+networks:
+  default:
+    # Otherwise Docker gives all IPv6 visitors one address, and a ban of one would hit them all.
+    enable_ipv6: true

@@ -82,20 +82,26 @@ grep -c '/server/\|own/' log || true
     const DEPLOY: &str = r#"
 cp "$repository/deploy/compose.yaml" .
 echo CHATTY_ADDRESS=10.0.0.9 >.env
-compose up -d
+# Runs a block of the manual as it is written.
+docker() { podman-compose -p chatty "${@:2}"; }
+recipe() { source <(sed -n "/^\`\`\`sh recipe=$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$repository/docs/operate/containers.md") >&2; }
+recipe start
 eventually is_healthy chatty
+podman exec chatty_chatty_1 chatty health >&2
 url=$(podman exec chatty_chatty_1 chatty-server url)
 scp target/release/chatty root@10.0.0.3:/usr/local/bin/
 ann() { on 3 chatty --cluster "'$url'" --nick ann "$@"; }
 ann send lobby alone
-podman exec chatty_chatty_1 chatty-server config set backup.folder /backups
+recipe backup
 eventually has_logged chatty 'saved .* in /backups/'
-podman exec chatty_chatty_1 chatty-server backup --with-keys --out - >backup
 compose down -v
-compose run --rm --no-deps -T chatty recover --no-start --from - <backup
+compose up -d
+eventually has_logged chatty 'there are backups in /backups'
+recipe restore
+podman exec chatty_chatty_1 chatty-server restart >&2
 shared="CHATTY_PEERS=10.0.0.9,10.0.0.1,10.0.0.2 CHATTY_SECRET=$(openssl rand -hex 32) CHATTY_CREATE=no"
 tr ' ' '\n' <<<"$shared" >>.env
-compose up -d
+compose up -d --force-recreate
 for i in 1 2; do on $i "$shared CHATTY_ADDRESS=10.0.0.$i chatty-server serve >/var/log/chatty 2>&1 &"; done
 for i in 1 2; do eventually on $i chatty-server status --ready; done
 echo '=== result'

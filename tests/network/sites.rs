@@ -37,8 +37,39 @@ fn client_returns_to_its_own_site() {
     assert_eq!(result(&run(3, "nearest", &[])), ["s2", "s1", "s2"]);
 }
 
+#[test]
+fn proxy_outside_the_trusted_network_is_named_instead_of_redirected() {
+    assert_eq!(result(&run(3, "proxy", &[])), ["proxy at 10.0.0.9 403", "1", "healthy"]);
+}
+
 mod long {
     use super::*;
+
+    #[test]
+    fn ship_and_main_site_are_each_restored_and_become_one_cluster_again() {
+        let at_sea = "192.168.2.2:7400 ship";
+        let expected = [
+            "s1 has restarted. It is safe to go on.",
+            "s2 has restarted. It is safe to go on.",
+            "stored",
+            at_sea,
+            "add --site",
+            at_sea,
+            "s2 at the site ship",
+            "stored",
+            at_sea,
+            "ashore first resumed split stranded",
+        ];
+        assert_eq!(result(&run(3, "restore", &[])), expected);
+    }
+
+    #[test]
+    fn topic_from_a_ships_wrong_clock_can_be_changed_and_health_names_the_ship() {
+        assert_eq!(
+            result(&run(3, "clock", &[])),
+            ["from the shore", "the shore's clock stayed: 1"]
+        );
+    }
 
     #[test]
     fn site_returns_over_a_satellite_with_a_backlog_bans_and_a_wrong_clock() {

@@ -65,7 +65,12 @@ on 5 'chatty verify >&2 && systemctl is-enabled chatty'
         machines
             .types(&format!("deb='{}'", packages.lines().find(|it| it.ends_with(".deb")).unwrap()));
         write_block(&mut machines, "docs/operate/install.md", "apt install", "install.sh");
-        write_block(&mut machines, "docs/operate/manual.md", "--new-keys --from", "restore.sh");
+        write_block(
+            &mut machines,
+            "docs/operate/something-is-lost.md",
+            "--new-keys --from",
+            "restore.sh",
+        );
         machines.types(INSTALL);
         machines.types_manual();
         machines.types(CHECKS);

@@ -101,11 +101,12 @@ impl TestCluster {
         cluster
     }
 
-    /// A running cluster with a fixed server list and an offline authority, as `init` and `up` make
-    /// it. Use it only for what is different there.
+    /// A running cluster with a fixed server list and an offline authority, as `init` makes it.
+    /// Use it only for what is different there.
     #[track_caller]
     pub fn with_fixed_list(servers: usize) -> Self {
         let cluster = Self::down(servers);
+        cluster.init();
         cluster.start_all();
         cluster
     }
@@ -123,7 +124,7 @@ impl TestCluster {
     }
 
     /// Starts every stopped server and waits until all are linked. If there is no cluster yet, it
-    /// creates one with a fixed list, like `scripts/cluster up`.
+    /// creates one like `scripts/cluster up`.
     #[track_caller]
     pub fn start_all(&self) {
         let dir = self.dir();

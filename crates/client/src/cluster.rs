@@ -9,8 +9,10 @@ use std::path::{Path, PathBuf};
 use chatty_net::{Fingerprint, is_address};
 use chatty_protocol::id::{ClusterId, Slot};
 use chatty_protocol::session::ServerAddr;
+use chatty_protocol::types::problem::Problem;
 use chatty_protocol::types::strings::encoding::decode_text;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 
 use crate::private_files;
 pub(crate) use learned::LearnedServers;
@@ -87,11 +89,29 @@ const SCHEME: &str = "chatty://";
 const FILE: &str = "client.toml";
 /// The cluster folder within the current directory.
 const LOCAL_FOLDER: &str = ".chatty";
-/// Where a server keeps the cluster's URL, within its folder.
+/// Where a server keeps the cluster's URL, within its folder. Since 0.4.0, another file has one for its own machine.
 const SERVER_FILE: &str = "data/cluster-url.json";
+const PLACEMENT_FILE: &str = "data/placement.json";
+const PROBLEM_FILE: &str = "data/problem.json";
 /// The folder and the unit of the system service.
 const SERVICE_FOLDER: &str = "/var/lib/chatty";
 const SERVICE_UNIT: &str = "/etc/systemd/system/chatty.service";
+
+#[derive(Deserialize)]
+struct Placement {
+    url: String,
+}
+
+fn read_json<T: DeserializeOwned>(file: &Path) -> Option<T> {
+    serde_json::from_slice(&std::fs::read(file).ok()?).ok()
+}
+
+/// Where this machine's server may be.
+fn server_folders() -> impl Iterator<Item = PathBuf> {
+    let of_user = private_files::data_folder().map(|it| it.join("chatty-server"));
+    let named = std::env::var_os("CHATTY_DIR").map(PathBuf::from);
+    [named, Some(SERVICE_FOLDER.into()), of_user].into_iter().flatten()
+}
 
 /// Where `chatty-server up` creates a user's own cluster.
 fn own_folder() -> Option<PathBuf> {
@@ -158,17 +178,29 @@ impl Cluster {
             return Self::load(&own);
         }
         let remembered = remembered::read().and_then(|url| Self::parse_url(&url).ok());
-        let of_user = || Self::of_server(&private_files::data_folder()?.join("chatty-server"));
-        let found =
-            remembered.or_else(|| Self::of_server(Path::new(SERVICE_FOLDER))).or_else(of_user);
+        let of_server = server_folders().find_map(|folder| Self::of_server(&folder));
+        // The server's own addresses are the ones that work from here.
+        let found = match (remembered, of_server) {
+            (Some(remembered), Some(local)) if remembered.authority == local.authority => {
+                Some(local)
+            }
+            (remembered, local) => remembered.or(local),
+        };
         found.map_or_else(|| Self::load(here), Ok)
     }
 
     /// The cluster of the server that `new` or `join` set up in a folder.
     fn of_server(folder: &Path) -> Option<Self> {
-        let url: String =
-            serde_json::from_slice(&std::fs::read(folder.join(SERVER_FILE)).ok()?).ok()?;
+        let placement = read_json::<Placement>(&folder.join(PLACEMENT_FILE));
+        let url = placement.map(|it| it.url).or_else(|| read_json(&folder.join(SERVER_FILE)))?;
         Self::parse_url(&url).ok()
+    }
+
+    /// Why the server in this folder, or else in a usual one, isn't serving, if it has left a reason.
+    #[doc(hidden)]
+    pub fn local_problem(folder: Option<&Path>) -> Option<Problem> {
+        let read = |folder: &Path| read_json(&folder.join(PROBLEM_FILE));
+        folder.map_or_else(|| server_folders().find_map(|it| read(&it)), read)
     }
 
     /// Saves this cluster as the default for a user who names none and has none of their own.

@@ -15,6 +15,8 @@ pub mod run;
 pub mod config;
 pub mod check;
 pub mod data_dir;
+#[doc(hidden)]
+pub mod local_state;
 pub mod init;
 pub mod identity;
 pub mod control;

@@ -11,6 +11,7 @@ use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
 use chatty_core::rng::Rng;
 use chatty_core::store::{Store, StoreError};
+use chatty_core::types::problem::Problem;
 use chatty_net::endpoint::BindError;
 use chatty_net::{Endpoint, Identity};
 use chatty_runtime::accept;
@@ -34,6 +35,7 @@ use crate::control::Socket;
 use crate::data_dir::{self, DataDir};
 use crate::enrolment::Enrolments;
 use crate::enrolment::discovery::Peers;
+use crate::enrolment::former::Comparer;
 use crate::enrolment::relay::Relay;
 use crate::gateway::web::WebFiles;
 use crate::gateway::{IrcGateway, web};
@@ -43,6 +45,7 @@ use crate::identity::credentials;
 use crate::identity::new_keys;
 use crate::identity::owner_link::OwnerLinks;
 use crate::import::ImportService;
+use crate::local_state;
 use crate::logging;
 use crate::monitoring::{Monitor, WebCertificate};
 use crate::operator::{self, OperatorContext};
@@ -125,6 +128,7 @@ pub fn until_stopped(
 ) -> Result<(), RunError> {
     let config = config::load(file).map_err(CheckError::from)?;
     logging::start(&config.name, &config.log)?;
+    config::FileKeys::read(&config).suspicious_sizes().iter().for_each(|it| tracing::warn!("{it}"));
     let done = run(config, peers, web_files);
     logging::flush();
     done
@@ -171,6 +175,19 @@ fn retire(config: &Config) -> Result<(), RunError> {
         config.data.display()
     );
     Ok(())
+}
+
+/// Leaves the reason for `chatty health`, when a recovery has left this server out.
+fn exclude(config: &Config) -> RunError {
+    let name = config.name.as_str();
+    let summary = format!("{name} has stopped, because the cluster was recovered without it.");
+    let action = format!(
+        "Run `chatty-server join` on {name}, with a link from `chatty-server invite`. It keeps its messages."
+    );
+    let problem = Problem::new("left_out", name, &summary, &action);
+    local_state::set_problem(&config.data, Some(&problem))
+        .unwrap_or_else(|error| tracing::warn!("{error}"));
+    RunError::Excluded
 }
 
 /// Shuts down the runtime without waiting for stuck threads. A DNS lookup can block for half a
@@ -250,6 +267,8 @@ impl RunningServer {
         data_dir::check(&config.data, &credentials.identity).map_err(CheckError::from)?;
         let endpoint = check::bind(&config, &credentials)?;
         let data = DataDir::open(&config.data, &credentials.identity).map_err(CheckError::from)?;
+        local_state::set_problem(&config.data, None)
+            .unwrap_or_else(|error| tracing::warn!("{error}"));
         let broken = |source| RunError::Store { data: config.data.clone(), source };
         let clock = Clock::start();
         let roster = data.roster().map_err(CheckError::from)?;
@@ -408,6 +427,12 @@ impl RunningServer {
             redial_signals,
         );
         let Identity { slot, server, .. } = credentials.identity;
+        let comparer = Comparer {
+            config: Config::clone(&reloader.config()),
+            disk: server,
+            inbox: inbox_sender.clone(),
+        };
+        sources.spawn(comparer.clone().watch());
         let source = Source { cluster: credentials.identity.cluster, slot, server };
         sources.spawn(schedule::run(
             Config::clone(&reloader.config()),
@@ -431,6 +456,7 @@ impl RunningServer {
             reloader.clone(),
             inbox_sender.clone(),
             Relay::new(endpoint.clone(), greeter.gates.clone()),
+            comparer,
         );
         sources.spawn(reloader.clone().run());
         sources.spawn(operator::serve(socket, context));
@@ -464,7 +490,7 @@ impl RunningServer {
         let _ = self.endpoint.wait_idle(CLOSE_LIMIT).await;
         let status = self.cluster.borrow().status;
         match ended {
-            Ok(Ok(())) if status == MemberStatus::Excluded => Err(RunError::Excluded),
+            Ok(Ok(())) if status == MemberStatus::Excluded => Err(exclude(&self.reloader.config())),
             Ok(Ok(())) if status == MemberStatus::Removed => retire(&self.reloader.config()),
             Ok(Ok(())) => {
                 tracing::info!("stopped");

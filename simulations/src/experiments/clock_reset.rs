@@ -71,7 +71,11 @@ pub fn one_clock_was_ahead(seed: u64) -> Result<(), Failure> {
     let true_ms = |world: &World| WALL_MS + world.time.as_micros() / 1000;
     let ahead = |world: &World, n: usize| {
         let events = world.servers[n].disk.logs().values().flatten();
-        events.filter(|entry| entry.event.hlc.ms() > true_ms(world) + HOUR_MS).count()
+        let (ahead, others): (Vec<_>, Vec<_>) = events
+            .map(|entry| &entry.event)
+            .partition(|event| event.hlc.ms() > true_ms(world) + HOUR_MS);
+        // A write that overrides a value from the future has a copy there.
+        ahead.iter().filter(|event| !others.iter().any(|other| other.mid == event.mid)).count()
     };
     if ahead(&world, 0) == 0 {
         return Err(world.failure("the isolated server wrote nothing".into()));

@@ -17,6 +17,7 @@ mod metrics;
 mod purge;
 mod rebalancing;
 mod recovery;
+mod repair;
 mod restore;
 mod serve;
 mod settings;

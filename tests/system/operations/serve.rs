@@ -390,3 +390,39 @@ fn wrong_variable_is_named_and_changes_nothing() {
         assert!(!servers.dir(1).exists(), "{name}={value}");
     }
 }
+
+#[test]
+fn empty_server_with_backups_waits_and_is_restored_and_restarted_in_its_own_process() {
+    let mut servers = Servers::new();
+    let (backups, alone) =
+        (servers.test.folder().join("backups"), format!("'{},'", servers.address(1)));
+    fs::create_dir(&backups).unwrap();
+    let (backups, monitoring) = (backups.to_str().unwrap(), servers.address(4));
+    let variables = [
+        ("CHATTY_PEERS", &*alone),
+        ("CHATTY_BACKUPS", backups),
+        ("CHATTY_GUESTS", "\"True\""),
+        ("CHATTY_MONITORING", &monitoring),
+        ("CHATTY_LOG_LEVEL", "debug"),
+    ];
+    servers.start(1, &variables);
+    servers.user(1).send("lobby", "first");
+    assert_eq!(http_get(servers.test.base_port() + 3, "/health", &[]).unwrap().0, 200);
+    servers.run(1, &["backup", "--with-keys", "--out", &format!("{backups}/first")]).unwrap();
+    servers.lose(1);
+    servers.start(1, &[&variables[..], &[("CHATTY_NAME", "other")]].concat());
+    servers.assert_waits(1, "there are backups in");
+    let local = TestUser::new(servers.test.folder(), servers.dir(1).to_str().unwrap(), "ann");
+    eventually("health says what it waits for", LONG, || {
+        let report = format!("{:?}", local.run(&["health"]).objects);
+        report.contains("chatty-server recover --from").then_some(()).ok_or(report)
+    });
+
+    servers.run(1, &["recover", "--from", backups]).unwrap();
+    servers.wait_for_log(1, "CHATTY_NAME only applies to a new server");
+    servers.run(1, &["restart"]).unwrap();
+    assert!(servers.running.get_mut(&1).unwrap().try_wait().unwrap().is_none(), "serve has ended");
+    assert!(!servers.dir(1).join("log").exists(), "a second process was started");
+    assert_eq!(servers.user(1).history("lobby"), ["first"]);
+    local.ok(&["health"]);
+}

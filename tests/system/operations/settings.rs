@@ -75,7 +75,6 @@ fn listeners_own_refusal_wins_and_mistakes_change_nothing() {
         ("set limits.rooms -1", "limits.rooms: \"-1\""),
         ("set limits.file_size 9GiB", "at most 8 GiB"),
         ("set backup.folder /nonexistent", "backup.folder: the server cannot write"),
-        ("set backup.with_keys yes", "adopt"),
         ("set retention.messages 1", "about 2 messages in 1 conversation. Add --yes"),
     ] {
         let reported = config(&cluster, "s1", command).unwrap_err();
@@ -88,6 +87,12 @@ fn listeners_own_refusal_wins_and_mistakes_change_nothing() {
         (ann.history("lobby") == ["three"]).then_some(()).ok_or(String::new())
     });
     config(&cluster, "s1", "set retention.messages 5").unwrap();
+}
+
+#[test]
+fn backups_with_keys_need_an_adopted_cluster() {
+    let cluster = TestCluster::with_fixed_list(1);
+    assert!(config(&cluster, "s1", "set backup.with_keys yes").unwrap_err().contains("adopt"));
 }
 
 #[test]

@@ -2,8 +2,9 @@
 
 use super::Replica;
 use crate::node::DateConfirmation;
+use crate::node::membership::Membership;
 use crate::node::observation::Observation;
-use crate::types::id::Log;
+use crate::types::id::{Log, Slot};
 use crate::types::problem::Problem;
 use crate::types::time::Now;
 
@@ -49,5 +50,17 @@ impl Replica {
     /// The last date on disk that a majority or the operator vouched for, in Unix milliseconds.
     pub const fn saved_date_ms(&self) -> u64 {
         self.node.saved_date_ms()
+    }
+}
+
+/// For the driver's tasks that deal with other clusters of this chat, and with sites.
+#[doc(hidden)]
+impl Replica {
+    pub const fn membership_mut(&mut self) -> &mut Membership {
+        &mut self.node.membership
+    }
+
+    pub fn site_clock_leads(&self) -> Vec<(Slot, u64)> {
+        self.node.site_clock_leads()
     }
 }

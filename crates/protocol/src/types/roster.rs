@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::bugs::bug;
 use crate::types::id::{Generation, Origin, ServerId, Slot};
 use crate::types::server::ServerAddr;
+use crate::types::site::site_key;
 use crate::types::to_bytes;
 
 /// The maximum number of servers in a cluster.
@@ -59,7 +60,7 @@ impl Era {
 pub struct RosterId {
     /// Its era.
     pub era: Era,
-    /// Its number, from 1. The fixed list in `server.toml` counts as roster 0.
+    /// Its number, from 1.
     pub number: u64,
 }
 
@@ -67,6 +68,11 @@ impl RosterId {
     /// Whether this roster replaces the other.
     pub fn is_after(self, other: Self) -> bool {
         (self.era.counter, self.number) > (other.era.counter, other.number)
+    }
+
+    /// Whether no voters decided it: a site that was restored from a backup has it until the cluster admits its new disk.
+    pub const fn is_provisional(self) -> bool {
+        self.number == 0
     }
 }
 
@@ -147,6 +153,19 @@ impl Roster {
         self.members.iter().find(|member| member.disk == disk)
     }
 
+    /// The member that a key of [`ClusterView::addresses`] is about.
+    #[doc(hidden)]
+    pub fn member_with_key(&self, key: ServerId) -> Option<&Member> {
+        [key, site_key(key), client_key(key)].into_iter().find_map(|disk| self.member(disk))
+    }
+
+    /// Whether neither roster may replace the other, although they differ.
+    pub fn contradicts(&self, other: &Self) -> bool {
+        let (era, other_era) = (self.id.era, other.id.era);
+        (era.counter == other_era.counter && era != other_era)
+            || (self.id == other.id && self != other && !self.id.is_provisional())
+    }
+
     /// The member with this name.
     pub fn named(&self, name: &Slot) -> Option<&Member> {
         self.members.iter().find(|member| member.name == *name)
@@ -173,6 +192,12 @@ pub struct Address {
     pub addr: String,
 }
 
+/// The key in [`ClusterView::addresses`] of a disk's address for clients, and the reverse. Servers before 0.4.0 drop the entry.
+#[doc(hidden)]
+pub const fn client_key(disk: ServerId) -> ServerId {
+    ServerId::new(disk.bits() ^ u64::MAX as u128)
+}
+
 /// A roster with the current addresses of its members.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClusterView {
@@ -191,6 +216,25 @@ impl ClusterView {
     /// A member's host:port.
     pub fn address<'a>(&'a self, member: &'a Member) -> &'a str {
         self.addresses.get(&member.disk).map_or(&member.first_address, |address| &address.addr)
+    }
+
+    /// Where clients reach a member: its own address, unless it has another one for them.
+    pub fn client_address<'a>(&'a self, member: &'a Member) -> &'a str {
+        let own = self.addresses.get(&client_key(member.disk)).filter(|it| !it.addr.is_empty());
+        own.map_or_else(|| self.address(member), |address| &address.addr)
+    }
+
+    /// Takes whatever is newer in another view: its roster, and each address.
+    pub fn merge(&mut self, other: &Self) {
+        if other.roster.id.is_after(self.roster.id) {
+            self.roster = other.roster.clone();
+        }
+        for (key, address) in &other.addresses {
+            if self.addresses.get(key) < Some(address) {
+                self.addresses.insert(*key, address.clone());
+            }
+        }
+        self.addresses.retain(|key, _| self.roster.member_with_key(*key).is_some());
     }
 
     /// The names and addresses of all members.
@@ -331,6 +375,17 @@ impl StoredRoster {
     /// The state of a server that has just become a member.
     pub fn new(key: RosterKey, view: ClusterView) -> Self {
         Self { key, member_era: view.roster.id.era, view, vote: Vote::default() }
+    }
+
+    /// This state with whatever is newer in another view.
+    #[must_use]
+    pub fn merged(&self, other: &ClusterView) -> Self {
+        let mut state = self.clone();
+        if other.roster.id.is_after(self.view.roster.id) {
+            state.vote = Vote::default();
+        }
+        state.view.merge(other);
+        state
     }
 }
 

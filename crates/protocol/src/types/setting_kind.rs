@@ -41,7 +41,7 @@ impl Kind {
     pub fn normalize(self, text: &str) -> Option<String> {
         let is_encoded = matches!(self, Self::Secret | Self::Certificates);
         let bytes_max = if is_encoded { ENCODED_BYTES_MAX } else { VALUE_BYTES_MAX };
-        let text = Some(text.trim())
+        let text = Some(if is_encoded { text.trim() } else { unquote(text) })
             .filter(|it| it.len() <= bytes_max && !it.contains(char::is_control))?;
         match self {
             Self::Switch => parse_switch(text).map(switch_text),
@@ -93,9 +93,38 @@ impl Kind {
     }
 }
 
+/// Removes the spaces and the pair of quotes around a value, which some programs pass on from a `.env` file.
+pub fn unquote(text: &str) -> &str {
+    let text = text.trim();
+    let inner =
+        ['"', '\''].into_iter().find_map(|mark| text.strip_prefix(mark)?.strip_suffix(mark));
+    inner.map_or(text, str::trim)
+}
+
+/// Parses the whole number of a setting. If its key ends in a unit of time, the number can have a unit too, as in `90d`.
+pub fn parse_number(key: &str, text: &str) -> Option<u64> {
+    let seconds_of = |unit: &str| match unit {
+        "s" | "second" | "seconds" => Some(1),
+        "min" | "minute" | "minutes" => Some(60),
+        "h" | "hour" | "hours" => Some(3600),
+        "d" | "day" | "days" => Some(86_400),
+        "w" | "week" | "weeks" => Some(7 * 86_400),
+        _ => None,
+    };
+    let text = unquote(text).to_ascii_lowercase();
+    let digits = text.trim_end_matches(|it: char| it.is_ascii_alphabetic());
+    let number: u64 = digits.trim_end().parse().ok()?;
+    let Some(unit) = text.strip_prefix(digits).filter(|unit| !unit.is_empty()) else {
+        return Some(number);
+    };
+    let (seconds, own) =
+        (number.checked_mul(seconds_of(unit)?)?, seconds_of(key.rsplit(['.', '_']).next()?)?);
+    seconds.is_multiple_of(own).then_some(seconds / own)
+}
+
 /// Parses `yes`, `no` and their usual synonyms.
 pub fn parse_switch(text: &str) -> Option<bool> {
-    match text.to_ascii_lowercase().as_str() {
+    match unquote(text).to_ascii_lowercase().as_str() {
         "yes" | "true" | "on" | "1" => Some(true),
         "no" | "false" | "off" | "0" => Some(false),
         _ => None,
@@ -140,6 +169,12 @@ pub fn parse_size(text: &str) -> Option<u64> {
     (digits.checked_mul(unit)? / scale).try_into().ok()
 }
 
+/// The warning for a size without a unit that is too small to be meant.
+pub fn size_warning(key: &str, text: &str) -> Option<String> {
+    let bytes = unquote(text).parse::<u64>().ok().filter(|bytes| (1..100_000).contains(bytes))?;
+    Some(format!("{key} is {bytes} bytes, because it has no unit; for megabytes, write {bytes}MB"))
+}
+
 /// The `mailto:` or `https:` URL for a contact address.
 pub fn contact_url(text: &str) -> Option<String> {
     if !text.bytes().all(|byte| byte.is_ascii_graphic()) {
@@ -164,4 +199,35 @@ pub fn public_name(text: &str) -> Result<String, &'static str> {
     };
     let is_name = name.len() <= 253 && name.split('.').all(is_label);
     is_name.then_some(name).ok_or("use a DNS name alone, as in chat.example.org")
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::types::setting_table::*;
+
+    #[test]
+    fn values_are_read_as_people_write_them() {
+        for (setting, text, expected) in [
+            (GUESTS, "No", Some("no")),
+            (GUESTS, "'false'", Some("no")),
+            (RETENTION_DAYS, "90d", Some("90")),
+            (RETENTION_DAYS, "\"2 weeks\"", Some("14")),
+            (RETENTION_DAYS, "36h", None),
+            (SITE_AWAY_HOURS, "90d", Some("2160")),
+            (RETENTION_MESSAGES, "90d", None),
+            (FILE_SIZE, "\"5MB\"", Some("5 MB")),
+            (PUSH_EXTRA_HOSTS, "a.example, b.example,", Some("a.example,b.example")),
+            (SSO_CLIENT_SECRET, "'quoted'", Some("'quoted'")),
+        ] {
+            assert_eq!(setting.parse(text).ok().as_deref(), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn unknown_key_gets_the_nearest_one() {
+        for typed in ["limits.filesize", "file_size"] {
+            assert!(Setting::named(typed).unwrap_err().contains("did you mean limits.file_size?"));
+        }
+        assert!(!Setting::named("colour").unwrap_err().contains("did you mean"));
+    }
 }

@@ -5,6 +5,8 @@ use crate::types::event::KEEP_MESSAGES_MAX;
 use crate::types::file::FILE_BYTES_MAX;
 use crate::types::secret::Secret;
 use crate::types::setting_kind::Kind::{self, Contact, Folder, Hosts, Name, Number, Size, Switch};
+use crate::types::setting_kind::parse_number;
+use crate::types::strings::nearest::nearest;
 use crate::types::token::TokenKey;
 use crate::types::translatable::Text;
 
@@ -140,7 +142,13 @@ impl Setting {
     /// There is none.
     pub fn named(key: &str) -> Result<Self, String> {
         ALL.iter().copied().find(|it| it.key == key).ok_or_else(|| {
-            format!("{key:?} is not a cluster setting; `chatty-server config list` shows them")
+            let keys = || ALL.iter().map(|it| it.key);
+            let in_section = keys().find(|it| it.split_once('.').is_some_and(|(_, it)| it == key));
+            let advice = in_section.or_else(|| nearest(key, keys()));
+            let advice = advice.map(|it| format!("did you mean {it}? ")).unwrap_or_default();
+            format!(
+                "{key:?} is not a cluster setting; {advice}`chatty-server config list` shows them"
+            )
         })
     }
 
@@ -186,8 +194,11 @@ impl Setting {
     /// # Errors
     /// What to write instead.
     pub fn parse(self, text: &str) -> Result<String, String> {
-        self.kind.normalize(text).ok_or_else(|| {
-            format!("{}: {text:?} is not valid; use {}", self.key, self.kind.expected())
-        })
+        let number = parse_number(self.key, text).filter(|_| matches!(self.kind, Number(..)));
+        self.kind
+            .normalize(&number.map_or_else(|| text.to_owned(), |it| it.to_string()))
+            .ok_or_else(|| {
+                format!("{}: {text:?} is not valid; use {}", self.key, self.kind.expected())
+            })
     }
 }

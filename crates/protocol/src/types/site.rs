@@ -43,6 +43,11 @@ impl ClusterView {
         self.site(disk).is_none_or(|site| site.is_voter || crate::bugs::bug!(SiteVotes))
     }
 
+    /// Whether a disk is a member at a site without a vote, so that its absence is normal.
+    pub fn may_be_away(&self, disk: ServerId) -> bool {
+        !self.may_vote(disk) && !self.roster.is_voter(disk)
+    }
+
     /// Moves a member to a site, at this cluster time.
     pub fn set_site(&mut self, disk: ServerId, site: Option<&Site>, now_ms: u64) {
         let after =

@@ -213,7 +213,7 @@ impl Broadcast {
     }
 
     /// The same for any log that only this run writes.
-    pub(super) fn append_to(&mut self, log: Log, event: Event) -> Entry {
+    pub(crate) fn append_to(&mut self, log: Log, event: Event) -> Entry {
         let state = self.logs.entry(log).or_insert_with(|| LogState::new(None));
         #[cfg(any(debug_assertions, feature = "models"))]
         assert_eq!(event.seq, state.next, "own events are numbered without holes");

@@ -27,6 +27,8 @@ pub struct Members {
     pub me: Slot,
     /// All servers, in the same order everywhere.
     pub all: Vec<ServerAddr>,
+    /// The same with the addresses for clients.
+    for_clients: Vec<ServerAddr>,
     /// The stage of each of `all`.
     stages: Vec<Stage>,
     voters: Vec<Slot>,
@@ -42,6 +44,7 @@ impl Members {
         Self {
             me,
             stages: vec![Stage::Full; all.len()],
+            for_clients: all.clone(),
             all,
             voters,
             next_voters: None,
@@ -55,6 +58,10 @@ impl Members {
         Self {
             me,
             all: view.servers(),
+            for_clients: Vec::from_iter(view.roster.members.iter().map(|member| ServerAddr {
+                name: member.name.clone(),
+                addr: view.client_address(member).to_owned(),
+            })),
             stages: view.roster.members.iter().map(|member| member.stage).collect(),
             voters: list(&view.roster.voters),
             next_voters: view.roster.next_voters.as_ref().map(list),
@@ -82,10 +89,15 @@ impl Members {
         self.all.iter().zip(self.stages.iter().copied())
     }
 
+    /// All servers, at the addresses for clients.
+    pub fn for_clients(&self) -> &[ServerAddr] {
+        &self.for_clients
+    }
+
     /// The servers that this one's clients should use: those that are neither joining nor leaving, at its site if there are any.
     pub fn serving(&self) -> impl Iterator<Item = &ServerAddr> {
-        let full =
-            || self.stages().filter(|(_, stage)| *stage == Stage::Full).map(|(server, _)| server);
+        let all = || self.for_clients.iter().zip(&self.stages);
+        let full = || all().filter(|(_, stage)| **stage == Stage::Full).map(|(server, _)| server);
         let has_local = full().any(|server| !self.is_remote(&server.name));
         full().filter(move |server| !has_local || !self.is_remote(&server.name))
     }

@@ -35,7 +35,7 @@ use chatty_protocol::types::id::{LinkId, Log, PersistToken, Slot};
 use chatty_protocol::types::rng::Rng;
 use chatty_protocol::types::roster::Stage;
 use chatty_protocol::types::server::{LinkState, ServerAddr, ServerState};
-use chatty_protocol::types::time::{Now, Time};
+use chatty_protocol::types::time::{Hlc, Now, Time};
 use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::frame::{Class, Frame, Leaving, SITES_FROM};
 
@@ -113,6 +113,8 @@ pub struct Node {
     pub certificate_ends_ms: Option<u64>,
     /// The log that takes imported events which only a damaged disk had.
     recovered_imports: Option<ImportLog>,
+    /// The log for writes that override a value from the future, and its last timestamp.
+    overrides: Option<(Log, Hlc)>,
     out: VecDeque<Output>,
 }
 
@@ -174,6 +176,7 @@ impl Node {
             drained_files: BTreeSet::new(),
             certificate_ends_ms: None,
             recovered_imports: None,
+            overrides: None,
             config: Arc::new(config),
             rng,
         }

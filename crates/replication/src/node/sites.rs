@@ -61,6 +61,21 @@ impl Node {
         is_away.then(|| self.link_records.away_since_ms.get(name).copied().unwrap_or(started_ms))
     }
 
+    /// How far the clock of each linked server that may be away is ahead of this one's, in milliseconds.
+    #[doc(hidden)]
+    pub fn site_clock_leads(&self) -> Vec<(Slot, u64)> {
+        let (members, now) = (self.members(), self.last_tick());
+        let lead = |name: &Slot| {
+            let clock_ms = self.health.clocks(now, |it| it == name).pop()?;
+            Some((name.clone(), clock_ms.saturating_sub(now.wall_ms)))
+        };
+        let names = members.others().map(|it| &it.name);
+        names
+            .filter(|it| members.is_remote(it) && members.may_be_away(it))
+            .filter_map(lead)
+            .collect()
+    }
+
     /// When to acknowledge a write as merely stored.
     #[doc(hidden)]
     pub fn ack_deadline(&self, now: Time) -> Time {

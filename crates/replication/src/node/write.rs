@@ -4,7 +4,7 @@ use chatty_protocol::text;
 use chatty_protocol::types::event::{
     BODY_BYTES_MAX, Body, Boot, Change, EncodedBody, Event, Identity,
 };
-use chatty_protocol::types::id::{AccountId, Mid, RoomId};
+use chatty_protocol::types::id::{AccountId, Log, Mid, Origin, RoomId};
 use chatty_protocol::types::time::{Hlc, Key, Now};
 use chatty_protocol::types::translatable::Text;
 
@@ -111,6 +111,25 @@ impl Node {
         let ((room, account, mid), (kind, bytes)) = (about, payload);
         let identity = Identity { room, account, mid };
         self.append_with_time(now, now.wall_ms, seen, identity, EncodedBody(kind, bytes))
+    }
+
+    /// Appends a copy of a write whose register was last written at `winner`, which is too far ahead for this clock to
+    /// follow. Timestamps increase within a log, so the copy goes to a log of its own, and the clock stays.
+    #[doc(hidden)]
+    pub fn append_override(
+        &mut self,
+        now: Now,
+        winner: Hlc,
+        identity: Identity,
+        body: EncodedBody,
+    ) {
+        let new = || (Log::of(Origin::at(now.wall_ms, self.rng.bits128())), Hlc::default());
+        let (log, last) = self.overrides.unwrap_or_else(new);
+        let (hlc, seq) = (winner.max(last).next(), self.broadcast.held_of(log) + 1);
+        self.overrides = Some((log, hlc));
+        let (Identity { room, account: actor, mid }, EncodedBody(kind, body)) = (identity, body);
+        let event = Event { seq, hlc, wall_ms: now.wall_ms, room, actor, mid, kind, body };
+        self.broadcast.append_to(log, event);
     }
 
     /// Appends an event that was first created at `wall_ms`.

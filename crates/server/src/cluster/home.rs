@@ -4,12 +4,13 @@ use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use chatty_core::types::setting_kind::unquote;
 use chatty_runtime::system::files;
 use chatty_services::config::{self, Config};
 use chatty_services::control::{self, ControlError};
 use nix::unistd::Uid;
 
-use super::Outcome;
+use super::{Outcome, pause};
 
 /// The folder of the system service.
 pub(super) const SERVICE_HOME: &str = "/var/lib/chatty";
@@ -23,6 +24,8 @@ pub(crate) struct Home {
     pub(super) dir: PathBuf,
     /// Whether systemd runs it.
     pub(super) is_service: bool,
+    /// Whether `serve` runs it.
+    pub(super) is_served: bool,
 }
 
 impl Home {
@@ -36,7 +39,8 @@ impl Home {
             None if is_service => SERVICE_HOME.into(),
             None => user_home().ok_or("HOME is not set; name a folder with --dir")?,
         };
-        Ok(Self { dir, is_service })
+        let is_served = pause::is_served(&dir);
+        Ok(Self { dir, is_service: is_service && !is_served, is_served })
     }
 
     /// The home of the server with this configuration, unless something else is in charge of running it.
@@ -77,7 +81,8 @@ fn user_home() -> Option<PathBuf> {
 }
 
 fn named_home() -> Option<PathBuf> {
-    std::path::absolute(std::env::var_os("CHATTY_DIR")?).ok()
+    let dir = std::env::var_os("CHATTY_DIR")?;
+    std::path::absolute(dir.to_str().map_or(dir.as_os_str(), |text| unquote(text).as_ref())).ok()
 }
 
 /// The folders in which a server is set up unless `--dir` names another.

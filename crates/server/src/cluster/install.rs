@@ -26,9 +26,45 @@ pub(super) const HTTPS_PORT: u16 = 443;
 /// The copy of the root certificate for the ACME directory, beside `server.toml`.
 const ACME_AUTHORITY: &str = "acme-authority.pem";
 
+/// The configuration of a folder's previous server, whose data may be gone.
+pub(super) struct OldConfig {
+    pub(super) config: Config,
+    /// Whether it has the keys in the data folder, and no list of servers.
+    is_of_member: bool,
+}
+
+impl OldConfig {
+    pub(super) fn read(home: &Home) -> Option<Self> {
+        let file = home.config_file();
+        let (text, name) = (files::read(&file).ok()?, config::name_in(&file)?);
+        let has_list = text.parse::<toml::Table>().ok()?.contains_key("servers");
+        let config = config::load(&file)
+            .ok()
+            .or_else(|| parse_alone(home, &name, &"localhost".parse().ok()?, &text).ok())?;
+        let keys = [&config.key, &config.certificate, &config.authority, &config.token_key];
+        Some(Self {
+            is_of_member: !has_list && keys.iter().all(|it| it.parent() == Some(&config.data)),
+            config,
+        })
+    }
+
+    /// How its web app was reached, unless by the defaults.
+    pub(super) fn hosting(&self) -> Option<Settings> {
+        Settings::of(&self.config).ok().filter(|it| it.web_port.is_some() || !it.own_web.is_empty())
+    }
+
+    /// Whether nothing in it has to change for a server at this address.
+    pub(super) fn suits(&self, address: &Address) -> bool {
+        let (listen, web) = (self.config.listen, &self.config.web);
+        let is_named = |origin: &String| origin.split([':', '/']).any(|part| part == address.host);
+        listen == address.listen()
+            && (web.https.is_none() || web.address.as_ref().is_none_or(is_named))
+    }
+}
+
 /// Makes the folder that of the member in `grant`, whose private key is `key`. Messages that are
-/// already in it are kept.
-pub(super) fn install(home: &Home, grant: &Grant, key: &str) -> Outcome {
+/// already in it are kept, and so is the `old` configuration if it fits that member.
+pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldConfig>) -> Outcome {
     let (identity, _) = identity_of(&grant.certificate)?;
     let authority = Authority::load(&grant.authority_certificate, &grant.authority_key)?;
     let member = grant.view.roster.member(identity.server).ok_or("it is not in the roster")?;
@@ -56,6 +92,9 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str) -> Outcome {
         // repaired when the server starts.
         if let Ok(mut database) = store::open_to_read(&data.database()) {
             database.commit(&Batch { disk_health: Some(Standing::Sound), ..Batch::default() })?;
+        }
+        if old.is_some_and(|old| old.is_of_member && old.config.name == identity.slot) {
+            return Ok(());
         }
         write_config(home, &grant.settings, &text)
     })
@@ -139,7 +178,33 @@ pub(super) fn check_settings(
 }
 
 fn check_config(home: &Home, name: &Slot, address: &Address, text: &str) -> Outcome {
+    parse_alone(home, name, address, text).map(drop)
+}
+
+fn parse_alone(home: &Home, name: &Slot, address: &Address, text: &str) -> Outcome<Config> {
     // A list stands in for the roster.
-    let list = format!("[[servers]]\nname = \"{name}\"\naddr = \"{address}\"\n");
-    Ok(config::parse(&home.config_file(), &format!("{text}{list}")).map(drop)?)
+    let list = format!("\n[[servers]]\nname = \"{name}\"\naddr = \"{address}\"\n");
+    Ok(config::parse(&home.config_file(), &format!("{text}{list}"))?)
+}
+
+/// Sets or removes keys in sections of a stopped server's configuration.
+pub(super) fn change_keys(
+    home: &Home,
+    config: &Config,
+    address: &Address,
+    keys: &[(&str, &str, Option<&String>)],
+) -> Outcome {
+    let mut file: toml::Table = config::from_toml(&config.file, &files::read(&config.file)?)?;
+    for (section, key, value) in keys {
+        let section = file.entry(*section).or_insert_with(|| toml::Table::new().into());
+        let section = section.as_table_mut().ok_or("server.toml is not valid")?;
+        match value {
+            Some(value) => drop(section.insert((*key).into(), value.as_str().into())),
+            // The other keys of `[irc]` are refused without it.
+            None if *key == "listen" => section.clear(),
+            None => drop(section.remove(*key)),
+        }
+    }
+    check_config(home, &config.name, address, &file.to_string())?;
+    as_owner_of(&home.dir, || write_config(home, &Settings::default(), &file.to_string()))
 }

@@ -1,40 +1,39 @@
-//! `chatty-server join`: makes this machine a server of an existing cluster.
+//! `chatty-server join`: makes this machine a server of a link's cluster, whatever state its folder is in.
 
 use std::io::{self, IsTerminal as _, Read as _};
-use std::net::UdpSocket;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use chatty_core::id::{ServerId, Slot};
 use chatty_core::session::ServerAddr;
-use chatty_core::types::secret::Secret;
+use chatty_core::types::roster::{ClusterView, Member};
 use chatty_core::types::strings::encoding::decode_text;
 use chatty_runtime::store::roster_file;
-use chatty_runtime::system::file_owner::as_owner_of;
-use chatty_runtime::system::files::{self, FileError, Readable};
-use chatty_runtime::system::random;
+use chatty_runtime::system::files;
 use chatty_services::config::{self, Config};
-use chatty_services::control::{self, RosterCommand};
-use chatty_services::data_dir;
+use chatty_services::control::{self, LinkSummary, RosterCommand};
+use chatty_services::data_dir::{self, DataDir};
+use chatty_services::enrolment::adoption::Inspection;
 use chatty_services::enrolment::join_link::JoinLink;
-use chatty_services::enrolment::{self, CallError, JoinOutcome, JoinRequest, Request};
-use chatty_services::identity::authority;
+use chatty_services::enrolment::{self, CallError, OTHER_CHAT, Request};
+use chatty_services::identity::{authority, credentials};
 use chatty_services::system::console::{print_err, print_out};
 use clap::Args;
-use rcgen::{KeyPair, PublicKeyData as _};
-use serde::{Deserialize, Serialize};
 
+use super::enrol::{Pending, Previous, call_any, enrol};
 use super::home::Home;
-use super::install::install;
 use super::options::{ClusterOptions, ProxyOptions, SiteOptions};
-use super::{Address, DEFAULT_PORT, Outcome, any_ip, members, server_name, service};
+use super::{Address, Outcome, confirm, members, server_name, service};
 
-/// How often all addresses in the link are tried, a second apart.
-const ROUNDS: usize = 3;
 /// The most input that is searched for a link, in bytes.
 const INPUT_BYTES: u64 = 64 * 1024;
-/// How many ports from the default on are tried.
-const PORTS: u16 = 100;
+/// How long a member has to link, also over a slow link.
+const LINK_LIMIT: Duration = Duration::from_secs(60);
+/// How long the others may take to tell a linked member that its disk is an older copy.
+const VERDICT_WAIT: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const FORKED: &str = "this server has seen two versions of one log, so a running server was cloned; follow \
+                      \"Resolve a fork\" in docs/operate/troubleshooting.md";
 
 /// The arguments of `join`.
 #[derive(Debug, Default, Args)]
@@ -42,55 +41,35 @@ pub(crate) struct Join {
     /// The link that `new` or `invite` printed. Other users of this machine can see arguments, so it is safer to paste
     /// it when asked, or to pipe it in.
     link: Option<String>,
-    /// The address at which clients and other servers reach this machine [default: the IP address that the cluster
-    /// sees or, with --site, this machine's own, and the first free UDP port from 7400].
+    /// The address at which clients and other servers reach this machine [default: as before, or else the IP address that
+    /// the cluster sees or, with --site, this machine's own, and the first free UDP port from 7400].
     #[arg(long, value_name = "HOST[:PORT]")]
-    address: Option<Address>,
-    /// This server's name [default: the first free one of s1, s2, …].
+    pub(super) address: Option<Address>,
+    /// Another address for clients, if they can't use that one.
+    #[arg(long, value_name = "HOST[:PORT]")]
+    client_address: Option<Address>,
+    /// This server's name [default: as before, or else the first free one of s1, s2, …].
     #[arg(long, value_parser = server_name)]
-    name: Option<Slot>,
+    pub(super) name: Option<Slot>,
     /// Remove this dead server first, and take its name.
     #[arg(long, value_name = "NAME", value_parser = server_name, conflicts_with = "name")]
-    replace: Option<Slot>,
+    pub(super) replace: Option<Slot>,
     /// The web app's TCP port [default: as on the other servers].
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
-    web_port: Option<u16>,
+    pub(super) web_port: Option<u16>,
     #[command(flatten)]
-    proxy: ProxyOptions,
+    pub(super) proxy: ProxyOptions,
     #[command(flatten)]
     pub(super) site: SiteOptions,
+    /// Don't ask before leaving a cluster that still has a majority.
+    #[arg(long)]
+    yes: bool,
     /// Set the server up in this folder and run it in the background, without a service [default: as for `new`].
     #[arg(long)]
     dir: Option<PathBuf>,
 }
 
-/// The identity of a join that has begun. A repeated command uses it again, and so takes no second
-/// place in the cluster.
-#[derive(Serialize, Deserialize)]
-struct Pending {
-    proof: Secret,
-    key: String,
-}
-
-impl Pending {
-    fn file(home: &Home) -> PathBuf {
-        home.data().join("joining.key")
-    }
-
-    fn load_or_create(home: &Home) -> Outcome<Self> {
-        let file = Self::file(home);
-        if files::exists(&file)? {
-            return Ok(config::from_toml(&file, &files::read(&file)?)?);
-        }
-        let key = KeyPair::generate()?.serialize_pem();
-        let pending = Self { proof: Secret::new(random::hex_key()?), key };
-        let text = toml::to_string(&pending)?;
-        as_owner_of(&home.dir, || files::write(&file, &text, Readable::ByOwner))?;
-        Ok(pending)
-    }
-}
-
-/// Joins the cluster unless this server is a member, starts it, and waits until it serves clients.
+/// Repairs or sets up the server, starts it, and waits until it serves clients.
 pub(crate) fn run(join: &Join) -> Outcome {
     let home = Home::choose(join.dir.as_deref())?;
     let link = read_link(join, is_member(&home) && join.replace.is_none())?;
@@ -131,30 +110,74 @@ impl Join {
     }
 }
 
-/// The disk of a join that has begun in this folder.
-pub(super) fn pending_disk(home: &Home) -> Outcome<Option<ServerId>> {
-    let pending =
-        Pending::file(home).exists().then(|| Pending::load_or_create(home)).transpose()?;
-    Ok(pending.map(|it| enrolment::disk_of(&it.proof)))
-}
-
 fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
     if config::load(&home.config_file()).is_ok_and(|config| members::has_left(&config)) {
         service::await_exit(&home.data());
     }
-    let mut enrolled = None;
-    match (service::running(&home), link) {
-        (Some(config), link) => check_running(join, &config, link.as_ref())?,
-        (None, Some(link)) => {
-            print_err("Asking the cluster to admit this server.");
-            enrolled = enrol(join, &home, &link)?.map(|proof| (link, proof));
-        }
-        (None, None) => {}
+    let previous = Previous::read(&home)?;
+    let config = match &link {
+        Some(link) => repair(join, &home, link, &previous)?,
+        None => service::start(&home)?,
+    };
+    let summary = control::roster(&config, RosterCommand::AwaitReady, |line| print_err(line))?;
+    if previous.owner.is_some() {
+        check_unforked(&config)?;
     }
-    let config = service::start(&home)?;
-    if let Some((link, proof)) = enrolled
-        && join.site.site().is_none()
-        && let Err(CallError::Refused(reason)) = call_any(&link, &Request::DialBack { proof })
+    let given = join.client_address.as_ref().map(Address::to_string);
+    if let Some(address) = given.or_else(|| previous.placement?.client_address) {
+        members::set_client_address(&config, config.name.clone(), address)?;
+    }
+    members::print_web_advice(&config)?;
+    Ok(print_out(format!("{} has joined at {}. {summary}", config.name, config.address()))?)
+}
+
+/// Starts the folder's server as a member of the link's cluster. It keeps its identity if that cluster can still count on it.
+fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Outcome<Config> {
+    let Inspection { roster, cluster, .. } =
+        serde_json::from_str(&call_any(link, &Request::Inspect)?)?;
+    let theirs = roster
+        .ok_or("that cluster has a fixed server list; convert it with `chatty-server adopt`")?
+        .view;
+    if previous.owner.zip(cluster).is_some_and(|((own, _), cluster)| own != cluster) {
+        return Err(OTHER_CHAT.into());
+    }
+    let running = service::running(home);
+    running.iter().try_for_each(check_unforked)?;
+    if let Some(config) =
+        config::load(&home.config_file()).ok().filter(|_| previous.roster.is_some())
+    {
+        let has_same_keys = members::fingerprint(&config).is_ok_and(|own| own == link.authority);
+        if has_same_keys
+            && is_member(home)
+            && authority::key_file(&config.data).exists()
+            && is_listed(join, previous, &theirs)
+        {
+            let config = reconnect(home, &theirs)?;
+            if !await_link(&config, &theirs)?.is_rolled_back {
+                return Ok(config);
+            }
+            print_err(format!(
+                "The data of {} is an older copy, so it needs a new identity.",
+                config.name
+            ));
+        } else if !join.yes {
+            confirm_leaving(&config, previous, &theirs, has_same_keys)?;
+        }
+    }
+    let was_running = service::running(home).is_some();
+    let pause = service::halt(home)?;
+    print_err("Asking the cluster to admit this server.");
+    let enrolled = enrol(join, home, link, &theirs);
+    if enrolled.is_err() && was_running {
+        files::remove(&Pending::file(home))?;
+        drop(pause);
+        return service::start(home).and_then(|config| enrolled.map(|_| config));
+    }
+    drop(pause);
+    let (proof, config) = (enrolled?, service::start(home)?);
+    let has_site = Previous::read(home)?.placement.is_some_and(|it| it.site.is_some());
+    if !has_site
+        && let Err(CallError::Refused(reason)) = call_any(link, &Request::DialBack { proof })
     {
         print_err(format!(
             "warning: the cluster cannot reach this server: {reason} Clients cannot fail over to it \
@@ -163,9 +186,113 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
             config.name
         ));
     }
-    let summary = control::roster(&config, RosterCommand::AwaitReady, |line| print_err(line))?;
-    members::print_web_advice(&config)?;
-    Ok(print_out(format!("{} has joined at {}. {summary}", config.name, config.address()))?)
+    Ok(config)
+}
+
+fn check_unforked(config: &Config) -> Outcome {
+    if control::links(config).is_ok_and(|links| links.has_forks) {
+        Err(FORKED.into())
+    } else {
+        Ok(())
+    }
+}
+
+/// Whether the cluster lists the folder's server as the options describe it, in a roster that this server would accept.
+fn is_listed(join: &Join, previous: &Previous, theirs: &ClusterView) -> bool {
+    let Some(((_, disk), stored)) = previous.owner.zip(previous.roster.as_ref()) else {
+        return false;
+    };
+    let (own, Some(member)) = (&stored.view.roster, theirs.roster.member(disk)) else {
+        return false;
+    };
+    join.replace.is_none()
+        && join.address.as_ref().is_none_or(|it| it.to_string() == theirs.address(member))
+        && (!join.site.is_given() || join.site.site() == theirs.site(disk))
+        && own.id.era.counter <= theirs.roster.id.era.counter
+        && !own.contradicts(&theirs.roster)
+}
+
+/// Starts a member with the cluster's current servers and addresses, unless it is linked and knows them.
+fn reconnect(home: &Home, theirs: &ClusterView) -> Outcome<Config> {
+    let config = config::load(&home.config_file())?;
+    let stored = || -> Outcome<_> {
+        Ok(roster_file::read(&config.data)?.ok_or("its server list is missing")?)
+    };
+    let is_current = stored().map(|it| it.merged(theirs) == it)?;
+    if is_current && control::links(&config).is_ok_and(|links| is_linked(&config, &links, theirs)) {
+        return Ok(config);
+    }
+    let pause = service::halt(home)?;
+    DataDir::open(&config.data, &credentials::load(&config)?.identity)?
+        .save_roster(&stored()?.merged(theirs))?;
+    drop(pause);
+    service::start(home)
+}
+
+fn is_linked(config: &Config, links: &LinkSummary, theirs: &ClusterView) -> bool {
+    let mut others = theirs.roster.voters.iter().filter(|it| **it != config.name).peekable();
+    others.peek().is_none() || others.any(|voter| links.linked.contains(voter))
+}
+
+fn await_link(config: &Config, theirs: &ClusterView) -> Outcome<LinkSummary> {
+    let began = Instant::now();
+    while !is_linked(config, &control::links(config)?, theirs) {
+        if began.elapsed() > LINK_LIMIT {
+            return Err(format!(
+                "{} is running, but has not linked with the cluster; its log has the reason",
+                config.name
+            )
+            .into());
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    std::thread::sleep(VERDICT_WAIT);
+    Ok(control::links(config)?)
+}
+
+/// Asks, if the server is in another cluster of this chat that still has a majority.
+fn confirm_leaving(
+    config: &Config,
+    previous: &Previous,
+    theirs: &ClusterView,
+    has_same_keys: bool,
+) -> Outcome {
+    let Some(((_, me), stored)) = previous.owner.zip(previous.roster.as_ref()) else {
+        return Ok(());
+    };
+    let (view, own, authority) = (&stored.view, &stored.view.roster, members::fingerprint(config)?);
+    if own.member(me).is_none()
+        || has_same_keys && own.id.era == theirs.roster.id.era && !own.contradicts(&theirs.roster)
+    {
+        return Ok(());
+    }
+    let answers = |member: &Member| -> Option<ServerId> {
+        if member.disk == me {
+            return control::listen_address(config).ok().map(|_| me);
+        }
+        let reply =
+            enrolment::call(view.address(member), authority, &Request::Inspect, |_| {}).ok()?;
+        let their_own = serde_json::from_str::<Inspection>(&reply).ok()?.roster?.view.roster;
+        (their_own.id.era == own.id.era && their_own.member(member.disk).is_some())
+            .then_some(member.disk)
+    };
+    let running: Vec<ServerId> = std::thread::scope(|scope| {
+        let voters = own.members.iter().filter(|it| own.voters.contains(&it.name));
+        let calls = Vec::from_iter(voters.map(|member| scope.spawn(|| answers(member))));
+        calls.into_iter().filter_map(|call| call.join().ok().flatten()).collect()
+    });
+    if !own.has_majority(&own.voters, |disk| running.contains(&disk)) {
+        return Ok(());
+    }
+    let names = Vec::from_iter(own.members.iter().map(|it| it.name.as_str())).join(", ");
+    let warning = format!(
+        "{} is in a cluster that still has a majority ({names}). It leaves that one for the link's, and brings its messages.",
+        config.name
+    );
+    if !io::stdin().is_terminal() {
+        return Err(format!("{warning} Add --yes to go on; nothing was changed").into());
+    }
+    confirm(&warning)
 }
 
 /// Whether the folder holds a complete server that its own roster lists.
@@ -204,111 +331,4 @@ fn read_link(join: &Join, is_optional: bool) -> Outcome<Option<JoinLink>> {
         }
     };
     if is_optional && text.trim().is_empty() { Ok(None) } else { Ok(Some(text.parse()?)) }
-}
-
-/// Checks that the running server is already what the command asks for.
-fn check_running(join: &Join, config: &Config, link: Option<&JoinLink>) -> Outcome {
-    let own = members::fingerprint(config)?;
-    let is_same = link.is_none_or(|link| link.authority == own);
-    if is_same && join.replace.is_none() && authority::key_file(&config.data).exists() {
-        return Ok(());
-    }
-    let (name, file) = (&config.name, config.file.display());
-    Err(format!("the server {name} is running here ({file}); stop it first, or use --dir").into())
-}
-
-/// Asks the cluster for a place, and writes the server's files. Returns the new server's proof, or
-/// `None` if the folder's server is still a member.
-pub(super) fn enrol(join: &Join, home: &Home, link: &JoinLink) -> Outcome<Option<Secret>> {
-    let previous = config::load(&home.config_file()).ok();
-    if let Some(old) = previous.as_ref().filter(|old| old.data != home.data()) {
-        let (from, to) = (old.data.display(), home.data());
-        return Err(format!("move {from} to {}, and set data = \"data\"", to.display()).into());
-    }
-    data_dir::check_free(&home.data())?;
-    let (host, port) = match (&join.address, &previous) {
-        (Some(address), _) => {
-            address.check_free().map(|()| (Some(address.host.clone()), address.port))?
-        }
-        (None, _) => (
-            join.site.site().and_then(|_| local_host(link)),
-            free_port(previous.as_ref().map(|old| old.listen.port()))?,
-        ),
-    };
-    service::prepare(home)?;
-    let Pending { proof, key } = Pending::load_or_create(home)?;
-    let request = JoinRequest {
-        ticket: link.ticket.clone(),
-        proof: proof.clone(),
-        public_key: KeyPair::from_pem(&key)?.subject_public_key_info(),
-        name: join.replace.clone().or_else(|| join.name.clone()),
-        replace: join.replace.is_some(),
-        must_exist: join.replace.is_some() && join.name.is_none(),
-        host,
-        port,
-        previous_name: config::name_in(&home.config_file()),
-        previous_data: data_dir::owner(&home.data())?,
-    };
-
-    let request = match join.site.site() {
-        Some(site) => Request::JoinSite { site, request },
-        None => Request::Join(request),
-    };
-    let outcome = call_any(link, &request)?;
-    let is_new = match serde_json::from_str(&outcome)? {
-        JoinOutcome::StillMember => false,
-        JoinOutcome::Admitted(mut grant) => {
-            let port = &mut grant.settings.web_port;
-            *port = port.map(|usual| join.web_port.unwrap_or(usual));
-            let member = grant
-                .view
-                .roster
-                .member(enrolment::disk_of(&proof))
-                .ok_or("it is not in the roster")?;
-            let (address, has_public_name) =
-                (grant.view.address(member).parse()?, grant.view.roster.public_name.is_some());
-            if let Some(hosting) = join.proxy.settings(&address, join.web_port, has_public_name) {
-                grant.settings.replace_hosting(hosting);
-            }
-            install(home, &grant, &key)?;
-            true
-        }
-    };
-    let pending = Pending::file(home);
-    files::remove(&pending).map_err(FileError::new(&pending, "deleting"))?;
-    Ok(is_new.then_some(proof))
-}
-
-/// This machine's address on its own network, which is the one that a site's users reach.
-fn local_host(link: &JoinLink) -> Option<String> {
-    let socket = UdpSocket::bind((any_ip(), 0)).ok()?;
-    link.addresses.iter().find(|address| socket.connect(address.as_str()).is_ok())?;
-    let ip = socket.local_addr().ok()?.ip().to_canonical();
-    Some(if ip.is_ipv6() { format!("[{ip}]") } else { ip.to_string() })
-}
-
-/// The first UDP port that is free on all addresses, trying `preferred` first.
-fn free_port(preferred: Option<u16>) -> Outcome<u16> {
-    let mut ports = preferred.into_iter().chain(DEFAULT_PORT..DEFAULT_PORT + PORTS);
-    let free = ports.find(|port| UdpSocket::bind((any_ip(), *port)).is_ok());
-    Ok(free.ok_or("no UDP port from 7400 on is free; choose one with --address HOST:PORT")?)
-}
-
-/// Sends a request to the first server in the link that answers it.
-fn call_any(link: &JoinLink, request: &Request) -> Result<String, CallError> {
-    let mut failures = Vec::new();
-    for round in 0..ROUNDS {
-        std::thread::sleep(Duration::from_secs(u64::from(round > 0)));
-        failures.clear();
-        for address in &link.addresses {
-            match enrolment::call(address, link.authority, request, |line| print_err(line)) {
-                Err(error @ (CallError::Dial(_) | CallError::Interrupted(_))) => {
-                    failures.push(error.to_string());
-                }
-                answered => return answered,
-            }
-        }
-    }
-    let failures = failures.join("\n  ");
-    Err(CallError::Interrupted(format!("no server of the cluster answered:\n  {failures}")))
 }

@@ -1,18 +1,26 @@
-//! `chatty-server status`, `start` and `stop`, for the server that `new` or `join` set up.
+//! `chatty-server status`, `start`, `restart` and `stop`, for the server that `new` or `join` set up.
 
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use chatty_services::config;
+use chatty_core::config::Members;
+use chatty_core::id::Slot;
+use chatty_runtime::store::roster_file;
 use chatty_services::control::{self, ControlError, OnTimeout};
 use chatty_services::identity::authority;
-use chatty_services::system::console::print_out;
+use chatty_services::system::console::{print_err, print_out};
+use chatty_services::{check, config};
 
 use super::home::Home;
 use super::{Outcome, members, service};
 
 /// How long a server may take to move its clients before it is stopped.
 pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(1);
+
+/// How long a restart at a site waits for the main site.
+const MAIN_SITE_LIMIT: Duration = Duration::from_secs(15);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const NOT_OURS: &str = "this server belongs to another user or to a unit of its own, such as chatty-server@s1; start it that way";
 
 /// Describes the server. It fails unless the server is running.
 pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
@@ -50,9 +58,64 @@ pub(crate) fn start(file: &Path) -> Outcome {
     if authority::was_removed(&config::load(file)?) {
         return status(file, false);
     }
-    let other = "this server belongs to another user or to a unit of its own, such as chatty-server@s1; start it that way";
-    let config = service::start(&Home::of(file)?.ok_or(other)?)?;
+    let config = service::start(&Home::of(file)?.ok_or(NOT_OURS)?)?;
     Ok(print_out(format!("{} is running.", config.name))?)
+}
+
+/// Drains and starts the server, and waits until the next one can be restarted.
+pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome {
+    let (home, config) = (Home::of(file)?.ok_or(NOT_OURS)?, check::check(file)?.0);
+    let name = &config.name;
+    let members = roster_file::read(&config.data)?.map(|it| Members::of(name.clone(), &it.view));
+    // A site without a vote endangers no majority, and its link may be down without its knowing yet.
+    let site = members.filter(|members| members.may_be_away(name));
+    let links = || {
+        let mut links = control::links(&config)?;
+        links.missing.retain(|it| site.as_ref().is_none_or(|site| !site.is_remote(it)));
+        Ok::<_, ControlError>(links)
+    };
+    // A stopped server can't say, and neither can one from before 0.4.0.
+    let (missing_before, was_away) = links().map(|it| (it.missing, it.is_away)).unwrap_or_default();
+    if !missing_before.is_empty() && !is_forced {
+        let names = list(&missing_before);
+        return Err(format!("{name} has no link to {names}, so a restart is not safe; see `chatty health`, or add --force").into());
+    }
+    let main_site_limit = if was_away { DRAIN_LIMIT } else { limit.min(MAIN_SITE_LIMIT) };
+    let (drain_limit, on_timeout) = match (site.is_some(), is_forced) {
+        (true, _) => (main_site_limit, OnTimeout::Stop),
+        (false, true) => (limit, OnTimeout::Stop),
+        (false, false) => (limit, OnTimeout::Resume),
+    };
+    drop(service::drain(&home, drain_limit, on_timeout, |line| {
+        print_err(format!("{name}: {line}"))
+    })?);
+    service::start(&home)?;
+    let began = Instant::now();
+    loop {
+        let mut links = links()?;
+        links.missing.retain(|it| !missing_before.contains(it));
+        if links.missing.is_empty()
+            && links.is_ready
+            && (!links.is_away || began.elapsed() > main_site_limit)
+        {
+            if links.is_away {
+                print_err(format!("{name} has no link to the main site, and goes on without it."));
+            }
+            return Ok(print_out(format!("{name} has restarted. It is safe to go on."))?);
+        }
+        if began.elapsed() > limit.max(main_site_limit * 2) {
+            let awaited = match links.missing.is_empty() {
+                true => "is still catching up".to_owned(),
+                false => format!("has no link to {}", list(&links.missing)),
+            };
+            return Err(format!("{name} is running, but {awaited}; restart no other server until `chatty health` passes").into());
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}
+
+fn list(names: &[Slot]) -> String {
+    Vec::from_iter(names.iter().map(Slot::as_str)).join(", ")
 }
 
 pub(crate) fn stop(file: &Path) -> Outcome {

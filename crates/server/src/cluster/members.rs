@@ -170,6 +170,11 @@ pub(crate) fn set_address(running: &[Config], name: &Slot, address: &Address) ->
     Ok(print_out(done)?)
 }
 
+/// Sets the address at which clients reach a server.
+pub(crate) fn set_client_address(config: &Config, name: Slot, address: String) -> Outcome<String> {
+    Ok(execute(config, RosterCommand::SetClientAddress { name, address })?)
+}
+
 /// Moves a server to a site.
 pub(crate) fn set_site(config: &Config, name: Slot, site: Slot, is_voter: bool) -> Outcome {
     let site = super::options::site_of(site, is_voter);

@@ -1,25 +1,27 @@
 //! The commands that create a cluster with a roster and change its servers.
 //!
-//! - `new.rs`, `join.rs`: setting up a server on this machine
+//! - `new.rs`, `join.rs`, `enrol.rs`: setting up or repairing a server on this machine
 //! - `members.rs`: `invite`, `remove` and `set-address`, which a running server executes
 //! - `adopt.rs`: converting a cluster with a fixed list
 //! - `recover.rs`, `refound.rs`: going on without a majority, or under new keys
 //! - `restore.rs`: starting again from a backup
 //! - `serve`: creating, joining or resuming in the foreground
 //! - `options.rs`: the options that several of these share
-//! - `lifecycle.rs`: `status`, `start` and `stop`
+//! - `lifecycle.rs`: `status`, `start`, `restart` and `stop`
 //! - `home.rs`: the folder of this machine's server
 //! - `install.rs`: the files in that folder
-//! - `service.rs`: starting the server
+//! - `service.rs`, `pause.rs`: starting and stopping the server
 
 pub(crate) mod adopt;
 pub(crate) mod home;
+mod enrol;
 mod install;
 pub(crate) mod join;
 pub(crate) mod lifecycle;
 pub(crate) mod members;
 pub(crate) mod new;
 pub(crate) mod options;
+mod pause;
 mod probe;
 pub(crate) mod recover;
 pub(crate) mod refound;
@@ -32,7 +34,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs as _, UdpSo
 use std::str::FromStr;
 
 use chatty_core::id::Slot;
-use chatty_core::types::setting_kind::public_name;
+use chatty_core::types::setting_kind::{public_name, unquote};
 use chatty_net::is_address;
 use chatty_services::system::console::print_err;
 
@@ -54,7 +56,7 @@ impl FromStr for Address {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let text = text.trim().to_ascii_lowercase();
+        let text = unquote(text).to_ascii_lowercase();
         let bare = text.parse::<Ipv6Addr>().map_or_else(|_| text.clone(), |ip| format!("[{ip}]"));
         let full = [format!("{bare}:{DEFAULT_PORT}"), text].into_iter().find(|it| is_address(it));
         let address = full.and_then(|full| {
@@ -97,6 +99,11 @@ impl Address {
             )
         })?;
         Ok(found.collect())
+    }
+
+    /// Whether this can still be this machine's address. A name may lead here through a router.
+    fn may_be_here(&self) -> bool {
+        self.ip().is_none_or(|ip| UdpSocket::bind((ip, 0)).is_ok())
     }
 
     /// Whether a server answers here.

@@ -37,6 +37,9 @@ pub(crate) struct New {
     /// [default port: 7400].
     #[arg(value_name = "HOST[:PORT]")]
     pub(crate) address: Address,
+    /// Another address for clients, if they can't use that one.
+    #[arg(long, value_name = "HOST[:PORT]")]
+    client_address: Option<Address>,
     #[command(flatten)]
     options: ClusterOptions,
     /// This server's name.
@@ -66,6 +69,9 @@ pub(crate) fn run(new: &New) -> Outcome {
         found(&home, cluster, &new.name, &new.address, new.options.public.clone(), settings)?;
     }
     let config = service::start(&home)?;
+    if let Some(address) = &new.client_address {
+        members::set_client_address(&config, config.name.clone(), address.to_string())?;
+    }
     print_links(&home, &config)
 }
 
@@ -104,14 +110,16 @@ pub(super) fn found(
     let first_address = address.to_string();
     let me = Member { name: name.clone(), generation: 0, disk, stage: Stage::Full, first_address };
     let grant = Grant {
+        former_addresses: Default::default(),
         certificate: credentials.cert_pem,
         authority_certificate: authority.cert_pem().to_owned(),
         authority_key: authority.key_pem(),
         token_key: token_key_text(cluster, &random::hex_key()?),
         view: ClusterView::of(Roster::first(vec![me], public_name)),
         settings,
+        proxies: Vec::new(),
     };
-    install(home, &grant, &credentials.key_pem)
+    install(home, &grant, &credentials.key_pem, None)
 }
 
 /// The fingerprint of the private root, which a server that has just started is still writing.

@@ -4,6 +4,7 @@ use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::path::PathBuf;
 
 use chatty_core::id::Slot;
+use chatty_core::types::setting_kind::{parse_switch, switch_text};
 use chatty_core::types::site::{MAIN_SITE, Site};
 use chatty_runtime::system::files;
 use chatty_services::config::{Proxies, parse_origin};
@@ -40,7 +41,7 @@ pub(crate) struct ClusterOptions {
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
     pub(crate) web_port: Option<u16>,
     /// Whether people can join without an invitation [default: with the cluster's URL, but not in the web app].
-    #[arg(long, value_name = "yes|no", value_parser = ["yes", "no"], hide_possible_values = true)]
+    #[arg(long, value_name = "yes|no", value_parser = |text: &str| switch(text).map(switch_text))]
     pub(crate) guests: Option<String>,
     #[command(flatten)]
     pub(super) proxy: ProxyOptions,
@@ -57,6 +58,10 @@ pub(crate) struct ProxyOptions {
     web_address: Option<String>,
 }
 
+pub(crate) fn switch(text: &str) -> Result<bool, &'static str> {
+    parse_switch(text).ok_or("use yes or no")
+}
+
 fn email(text: &str) -> Result<String, &'static str> {
     text.contains('@').then(|| text.to_owned()).ok_or("use an email address")
 }
@@ -66,6 +71,11 @@ fn proxy(text: &str) -> Result<String, String> {
 }
 
 impl ProxyOptions {
+    /// For a proxy at these addresses, if there are any.
+    pub(super) const fn at(proxy: Vec<String>) -> Self {
+        Self { proxy, web_address: None }
+    }
+
     /// The settings for a server behind the proxy, if there is one.
     pub(super) fn settings(
         &self,
@@ -172,6 +182,10 @@ pub(crate) struct SiteOptions {
 }
 
 impl SiteOptions {
+    pub(super) const fn is_given(&self) -> bool {
+        self.site.is_some()
+    }
+
     pub(super) fn site(&self) -> Option<Site> {
         site_of(self.site.clone()?, self.voter)
     }

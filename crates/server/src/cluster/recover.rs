@@ -3,7 +3,9 @@
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
-use chatty_core::id::{ClusterId, Slot};
+use chatty_core::id::{ClusterId, ServerId, Slot};
+use chatty_core::types::roster::ClusterView;
+use chatty_core::types::secret::Secret;
 use chatty_net::Authority;
 use chatty_runtime::store::roster_file;
 use chatty_runtime::system::files::{self, Readable};
@@ -12,16 +14,18 @@ use chatty_services::backup::setup::{Setup, WEB_KEY_FILES};
 use chatty_services::config::{self, Config};
 use chatty_services::control::{self, ControlError, OnTimeout, RosterCommand};
 use chatty_services::data_dir;
+use chatty_services::enrolment;
 use chatty_services::identity::credentials::token_key_text;
 use chatty_services::identity::new_keys;
 use chatty_services::init::Layout;
+use chatty_services::local_state::FormerServers;
 use chatty_services::system::console::{print_err, print_out};
 use clap::Args;
 
 use super::home::{Home, NO_SERVER};
 use super::lifecycle::DRAIN_LIMIT;
 use super::new;
-use super::refound::Refounding;
+use super::refound::{Refounding, Resumption};
 use super::{Address, Outcome, confirm, prompt, public_name, server_name, service};
 
 pub(super) const NEW_KEYS_EFFECT: &str = "\
@@ -41,10 +45,14 @@ pub(crate) struct Recover {
     /// authority. Messages, accounts and passwords are kept; guest accounts and invitations end.
     #[arg(long)]
     pub(crate) new_keys: bool,
-    /// Start again from this backup, or from - for standard input, in a folder without data. If it was taken with
-    /// --with-keys, everyone stays logged in. Otherwise add --new-keys.
+    /// Start again from a backup, in a folder without data. Name a file, a folder with backups, or - for standard input.
+    /// If it was taken with --with-keys, everyone stays logged in. Otherwise add --new-keys.
     #[arg(long, value_name = "BACKUP")]
     pub(crate) from: Option<PathBuf>,
+    /// The backup is a site's, and the rest of the cluster is intact. The site serves its users at once, and merges
+    /// with the cluster when they are linked.
+    #[arg(long, requires = "from", conflicts_with_all = ["new_keys", "public"])]
+    pub(super) site: bool,
     /// This server's address afterwards [default: unchanged].
     #[arg(long, value_name = "HOST[:PORT]", requires = "refounds")]
     pub(super) address: Option<Address>,
@@ -94,7 +102,9 @@ pub(crate) fn from_folder(configs: &[PathBuf], recover: &Recover) -> Outcome {
         return Err(format!("{data} holds no data; name a backup with --from").into());
     };
     confirm(NEW_KEYS_EFFECT)?;
+    let pause = Home::of(&config.file)?.as_ref().map(service::halt).transpose()?;
     replace_keys(&config, cluster, recover, None, || Ok(()))?;
+    drop(pause);
     // As in DIR/servers/s1/server.toml.
     if let Some(dir) = config.file.ancestors().nth(3).filter(|it| Layout::of(it).client().exists())
     {
@@ -114,7 +124,7 @@ pub(super) fn replace_keys(
     config: &Config,
     cluster: ClusterId,
     recover: &Recover,
-    restored: Option<&Setup>,
+    restored: Option<(&Setup, ServerId)>,
     fill: impl FnOnce() -> Outcome,
 ) -> Outcome {
     let address = recover.address.clone().or_else(|| config.address().parse().ok());
@@ -138,7 +148,9 @@ pub(super) fn replace_keys(
             config.file.display()
         ));
     }
-    let keys = restored.and_then(|it| it.keys.as_ref());
+    let keys = restored.and_then(|(it, _)| it.keys.as_ref());
+    let old = restored.and_then(|(it, disk)| Some((it.view.as_ref()?, disk)));
+    let proof = Some(Secret::new(random::hex_key()?)).filter(|_| recover.site);
     let (authority, token_key) = match keys {
         Some(keys) => (
             Authority::load(&keys.authority_certificate, keys.authority_key.reveal())?,
@@ -152,16 +164,47 @@ pub(super) fn replace_keys(
         public_name,
         authority,
         token_key,
-        replaces: restored.and_then(|it| Some(it.view.as_ref()?.roster.clone())),
+        replaces: old.map(|(view, _)| view.roster.clone()),
+        resumes: old.zip(proof.as_ref()).map(|((view, lost_disk), proof)| Resumption {
+            view: view.clone(),
+            lost_disk,
+            new_disk: enrolment::disk_of(proof),
+        }),
     };
     refounding.write(&config.file, &config.data, || {
         fill()?;
+        old.map(|(view, disk)| former_servers(view, disk, proof))
+            .unwrap_or_default()
+            .write(&config.data)?;
         let Some(keys) = keys else { return Ok(new_keys::note(&config.data)?) };
         let mut web = keys.web.iter().filter(|(name, _)| WEB_KEY_FILES.contains(&name.as_str()));
         Ok(web.try_for_each(|(name, key)| {
             files::write(&config.data.join(name), key.reveal(), Readable::ByOwner)
         })?)
     })
+}
+
+/// What a server that is restored from this disk's backup has to watch. With a `proof`, it stays in the cluster.
+pub(super) fn former_servers(
+    view: &ClusterView,
+    own: ServerId,
+    proof: Option<Secret>,
+) -> FormerServers {
+    let mut former = FormerServers {
+        own_disk: Some(own),
+        own_site: view.site(own),
+        proof,
+        ..FormerServers::default()
+    };
+    for member in &view.roster.members {
+        let address = view.address(member).to_owned();
+        match view.site_name(member.disk).filter(|_| view.may_be_away(member.disk)) {
+            None => drop(former.addresses.insert(address)),
+            Some(_) if member.disk == own || former.proof.is_some() => {}
+            Some(site) => drop(former.at_sites.insert(member.name.clone(), (site, address))),
+        }
+    }
+    former
 }
 
 /// Starts the server and prints its links, unless something else is in charge of running it.
@@ -175,5 +218,12 @@ pub(super) fn start(file: &Path, recover: &Recover) -> Outcome {
     };
     let config = service::start(&home)?;
     control::roster(&config, RosterCommand::AwaitReady, |line| print_err(line))?;
+    if recover.site {
+        super::members::print_web_advice(&config)?;
+        let name = &config.name;
+        return Ok(print_out(format!(
+            "{name} serves its site again, and merges with the cluster when it reaches the main site."
+        ))?);
+    }
     new::print_links(&home, &config)
 }

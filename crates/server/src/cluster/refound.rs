@@ -1,4 +1,4 @@
-//! Makes a stopped server the only member of its cluster, and keeps its configuration and data.
+//! Gives a stopped server a new disk ID and roster, and keeps its configuration and data.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -31,6 +31,32 @@ pub(crate) struct Refounding {
     pub(crate) token_key: String,
     /// The last roster under the same authority, if there was one.
     pub(crate) replaces: Option<Arc<Roster>>,
+    /// Set if the server founds no cluster, but takes a site's place in one.
+    pub(crate) resumes: Option<Resumption>,
+}
+
+/// A server at a site whose disk is lost.
+pub(crate) struct Resumption {
+    /// The cluster as that disk knew it.
+    pub(crate) view: ClusterView,
+    pub(crate) lost_disk: ServerId,
+    pub(crate) new_disk: ServerId,
+}
+
+impl Resumption {
+    /// The same cluster with `me` as the site's only server, in a roster that replaces no other.
+    fn view_with(self, me: Member) -> ClusterView {
+        let (site, disk) = (self.view.site(self.lost_disk), me.disk);
+        let mut roster = Roster { next_voters: None, ..Roster::clone(&self.view.roster) };
+        roster.id.number = 0;
+        roster
+            .members
+            .retain(|it| !self.view.may_be_away(it.disk) || self.view.site(it.disk) != site);
+        roster.members.push(me);
+        let mut view = ClusterView { roster: Arc::new(roster), ..self.view };
+        view.set_site(disk, site.as_ref(), 0);
+        view
+    }
 }
 
 impl Refounding {
@@ -39,21 +65,23 @@ impl Refounding {
     /// The folder gets its new disk ID first and the matching certificate last. So the server cannot
     /// start with a mix of old and new keys, and an interrupted call can simply be repeated.
     pub(crate) fn write(self, file: &Path, data: &Path, fill: impl FnOnce() -> Outcome) -> Outcome {
-        let Self { name, address, public_name, authority, token_key, replaces } = self;
+        let Self { name, address, public_name, authority, token_key, replaces, resumes } = self;
         let id = random::bits64()?;
         let era = replaces
             .as_ref()
             .map_or_else(Era::default, |old| old.id.era.restored(unix_ms(SystemTime::now()), id));
         let generation = era.first_generation();
-        let (cluster, disk) = (authority.cluster(), ServerId::new(random::bits128()?));
+        let disk = resumes.as_ref().map_or(ServerId::new(random::bits128()?), |it| it.new_disk);
+        let cluster = authority.cluster();
         let identity = Identity { cluster, slot: name.clone(), generation, server: disk };
         let credentials = authority.issue_server(&identity, NO_EXPIRY)?;
         let me = Member { name, generation, disk, stage: Stage::Full, first_address: address };
-        let mut roster = Roster::first(vec![me], public_name);
+        let mut roster = Roster::first(vec![me.clone()], public_name);
         if let Some(old) = replaces {
             roster.id.era = era;
             roster.link_epoch = old.link_epoch.saturating_add(1).max(era.counter);
         }
+        let view = resumes.map_or_else(|| ClusterView::of(roster), |it| it.view_with(me));
         as_owner_of(data, || {
             files::create_folder(data, Readable::ByOwner)?;
             let folder = DataDir::reassign(data, &identity)?;
@@ -64,8 +92,7 @@ impl Refounding {
                 database
                     .commit(&Batch { disk_health: Some(Standing::Sound), ..Batch::default() })?;
             }
-            folder
-                .save_roster(&StoredRoster::new(authority.roster_key(), ClusterView::of(roster)))?;
+            folder.save_roster(&StoredRoster::new(authority.roster_key(), view))?;
             let config = config::load(file)?;
             let contents = [
                 (config.key, credentials.key_pem, Readable::ByOwner),

@@ -10,13 +10,15 @@ use std::time::{Duration, Instant};
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, FileError, Readable};
 use chatty_services::config::{self, Config};
-use chatty_services::control;
+use chatty_services::control::{self, ControlError, OnTimeout};
 use chatty_services::data_dir::{self, DataDirError};
 use chatty_services::system::console::print_err;
 use nix::unistd::User;
 
 use super::Outcome;
 use super::home::{Home, SERVICE_HOME};
+use super::lifecycle::DRAIN_LIMIT;
+use super::pause::Pause;
 
 /// The name of the user and of the unit.
 const NAME: &str = "chatty";
@@ -74,15 +76,12 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
         return Ok(config);
     }
     let (config, log) = (config::load(&home.config_file())?, home.dir.join("log"));
-    let mut child = match home.is_service {
-        true => start_service().map(|()| None)?,
-        false => Some(spawn(home, &log)?),
+    let (mut child, where_to_look) = match (home.is_served, home.is_service) {
+        (true, _) => (None, "the log of `chatty-server serve`".to_owned()),
+        (false, true) => (start_service().map(|()| None)?, format!("journalctl -u {NAME}")),
+        (false, false) => (Some(spawn(home, &log)?), log.display().to_string()),
     };
     let name = &config.name;
-    let where_to_look = match home.is_service {
-        true => format!("journalctl -u {NAME}"),
-        false => log.display().to_string(),
-    };
     let began = Instant::now();
     while control::listen_address(&config).is_err() {
         if child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
@@ -97,6 +96,7 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
         std::thread::sleep(Duration::from_millis(20));
     }
     print_err(match home.is_service {
+        false if home.is_served => format!("Started {name}."),
         true => format!("Started {name} as the service {NAME}. Its log: {where_to_look}"),
         false => format!(
             "Started {name} in the background; it will not start by itself after a reboot. Its \
@@ -104,6 +104,30 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
         ),
     });
     Ok(config)
+}
+
+/// Stops the server if it runs, and keeps it stopped until the result is dropped and [`start`] is called.
+pub(super) fn halt(home: &Home) -> Outcome<Pause> {
+    drain(home, DRAIN_LIMIT, OnTimeout::Stop, |_| {})
+}
+
+/// The same after a drain.
+pub(super) fn drain(
+    home: &Home,
+    limit: Duration,
+    on_timeout: OnTimeout,
+    report: impl FnMut(&str),
+) -> Outcome<Pause> {
+    Pause::begin(home, || {
+        let Some(config) = running(home) else { return Ok(()) };
+        match control::drain(&config, limit, on_timeout, report) {
+            Ok(_) | Err(ControlError::NotRunning { .. }) => {
+                print_err(format!("Stopped {}.", config.name))
+            }
+            Err(error) => return Err(error.into()),
+        }
+        if home.is_service && Path::new(UNIT_FILE).exists() { stop() } else { Ok(()) }
+    })
 }
 
 /// Stops the system service.

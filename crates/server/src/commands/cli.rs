@@ -24,7 +24,7 @@ use crate::cluster::{self, Address, adopt, home::NO_SERVER, members, recover, se
 use crate::commands::backups;
 use crate::commands::locate::{AnyServer, OneServer};
 use crate::commands::reset_clock;
-use crate::commands::{settings, sso_setup};
+use crate::commands::{help, settings, sso_setup};
 use crate::run::{self, RunError};
 use crate::up;
 
@@ -36,7 +36,7 @@ const EXCLUDED: u8 = 4;
 /// Exit codes: 0 success; 1 failure, with the reason on standard error; 2 usage error; 3 terminated by the watchdog
 /// because the server hung; 4 the cluster was recovered without this server.
 #[derive(Debug, Parser)]
-#[command(name = "chatty-server", version)]
+#[command(name = "chatty-server", version, help_template = help::template())]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -49,10 +49,11 @@ enum Command {
     /// As root with systemd, it sets up the user, folder and service `chatty`. Otherwise it starts the server in the
     /// background. Running it again starts the same server and prints new links.
     New(cluster::new::New),
-    /// Make this machine a server of an existing cluster, with a link from `new` or `invite`.
+    /// Make this machine a server of an existing cluster, or repair its server, with a link from `new` or `invite`.
     ///
     /// It sets the server up as `new` does, and waits until it has copied the cluster's data. If it is interrupted, run
-    /// it again. In the folder of a removed server, it keeps that server's messages.
+    /// it again. A server that is already here can be running or stopped, outdated, removed or restored. It keeps its
+    /// name, site, address, configuration and messages.
     Join(cluster::join::Join),
     /// Create, join or resume a cluster, and run its server in the foreground, as in a container.
     ///
@@ -71,7 +72,21 @@ enum Command {
         #[command(flatten)]
         server: OneServer,
     },
-    /// Stop this machine's server. Its clients move to the others. Before an upgrade, use `drain` instead.
+    /// Drain and start this machine's server, and wait until it is safe to restart the next one.
+    ///
+    /// Use it after an upgrade or a change of server.toml. It waits for every voter and for the servers at its own site,
+    /// but not for a site that is away.
+    Restart {
+        #[command(flatten)]
+        server: OneServer,
+        /// Maximum time to wait for the drain, and again for the other servers, in seconds.
+        #[arg(long, default_value_t = 60, value_name = "SECONDS")]
+        limit: u32,
+        /// Restart even if another server is down, or the drain times out.
+        #[arg(long)]
+        force: bool,
+    },
+    /// Stop this machine's server. Its clients move to the others. For an upgrade, use `restart` instead.
     Stop {
         #[command(flatten)]
         server: OneServer,
@@ -111,6 +126,9 @@ enum Command {
         /// Its name or IP address, with an optional UDP port [default port: 7400].
         #[arg(value_name = "HOST[:PORT]")]
         address: Address,
+        /// Set only the address that clients use. The server's own address undoes that.
+        #[arg(long)]
+        clients: bool,
         #[command(flatten)]
         server: AnyServer,
     },
@@ -173,10 +191,10 @@ enum Command {
         /// Serve IRC on the TCP ports from BASE+10 on; applies on first use.
         #[arg(long, conflicts_with_all = ["add", "remove", "names"])]
         irc: bool,
-        /// Add a server to the running cluster instead. The first change adopts the cluster.
+        /// Add a server to the running cluster instead.
         #[arg(long, conflicts_with_all = ["servers", "port", "guests", "names", "remove"])]
         add: bool,
-        /// Remove this server from the running cluster instead. The first change adopts the cluster.
+        /// Remove this server from the running cluster instead.
         #[arg(long, value_name = "NAME", value_parser = server_name)]
         #[arg(conflicts_with_all = ["servers", "port", "guests", "names"])]
         remove: Option<Slot>,
@@ -396,11 +414,7 @@ impl Validity {
 }
 
 fn guests(text: &str) -> Result<GuestPolicy, &'static str> {
-    match text {
-        "yes" => Ok(GuestPolicy::Allowed),
-        "no" => Ok(GuestPolicy::Refused),
-        _ => Err("use yes or no"),
-    }
+    Ok(if cluster::options::switch(text)? { GuestPolicy::Allowed } else { GuestPolicy::Refused })
 }
 
 fn named(text: &str) -> Result<(String, String), String> {
@@ -450,13 +464,19 @@ fn execute(command: Command) -> CommandResult {
         Command::Serve(args) => serve::run(args),
         Command::Status { ready, server } => cluster::lifecycle::status(&server.config()?, ready),
         Command::Start { server } => cluster::lifecycle::start(&server.config()?),
+        Command::Restart { server, limit, force } => {
+            cluster::lifecycle::restart(&server.config()?, Duration::from_secs(limit.into()), force)
+        }
         Command::Stop { server } => cluster::lifecycle::stop(&server.config()?),
         Command::Invite { revoke, server } => members::invite(&server.first()?, revoke),
         Command::Remove { name, server } => members::remove(&server.running()?, &name),
         Command::SetSite { name, site, voter, server } => {
             members::set_site(&server.first()?, name, site, voter)
         }
-        Command::SetAddress { name, address, server } => {
+        Command::SetAddress { name, address, clients: true, server } => Ok(print_out(
+            members::set_client_address(&server.first()?, name, address.to_string())?,
+        )?),
+        Command::SetAddress { name, address, server, .. } => {
             members::set_address(&server.running()?, &name, &address)
         }
         Command::Adopt { options, server } => match (options.confirm, server.cluster_folder()) {
@@ -555,7 +575,9 @@ fn check(config: &Path) -> CommandResult {
             days => format!("is valid for {days} more days"),
         };
     print_out(format!("{}: good; its certificate {validity}", config.name))?;
-    for line in config::FileKeys::read(&config).overridden(&stored_settings::read(&config)) {
+    let keys = config::FileKeys::read(&config);
+    for line in [keys.overridden(&stored_settings::read(&config)), keys.suspicious_sizes()].concat()
+    {
         print_out(format!("{}: {line}", config.name))?;
     }
     for web_problem in check::web_problems(&config) {
@@ -643,6 +665,8 @@ fn purge(server: &AnyServer) -> CommandResult {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use chatty_reference::{assert_current, command_line};
     use clap::CommandFactory as _;
 
@@ -651,7 +675,11 @@ mod tests {
         let mut program = super::Cli::command();
         program.build();
         let about = program.get_long_about().unwrap();
-        let commands = command_line::commands(program.get_subcommands());
+        let names =
+            super::help::GROUPS.iter().flat_map(|(_, commands)| *commands).map(|(name, _)| *name);
+        let all = program.get_subcommands().map(clap::Command::get_name).filter(|it| *it != "help");
+        assert_eq!(BTreeSet::from_iter(names.clone()), all.collect(), "each command is in a group");
+        let commands = command_line::commands(names.map(|it| program.find_subcommand(it).unwrap()));
         assert_current("server-commands.md", "commands", format!("{about}\n\n{commands}"));
     }
 }

@@ -2,6 +2,7 @@
 
 pub mod cli;
 mod backups;
+mod help;
 mod locate;
 mod settings;
 mod sso_setup;

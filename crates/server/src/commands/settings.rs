@@ -3,9 +3,9 @@
 use std::io::{self, IsTerminal as _};
 
 use chatty_core::node::setting_table::Setting;
-use chatty_core::types::setting_kind::Kind;
+use chatty_core::types::setting_kind::{Kind, size_warning};
 use chatty_services::control::{self, SettingChange, SettingRow, SettingsCommand};
-use chatty_services::system::console::print_out;
+use chatty_services::system::console::{print_err, print_out};
 use clap::{Args, Subcommand};
 
 use super::locate::AnyServer;
@@ -81,6 +81,10 @@ fn change(target: Target, value: Option<String>) -> Outcome {
     let setting = Setting::named(&target.key)?;
     if value.is_some() && matches!(setting.kind, Kind::Secret | Kind::Certificates) {
         return Err(format!("{}: use {}", setting.key, setting.kind.expected()).into());
+    }
+    let unitless = value.as_ref().filter(|_| matches!(setting.kind, Kind::Size(_)));
+    if let Some(warning) = unitless.and_then(|it| size_warning(setting.key, it)) {
+        print_err(format!("warning: {warning}"));
     }
     let change =
         SettingChange { key: target.key, value: value.map(|it| setting.parse(&it)).transpose()? };

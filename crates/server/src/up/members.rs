@@ -1,9 +1,10 @@
-//! Adds, removes and replaces the servers of a local cluster. The first change adopts it.
+//! Adds, removes and replaces the servers of a local cluster. One with a fixed list is adopted first.
 //!
 //! `client.toml` lists an adopted cluster's members, and also the servers that are about to join:
 //! those that have a folder but no data, because they are new or were wiped. Starting such a server
 //! makes it join, which also finishes an interrupted change.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -11,17 +12,18 @@ use std::path::Path;
 use chatty_core::id::Slot;
 use chatty_core::session::ServerAddr;
 use chatty_core::types::roster::{ClusterView, Member};
-use chatty_runtime::store::roster_file;
+use chatty_runtime::store::{FjallStore, roster_file};
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, Readable};
 use chatty_services::config::{self, Config};
 use chatty_services::control::{self, RosterCommand};
+use chatty_services::data_dir;
 use chatty_services::init::{self, Adoption, Cluster, Layout, ServerLayout};
 use chatty_services::system::console::{print_err, print_out};
 use rustix::process::Signal;
 
 use super::process::Process;
-use super::server::{lock_file, lock_server};
+use super::server::{adopt_stopped, lock_file, lock_server};
 use super::{STOP_LIMIT, UpError, location, start, status};
 use crate::cluster::adopt::{self, Adopt};
 use crate::cluster::refound::Refounding;
@@ -63,6 +65,19 @@ pub(crate) fn remove(dir: Option<&Path>, name: &Slot) -> Outcome {
         process.signal(name.as_str(), Signal::TERM)?;
         process.signal(name.as_str(), Signal::CONT)?;
         process.ends_within(STOP_LIMIT);
+    }
+    Ok(())
+}
+
+/// Gives the servers of a cluster that was just created their roster, as `new` and `join` would.
+pub(super) fn adopt_new(cluster: &Cluster) -> Outcome {
+    let layout = &cluster.layout;
+    Adoption { remaining: BTreeSet::new(), ..Adoption::plan(layout, None)? }.save(layout)?;
+    for server in &cluster.servers {
+        let config = config::load(&layout.server(&server.name).config())?;
+        adopt_stopped(layout, &config)?;
+        // A member without a database counts as wiped.
+        FjallStore::open(&data_dir::database(&config.data))?;
     }
     Ok(())
 }
@@ -182,6 +197,7 @@ pub(super) fn join_empty(cluster: &mut Cluster, server: &ServerAddr) -> Outcome 
             authority: init::load_authority(&layout)?,
             token_key: files::read(&layout.token_key())?,
             replaces: Some(roster.clone()),
+            resumes: None,
         };
         refounding.write(&home.config(), &home.configured_data(), || Ok(()))?;
         drop(lock);

@@ -62,7 +62,8 @@ pub fn up(
     serves_irc: bool,
 ) -> Result<(), UpError> {
     let folder = location::folder(dir)?;
-    let mut cluster = create_or_open(&folder, count, port, guests, serves_irc)?;
+    let opened = create_or_open(&folder, count, port, guests, serves_irc)?;
+    let mut cluster = opened.with_only(|_| true);
     if cluster.layout.is_adopted() {
         cluster = members::open(Some(&folder))?;
         // Servers that joined from other folders are started there.
@@ -85,7 +86,7 @@ pub fn up(
         output::next_steps(&cluster, dir).trim_end()
     ));
     // The link is secret, and piped standard output may be stored somewhere.
-    cluster.print_owner_link(&mut io::stderr());
+    opened.print_owner_link(&mut io::stderr());
     Ok(printed?)
 }
 
@@ -163,7 +164,13 @@ fn create_or_open(
         // Canonicalize, since processes are found by this path.
         let dir = dir.canonicalize().map_err(FileError::new(dir, "resolving"))?;
         let _guard = server::lock_file(&dir, File::open(&dir))?;
-        Ok(init::init_with(&dir, &spec, Setup { guests, starts_here: true, irc_offset })?)
+        let is_first = self::is_new(&dir)?;
+        let cluster =
+            init::init_with(&dir, &spec, Setup { guests, starts_here: true, irc_offset })?;
+        if is_first {
+            members::adopt_new(&cluster)?;
+        }
+        Ok(cluster)
     })?;
     if is_new {
         print_err(format!("created a cluster in {}", cluster.layout.dir().display()));

@@ -187,7 +187,7 @@ fn finish_wipe(layout: &Layout, name: &Slot) -> Result<(), UpError> {
 }
 
 /// Adopts a stopped server that was left out when its cluster was adopted.
-fn adopt_stopped(layout: &Layout, config: &Config) -> Outcome {
+pub(super) fn adopt_stopped(layout: &Layout, config: &Config) -> Outcome {
     let Some(adoption) = Adoption::load(layout)? else { return Ok(()) };
     if roster_file::read(&config.data)?.is_some() {
         return Ok(());

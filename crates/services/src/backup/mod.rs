@@ -12,6 +12,8 @@
 
 mod attachments;
 mod destination;
+#[doc(hidden)]
+pub mod folder;
 mod format;
 mod restore;
 mod free_space;

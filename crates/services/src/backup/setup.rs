@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use chatty_core::id::{ServerId, Slot};
 use chatty_core::session::ServerAddr;
 use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
@@ -44,6 +45,11 @@ pub struct Keys {
 }
 
 impl Setup {
+    /// A member's site, unless that is the main one or the member votes.
+    pub fn site_of(&self, disk: ServerId) -> Option<Slot> {
+        self.view.as_ref().filter(|view| view.may_be_away(disk))?.site_name(disk)
+    }
+
     pub(crate) fn of(config: &Config, with_keys: bool) -> Result<Self, BackupError> {
         let view = roster_file::read(&config.data)?.map(|it| it.view);
         let servers = view.as_ref().map_or_else(|| config.servers.clone(), ClusterView::servers);

@@ -4,7 +4,7 @@ use chatty_core::node::setting_table::{
     ALL, GUESTS, PUSH_CONTACT, PUSH_ENABLED, PUSH_EXTRA_HOSTS, PUSH_INCLUDE_TEXT, SettingValues,
 };
 use chatty_core::types::push::Authority;
-use chatty_core::types::setting_kind::switch_text;
+use chatty_core::types::setting_kind::{Kind, parse_switch, size_warning, switch_text};
 use chatty_runtime::gateway::guests::{GuestRule, GuestRules};
 use chatty_runtime::system::files;
 use toml::{Table, Value};
@@ -31,10 +31,16 @@ impl FileKeys {
         self.get(key).is_some()
     }
 
+    /// Describes each size that seems to lack its unit.
+    pub fn suspicious_sizes(&self) -> Vec<String> {
+        let sizes = ALL.iter().filter(|it| matches!(it.kind, Kind::Size(_)));
+        sizes.filter_map(|it| size_warning(it.key, &self.get(it.key)?.to_string())).collect()
+    }
+
     /// Describes each line that has no effect because of a stored value.
     pub fn overridden(&self, stored: &SettingValues) -> Vec<String> {
         let is_open = |key: &&str| {
-            self.get(key).and_then(Value::as_str).is_some_and(|it| it.eq_ignore_ascii_case("yes"))
+            self.get(key).is_some_and(|it| parse_switch(&it.to_string()) == Some(true))
         };
         let listeners =
             ["web.guests", "irc.guests"].into_iter().filter(is_open).map(|key| (key, GUESTS));

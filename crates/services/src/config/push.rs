@@ -69,7 +69,7 @@ mod tests {
     #[test]
     fn errors_name_the_key() {
         for keys in [
-            "enabled = \"no\"",
+            "enabled = \"maybe\"",
             "contact = \"Ann\"",
             "contact = \"http://example.org\"",
             "extra_hosts = [\"https://push.example.org\"]",

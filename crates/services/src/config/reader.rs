@@ -4,6 +4,8 @@
 use std::fmt::Display;
 use std::path::Path;
 
+use chatty_core::types::setting_kind::{parse_number, parse_switch};
+use chatty_core::types::strings::nearest::nearest;
 use toml::de::{DeTable, DeValue};
 
 use super::ConfigError;
@@ -141,10 +143,6 @@ impl<'a> Section<'a> {
         match self.take(key) {
             None => Ok(None),
             Some((at, DeValue::String(text))) => Ok(Some((text.into_owned(), at))),
-            Some((at, DeValue::Boolean(value))) if example == "yes" => Err(at.error(format!(
-                "{value} is not valid; use {:?}, with the quotes",
-                if value { "yes" } else { "no" }
-            ))),
             Some((at, other)) => Err(at.error(format!(
                 "{} is not a string; put it in quotes, as in {example:?}",
                 describe_value(&other)
@@ -182,16 +180,12 @@ impl<'a> Section<'a> {
         list.into_iter().map(text).collect::<Result<Vec<_>, _>>().map(Some)
     }
 
-    /// Reads `true` or `false`.
+    /// Reads yes or no, in any of its forms.
     pub(super) fn boolean(&mut self, key: &str, default: bool) -> Result<bool, ConfigError> {
-        match self.take(key) {
-            None => Ok(default),
-            Some((_, DeValue::Boolean(value))) => Ok(value),
-            Some((at, other)) => Err(at.error(format!(
-                "{} is not valid; use true or false, without quotes",
-                describe_value(&other)
-            ))),
-        }
+        let Some((at, value)) = self.take(key) else { return Ok(default) };
+        parse_switch(&plain_text(&value)).ok_or_else(|| {
+            at.error(format!("{} is not valid; use \"yes\" or \"no\"", describe_value(&value)))
+        })
     }
 
     /// Reads an integer between `least` and the type's maximum. Defaults to `usual`.
@@ -204,6 +198,7 @@ impl<'a> Section<'a> {
         let Some((at, value)) = self.take(key) else { return Ok(usual) };
         let given = match &value {
             DeValue::Integer(digits) => u64::from_str_radix(digits.as_str(), digits.radix()).ok(),
+            DeValue::String(text) => parse_number(key, text),
             _ => None,
         };
         let fits = given.filter(|number| *number >= least).and_then(|n| T::try_from(n).ok());
@@ -213,7 +208,7 @@ impl<'a> Section<'a> {
                 _ => format!("of at least {least}"),
             };
             at.error(format!(
-                "{} is not valid; use a whole number {range}, without quotes, or remove the key to use the \
+                "{} is not valid; use a whole number {range}, or remove the key to use the \
                  default, {usual}",
                 describe_value(&value)
             ))
@@ -239,15 +234,22 @@ impl<'a> Section<'a> {
         let unknown = self.table.keys().filter(|key| !keys.contains(&&**key.get_ref()));
         let wrong = unknown.min_by_key(|key| key.span().start).map(|key| {
             let (source, line) = (self.source, self.source.line(key.span().start));
+            let advice = nearest(key.get_ref(), keys.iter().copied());
+            let advice = advice.map(|it| format!("did you mean {it}? ")).unwrap_or_default();
             let what = match self.name {
-                "" => "unknown key; the top-level keys are".to_owned(),
-                name => format!("unknown key; [{name}] has"),
+                "" => format!("unknown key; {advice}the top-level keys are"),
+                name => format!("unknown key; {advice}[{name}] has"),
             };
             KeyLocation { source, line, key: self.path(key.get_ref()) }
                 .error(format!("{what} {}", keys.join(", ")))
         });
         wrong.map_or(Ok(self), Err)
     }
+}
+
+/// A value as a variable or `config set` would give it.
+fn plain_text(value: &DeValue<'_>) -> String {
+    value.as_str().map_or_else(|| describe_value(value), str::to_owned)
 }
 
 /// Formats a value for a one-line error.

@@ -23,7 +23,8 @@ mod tests {
     #[test]
     fn index_is_on_unless_turned_off() {
         assert!(read("").unwrap() && !read("[search]\nindex = false").unwrap());
-        let error = read("[search]\nindex = \"off\"").unwrap_err().to_string();
-        assert!(error.contains("line 2: search.index: \"off\" is not valid"), "{error}");
+        assert!(!read("[search]\nindex = \"off\"").unwrap());
+        let error = read("[search]\nindex = \"maybe\"").unwrap_err().to_string();
+        assert!(error.contains("line 2: search.index: \"maybe\" is not valid"), "{error}");
     }
 }

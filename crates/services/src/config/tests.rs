@@ -102,7 +102,6 @@ fn each_error_is_one_line_with_file_line_key_and_fix() {
             "web.trusted_proxies: \"10.0.0.0/33\" is not an IP address or a network",
         ),
         ("# guests = \"yes\"", "guests = \"maybe\"", "use \"yes\" or \"no\""),
-        ("# guests = \"yes\"", "guests = false", "use \"no\""),
         ("# trusted_proxies = []", "key = \"a\"", "web.key: a key needs its certificate"),
         (
             "# trusted_proxies = []",
@@ -112,10 +111,14 @@ fn each_error_is_one_line_with_file_line_key_and_fix() {
         (
             "# sessions = 20000",
             "sessions = \"many\"",
-            "limits.sessions: \"many\" is not valid; use a whole number of at least 1, without quotes, or \
+            "limits.sessions: \"many\" is not valid; use a whole number of at least 1, or \
              remove the key to use the default, 20000",
         ),
-        ("# sessions = 20000", "sesions = 5", "limits.sesions: unknown key; [limits] has"),
+        (
+            "# sessions = 20000",
+            "sesions = 5",
+            "limits.sesions: unknown key; did you mean sessions? [limits] has",
+        ),
         ("# room_rate = 10000", "room_rate = 0", "limits.room_rate: 0 is not valid"),
         ("# room_rate = 10000", "room_rate = 5000000000", "from 1 to 4294967295"),
         (

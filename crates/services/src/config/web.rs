@@ -219,12 +219,8 @@ pub(super) fn guests(
     section: &mut Section<'_>,
     default: GuestPolicy,
 ) -> Result<GuestPolicy, ConfigError> {
-    let Some((text, at)) = section.optional_text("guests", "yes")? else { return Ok(default) };
-    match text.to_lowercase().as_str() {
-        "yes" => Ok(GuestPolicy::Allowed),
-        "no" => Ok(GuestPolicy::Refused),
-        _ => Err(at.error(format!("{text:?} is not valid; use \"yes\" or \"no\""))),
-    }
+    let is_allowed = section.boolean("guests", default == GuestPolicy::Allowed)?;
+    Ok(if is_allowed { GuestPolicy::Allowed } else { GuestPolicy::Refused })
 }
 
 /// Returns the web app origin of a listed server. On loopback it defaults to the server's address.

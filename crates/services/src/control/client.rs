@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::{
-    Command, ExportQuery, OnTimeout, Reply, RosterCommand, SettingsCommand, SsoSetup, socket,
+    Command, ExportQuery, LinkSummary, OnTimeout, Reply, RosterCommand, SettingsCommand, SsoSetup,
+    socket,
 };
 use crate::config::Config;
 use crate::data_dir::{self, DataDirError};
@@ -199,6 +200,14 @@ pub fn ready(config: &Config) -> Result<(), ControlError> {
     let mut pending = PendingCommand::send(&config.data, &Command::Ready)?;
     pending.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
     pending.finish(|_| {}).map(drop)
+}
+
+/// Asks a running server how it is connected. Servers before 0.4.0 refuse.
+#[doc(hidden)]
+pub fn links(config: &Config) -> Result<LinkSummary, ControlError> {
+    let mut pending = PendingCommand::send(&config.data, &Command::Links)?;
+    pending.0.get_ref().set_read_timeout(Some(EXIT_LIMIT))?;
+    Ok(serde_json::from_str(&pending.finish(|_| {})?).map_err(io::Error::from)?)
 }
 
 /// Returns the listening address of the server that uses the data folder, or `None` if it does not

@@ -21,7 +21,7 @@ pub use client::{
     ControlError, backup, confirm_date, drain, live_link, owner_link, purge, reload, reset_link,
 };
 #[doc(hidden)]
-pub use client::{import, listen_address, ready, roster, settings, sso};
+pub use client::{import, links, listen_address, ready, roster, settings, sso};
 pub(crate) use socket::Socket;
 
 /// What precedes the browser's version of an owner link in a progress message.
@@ -52,6 +52,8 @@ pub(crate) enum Command {
     BackupWithKeys,
     /// Fail unless the server accepts clients.
     Ready,
+    /// Reply with the [`LinkSummary`] in JSON.
+    Links,
     /// Send a part of an export.
     Export {
         /// Which part.
@@ -118,12 +120,30 @@ pub enum RosterCommand {
     Remove { name: Slot },
     /// Correct a server's host:port.
     SetAddress { name: Slot, address: String },
+    /// Set its host:port for clients.
+    SetClientAddress { name: Slot, address: String },
     /// Move a server to a site, or to the main one.
     SetSite { name: Slot, site: Option<chatty_core::types::site::Site> },
     /// Start a new era without these servers.
     Recover { lost: Vec<Slot> },
     /// Wait until this server is a full member that accepts clients.
     AwaitReady,
+}
+
+/// How a server is connected to its cluster.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct LinkSummary {
+    /// Whether it accepts clients.
+    pub is_ready: bool,
+    /// The members that respond on a link.
+    pub linked: Vec<Slot>,
+    /// The voters and the servers of its own site that don't.
+    pub missing: Vec<Slot>,
+    /// Whether it is at a site without a vote, and reaches no majority.
+    pub is_away: bool,
+    pub is_rolled_back: bool,
+    pub has_forks: bool,
 }
 
 /// A command about the cluster settings.

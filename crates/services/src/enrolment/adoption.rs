@@ -8,7 +8,7 @@ use std::error::Error;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use chatty_core::id::{Generation, Slot};
+use chatty_core::id::{ClusterId, Generation, Slot};
 use chatty_core::node::membership::Progress;
 use chatty_core::types::roster::{ClusterView, SignedRoster, StoredRoster};
 use chatty_net::pki::NO_EXPIRY;
@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use super::changes::{STOPPING, follow};
 use crate::config::Config;
+use crate::data_dir;
 use crate::identity::certificate::CertificateReloader;
 use crate::identity::{authority, credentials};
 
@@ -35,6 +36,9 @@ pub struct Inspection {
     pub generations: Vec<(Slot, Generation)>,
     /// The [`Confirmation::digest`] of the code that was entered there.
     pub confirmation: Option<String>,
+    /// Its chat, since 0.4.0.
+    #[serde(default)]
+    pub cluster: Option<ClusterId>,
 }
 
 /// The authority's key in PEM. Sending it also proves that the caller holds it.
@@ -117,11 +121,12 @@ impl FromStr for Confirmation {
 pub(super) async fn inspect(config: &Config, inbox: &InboxSender) -> Result<String, String> {
     let servers = config.servers.iter().map(|server| server.name.clone()).collect();
     let confirmation = Confirmation::load(config).map(Confirmation::digest);
+    let cluster = data_dir::owner(&config.data).ok().flatten().map(|(cluster, _)| cluster);
     let inspection = inbox.request(move |replica, _| {
         let holders = replica.broadcast().holders();
         let generations = holders.map(|it| (it.slot.clone(), it.generation)).collect();
         let roster = replica.membership().announced().cloned();
-        Inspection { roster, servers, generations, confirmation }
+        Inspection { roster, servers, generations, confirmation, cluster }
     });
     serde_json::to_string(&inspection.await.ok_or(STOPPING)?).map_err(|error| error.to_string())
 }

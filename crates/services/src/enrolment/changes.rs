@@ -84,7 +84,8 @@ pub(crate) async fn apply(
 /// Records a change in the audit log.
 fn audit(replica: &mut Replica, now: Now, change: &RosterChange) {
     let name = |disk: &ServerId| {
-        let member = replica.membership().saved().and_then(|it| it.view.roster.member(*disk));
+        let member =
+            replica.membership().saved().and_then(|it| it.view.roster.member_with_key(*disk));
         member.map(|it| it.name.to_string()).unwrap_or_default()
     };
     let (action, detail) = match change {

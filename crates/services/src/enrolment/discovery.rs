@@ -15,13 +15,14 @@ use serde::{Deserialize, Serialize};
 use super::Request;
 use super::client::{DIAL_LIMIT, exchange};
 
-const CALLER: &[u8] = b"caller";
-const RESPONDER: &[u8] = b"responder";
+pub(super) const CALLER: &[u8] = b"caller";
+pub(super) const RESPONDER: &[u8] = b"responder";
 
 /// This server, its peers and their secret.
 #[derive(Clone)]
 pub struct Peers {
     pub address: String,
+    pub client_address: Option<String>,
     /// The addresses of all servers, in order.
     pub list: Vec<String>,
     pub secret: Option<Secret>,
@@ -32,6 +33,36 @@ pub struct Peers {
 pub struct Proved<T> {
     proof: [u8; 32],
     body: T,
+}
+
+impl<T> Proved<T> {
+    fn proof(
+        secret: &Secret,
+        connection: &Connection,
+        role: &[u8],
+    ) -> Result<blake3::Hash, String> {
+        let mut exported = [0; 32];
+        connection
+            .export_keying_material(&mut exported, b"EXPORTER-chatty-serve", role)
+            .map_err(|_| "TLS failed")?;
+        let key = blake3::derive_key("chatty 5 secret of serve", secret.reveal().as_bytes());
+        Ok(blake3::keyed_hash(&key, &exported))
+    }
+
+    pub(super) fn new(
+        secret: &Secret,
+        connection: &Connection,
+        role: &[u8],
+        body: T,
+    ) -> Result<Self, String> {
+        Ok(Self { proof: Self::proof(secret, connection, role)?.into(), body })
+    }
+
+    /// The message, if its sender knows this secret.
+    pub(super) fn open(self, secret: &Secret, connection: &Connection, role: &[u8]) -> Option<T> {
+        // `blake3::Hash` compares in constant time.
+        (Self::proof(secret, connection, role).ok()? == self.proof).then_some(self.body)
+    }
 }
 
 /// Who asks.
@@ -67,16 +98,8 @@ pub struct MemberState {
 pub type Answers = BTreeMap<String, Result<PeerState, String>>;
 
 impl Peers {
-    fn proof(&self, connection: &Connection, role: &[u8]) -> Result<blake3::Hash, String> {
-        let secret = self.secret.as_ref().ok_or("it has no CHATTY_SECRET")?;
-        let mut exported = [0; 32];
-        connection
-            .export_keying_material(&mut exported, b"EXPORTER-chatty-serve", role)
-            .map_err(|_| "TLS failed")?;
-        Ok(blake3::keyed_hash(
-            &blake3::derive_key("chatty 5 secret of serve", secret.reveal().as_bytes()),
-            &exported,
-        ))
+    fn secret(&self) -> Result<&Secret, &'static str> {
+        self.secret.as_ref().ok_or("it has no CHATTY_SECRET")
     }
 
     fn verify<T>(
@@ -85,9 +108,8 @@ impl Peers {
         role: &[u8],
         message: Proved<T>,
     ) -> Result<T, String> {
-        // `blake3::Hash` compares in constant time.
-        (self.proof(connection, role)? == message.proof)
-            .then_some(message.body)
+        message
+            .open(self.secret()?, connection, role)
             .ok_or_else(|| "it has another CHATTY_SECRET; use the same on all servers".into())
     }
 
@@ -103,7 +125,7 @@ impl Peers {
     {
         let caller = self.verify(connection, CALLER, request)?;
         let body = state(caller).await?;
-        serde_json::to_string(&Proved { proof: self.proof(connection, RESPONDER)?.into(), body })
+        serde_json::to_string(&Proved::new(self.secret()?, connection, RESPONDER, body)?)
             .map_err(|error| error.to_string())
     }
 
@@ -131,8 +153,7 @@ impl Peers {
     ) -> Result<PeerState, Box<dyn std::error::Error + Send + Sync>> {
         let (endpoint, trust) = (Endpoint::client()?, Trust::for_discovery()?);
         let (_, connection) = endpoint.dial_name(address, &trust, DIAL_LIMIT).await?;
-        let request =
-            Request::Discover(Proved { proof: self.proof(&connection, CALLER)?.into(), body });
+        let request = Request::Discover(Proved::new(self.secret()?, &connection, CALLER, body)?);
         let reply = tokio::time::timeout(
             chatty_net::endpoint::patience(connection.min_rtt(), DIAL_LIMIT),
             exchange(&connection, &request, |_| {}),

@@ -7,13 +7,16 @@ pub mod adoption;
 pub(crate) mod changes;
 mod client;
 pub mod discovery;
+pub mod former;
 mod peer_watch;
 pub mod join_link;
 pub(crate) mod relay;
 mod server;
 pub mod settings;
 
-use chatty_core::id::{ClusterId, ServerId, Slot};
+use std::collections::BTreeSet;
+
+use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
 use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::site::Site;
@@ -23,6 +26,9 @@ pub use client::{CallError, call, call_checked};
 pub(crate) use server::Enrolments;
 pub use server::respond;
 use settings::Settings;
+
+pub const OTHER_CHAT: &str =
+    "that folder holds the data of another cluster; choose an empty one with --dir";
 
 /// What a caller asks for.
 #[derive(Clone, Serialize, Deserialize)]
@@ -38,6 +44,8 @@ pub enum Request {
     DialBack { proof: Secret },
     /// Prove the secret of `serve`, and say whether this server is a member. See `discovery`.
     Discover(discovery::Proved<discovery::Caller>),
+    /// Say whether this server is in the caller's cluster. See `former`.
+    Compare(discovery::Proved<former::ClusterReport>),
     /// Describe this server. The final reply is an [`adoption::Inspection`] in JSON.
     Inspect,
     /// Take the authority's key, and this roster in place of the fixed list.
@@ -67,6 +75,9 @@ pub struct JoinRequest {
     pub previous_name: Option<Slot>,
     /// The cluster and disk of the data in its folder.
     pub previous_data: Option<(ClusterId, ServerId)>,
+    /// The lowest generation that it needs.
+    #[serde(default)]
+    pub generation_min: Generation,
 }
 
 /// The answer to a [`JoinRequest`].
@@ -88,6 +99,12 @@ pub struct Grant {
     pub token_key: String,
     pub view: ClusterView,
     pub settings: Settings,
+    /// The reverse proxies that the admitting server trusts.
+    #[serde(default)]
+    pub proxies: Vec<String>,
+    /// The addresses that it watches for a split. The new member may outlast it.
+    #[serde(default)]
+    pub former_addresses: BTreeSet<String>,
 }
 
 /// The ID of a joining server's disk. A repeated request for a member's disk needs no unused link,

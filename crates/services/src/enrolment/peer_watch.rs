@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use chatty_core::id::ServerId;
 use chatty_core::node::membership::RosterChange;
-use chatty_core::types::roster::JoinTicket;
+use chatty_core::types::roster::{JoinTicket, client_key};
 use chatty_core::types::secret::Secret;
 use chatty_runtime::inbox::InboxSender;
 use chatty_runtime::system::random;
@@ -82,6 +82,9 @@ impl PeerWatch {
     /// Runs until the server stops.
     pub(super) async fn find_peers(&self, has_met_second_cluster: watch::Sender<bool>) {
         self.set_address(self.disk, self.peers.address.clone()).await;
+        if let Some(address) = &self.peers.client_address {
+            self.set_address(client_key(self.disk), address.clone()).await;
+        }
         let mut reported = BTreeSet::new();
         while let Ok(stored) = stored_roster(&self.inbox).await {
             let (view, missing) = (&stored.view, self.missing.borrow().clone());

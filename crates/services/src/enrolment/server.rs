@@ -19,14 +19,16 @@ use tokio::time::timeout;
 
 use super::changes::{STOPPING, apply, await_link, stored_roster};
 use super::discovery::Peers;
+use super::former::Comparer;
 use super::peer_watch::PeerWatch;
 use super::relay::Relay;
 use super::settings::Settings;
-use super::{Grant, JoinOutcome, JoinRequest, Request, adoption, disk_of};
+use super::{Grant, JoinOutcome, JoinRequest, OTHER_CHAT, Request, adoption, disk_of};
 use crate::config::Config;
 use crate::control::Reply;
 use crate::identity::authority;
 use crate::identity::certificate::CertificateReloader;
+use crate::local_state::FormerServers;
 
 /// The most requests at the same time.
 const CALLERS_MAX: usize = 64;
@@ -49,12 +51,18 @@ pub(crate) struct Enrolments {
     inbox: InboxSender,
     callers: Arc<Semaphore>,
     relay: Relay,
+    comparer: Comparer,
     /// Set if the server runs under `serve`.
     peers: Arc<OnceLock<PeerWatch>>,
 }
 
 impl Enrolments {
-    pub(crate) fn new(reloader: CertificateReloader, inbox: InboxSender, relay: Relay) -> Self {
+    pub(crate) fn new(
+        reloader: CertificateReloader,
+        inbox: InboxSender,
+        relay: Relay,
+        comparer: Comparer,
+    ) -> Self {
         Self {
             config: reloader.config(),
             reloader,
@@ -62,6 +70,7 @@ impl Enrolments {
             callers: Arc::new(Semaphore::new(CALLERS_MAX)),
             peers: Arc::default(),
             relay,
+            comparer,
         }
     }
 
@@ -90,6 +99,11 @@ impl Enrolments {
                     Err(reason) => Err(reason),
                 },
                 Request::DialBack { proof } => this.dial_back(disk_of(&proof)).await,
+                Request::Compare(report) => this
+                    .comparer
+                    .answer(connection, report)
+                    .await
+                    .map_err(|error| error.to_string()),
                 Request::Inspect => adoption::inspect(&this.config, &this.inbox).await,
                 Request::Adopt { key, view } => {
                     adoption::adopt(key, view, &this.reloader, &this.inbox, &mut caller).await
@@ -136,14 +150,12 @@ impl Enrolments {
     ) -> Result<String, String> {
         let stored = stored_roster(&self.inbox).await?;
         let ticket = request.ticket.bytes().and_then(|it| JoinTicket::open(&stored.key, &it));
-        let ticket = ticket.ok_or("this join link is incomplete or damaged; copy it again")?;
+        let mut ticket = ticket.ok_or("this join link is incomplete or damaged; copy it again")?;
         let authority = self.authority()?;
         let (disk, roster) = (disk_of(&request.proof), &stored.view.roster);
         match request.previous_data {
             Some((cluster, _)) if cluster != authority.cluster() => {
-                return Err("that folder holds the data of another cluster; choose an empty one \
-                            with --dir"
-                    .into());
+                return Err(OTHER_CHAT.into());
             }
             Some((_, old)) if old != disk && roster.member(old).is_some() && !request.replace => {
                 return encode(&JoinOutcome::StillMember);
@@ -187,8 +199,13 @@ impl Enrolments {
         let site = site.or_else(|| stored.view.site(old.filter(|_| is_replaced)?.disk));
         if let Some(old) = old.filter(|old| is_replaced && old.disk != disk) {
             name = name.or(Some(old.name.clone()));
-            self.make_room(old, ticket, caller).await?;
+            let has_its_disk = request.previous_data.is_some_and(|(_, disk)| disk == old.disk);
+            ticket.epoch = self.make_room(old, has_its_disk, ticket, caller).await?;
         }
+        let generation = request.generation_min;
+        self.inbox
+            .request(move |it, _| it.membership_mut().reserve_generation(disk, generation))
+            .await;
         let candidate = Candidate { name, disk, addr, ticket };
         apply(&self.inbox, RosterChange::Add(candidate), caller).await?;
         if site.is_some() {
@@ -199,13 +216,14 @@ impl Enrolments {
         encode(&JoinOutcome::Admitted(grant.map_err(|error| error.to_string())?))
     }
 
-    /// Removes the member whose place a candidate takes, if the join link is still valid.
+    /// Removes the member whose place a candidate takes, if the join link is still valid. Returns the link's epoch afterwards.
     async fn make_room(
         &self,
         old: &Member,
+        has_its_disk: bool,
         ticket: JoinTicket,
         caller: &mut SendStream,
-    ) -> Result<(), String> {
+    ) -> Result<u32, String> {
         let (name, disk) = (old.name.clone(), old.disk);
         let is_valid = self.inbox.request(move |replica, now| {
             let roster = replica.membership().roster();
@@ -220,7 +238,16 @@ impl Enrolments {
         }
         let what = Reply::Progress(format!("removing the old {}", old.name));
         what.send(caller).await.map_err(|error| error.to_string())?;
-        apply(&self.inbox, RosterChange::Remove(disk), caller).await
+        let era = stored_roster(&self.inbox).await?.view.roster.id.era.counter;
+        match apply(&self.inbox, RosterChange::Remove(disk), caller).await {
+            // The others may be no majority without it. A recovery can't split the chat here: it needs every other voter.
+            Err(reason) if has_its_disk => {
+                let recovery = RosterChange::Recover { era, lost: [disk].into() };
+                apply(&self.inbox, recovery, caller).await.map_err(|_| reason)?;
+                Ok(stored_roster(&self.inbox).await?.view.roster.link_epoch)
+            }
+            removal => removal.map(|()| ticket.epoch),
+        }
     }
 
     fn authority(&self) -> Result<Authority, String> {
@@ -239,12 +266,15 @@ impl Enrolments {
         let (slot, generation) = (member.name.clone(), member.generation);
         tracing::info!(name = %slot, address = view.address(member), "admitted a server");
         let identity = Identity { cluster: authority.cluster(), slot, generation, server: disk };
+        let settings = Settings::of(&self.config)?;
         Ok(Grant {
+            proxies: settings.proxies(),
+            former_addresses: FormerServers::read(&self.config.data).addresses,
             certificate: authority.certify_key(&identity, public_key, NO_EXPIRY)?,
             authority_certificate: authority.cert_pem().to_owned(),
             authority_key: authority.key_pem(),
             token_key: files::read(&self.config.token_key)?,
-            settings: Settings { own_web: toml::Table::new(), ..Settings::of(&self.config)? },
+            settings: Settings { own_web: toml::Table::new(), ..settings },
             view,
         })
     }

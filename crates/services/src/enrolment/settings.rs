@@ -86,6 +86,13 @@ impl Settings {
         (self.web_port, self.is_forwarded) = (other.web_port, other.is_forwarded);
     }
 
+    /// The trusted proxies, as the file names them.
+    pub fn proxies(&self) -> Vec<String> {
+        let value = self.own_web.get("trusted_proxies");
+        let list = value.and_then(toml::Value::as_array).into_iter().flatten();
+        Vec::from_iter(list.chain(value).filter_map(|it| Some(it.as_str()?.to_owned())))
+    }
+
     /// Reads them from a server's configuration file.
     pub fn of(config: &Config) -> Result<Self, Box<dyn Error + Send + Sync>> {
         let text = files::read(&config.file)?;

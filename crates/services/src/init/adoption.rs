@@ -69,16 +69,7 @@ impl Adoption {
 
     /// Takes a server's roster and addresses unless they are older.
     pub fn learn(&mut self, view: &ClusterView) {
-        if !self.view.roster.id.is_after(view.roster.id) {
-            self.view.roster = view.roster.clone();
-        }
-        let ClusterView { roster, addresses } = &mut self.view;
-        for (disk, address) in &view.addresses {
-            if addresses.get(disk) < Some(address) {
-                addresses.insert(*disk, address.clone());
-            }
-        }
-        addresses.retain(|disk, _| roster.member(*disk).is_some());
+        self.view.merge(view);
     }
 
     /// Whether this disk is a member that still has to be adopted.

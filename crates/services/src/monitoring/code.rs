@@ -27,12 +27,18 @@ macro_rules! codes {
 codes! {
     /// The server can't reach a majority, so its new messages aren't replicated. It also logs a warning.
     /// - Reported after: 3 s
-    /// - What to do: Start the other servers. If most are permanently gone, run `chatty-server recover`.
+    /// - What to do: Start the other servers. If they were replaced, run `chatty-server join`. If most are permanently gone, run `chatty-server recover`.
     NoQuorum = "no_quorum",
-    /// The cluster has split, for example because `recover` was run on two sides of a partition.
-    /// - What to do: Keep one side and join the other side's servers to it. Then restart the server that reports
-    ///   this.
+        /// The chat has split into two clusters, for example because it was restored on two machines, or a site was left out.
+    /// - Reported after: 3 s
+    /// - What to do: Run `chatty-server join` on the server that the problem names.
     RosterConflict = "roster_conflict",
+    /// A restore has left out a server at a site, which goes on by itself.
+    /// - What to do: Run `chatty-server join` on it, or `chatty-server remove NAME` if it is gone.
+    SiteLeftOut = "site_left_out",
+    /// A reverse proxy connects from a private address that is not trusted, and no trusted one has connected.
+    /// - What to do: Add that address to `trusted_proxies` or `CHATTY_PROXY`.
+    ProxyUntrusted = "proxy_untrusted",
     /// A [peer](../operate/containers.md) with the same secret belongs to another cluster.
     /// - What to do: Keep one, export what you need from the other, and give its servers empty folders.
     SecondCluster = "second_cluster",
@@ -46,7 +52,7 @@ codes! {
     /// - What to do: Read the logs, and replace the disk if it is broken.
     DiskFailing = "disk_failing",
     /// The data was replaced by an older copy.
-    /// - What to do: Stop any copy of the server, then replace the server.
+    /// - What to do: Stop any copy of the server, then run `chatty-server join` on it.
     DiskRolledBack = "disk_rolled_back",
     /// The automatic repair of damaged data hasn't finished.
     /// - Reported after: 2 min
@@ -56,6 +62,10 @@ codes! {
     /// - Reported after: 3 s
     /// - What to do: Correct the clock.
     ClockWrong = "clock_wrong",
+    /// A site's clock was over 30 minutes ahead when it was last linked.
+    /// - Reported after: 3 s
+    /// - What to do: [Correct its clock](../operate/sites.md#a-wrong-clock-at-a-site).
+    SiteClockAhead = "site_clock_ahead",
     /// The date has jumped ahead by more than 30 days, and no majority confirms it.
     /// - Reported after: 3 s; at once with one server
     /// - What to do: Correct the clock, or run `chatty-server confirm-date`.

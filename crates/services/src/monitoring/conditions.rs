@@ -1,13 +1,14 @@
 //! Everything that a person must act on, and what they should do.
 //!
-//! Anyone who can reach a server can read these texts, so they contain no paths or addresses. They
+//! Anyone who can reach a server can read these texts, so they contain no paths or public addresses. They
 //! also avoid figures that keep changing, since every change is sent to all servers and the owner.
 
 use std::time::Duration;
 
 use chatty_core::id::Slot;
 use chatty_core::io::Standing;
-use chatty_core::node::clock::Fence;
+use chatty_core::node::clock::{Fence, HORIZON_MS};
+use chatty_core::node::membership::Rival;
 use chatty_core::node::observation::Observation;
 use chatty_core::node::settings::Settings;
 use chatty_core::types::file::{PIECE_BYTES, format_size};
@@ -19,7 +20,7 @@ use chatty_runtime::files::reserve_for_files;
 use chatty_runtime::system::wall_clock::unix_ms;
 
 use super::code::Code;
-use super::host::Host;
+use super::host::{Host, ProxyState};
 use crate::search::UNINDEXED_MAX;
 
 /// Enough for servers that start together to link and compare their clocks.
@@ -60,6 +61,8 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.data();
     search.files(host);
     search.clock();
+    search.site_clocks(host);
+    search.proxy(host);
     search.certificates(host);
     search.pushes(host);
     search.single_sign_on(host);
@@ -107,9 +110,16 @@ impl Search<'_> {
             let summary = format!(
                 "{me} can't reach a majority of the servers, so new messages are not replicated."
             );
+            let moved = match server.roster {
+                Some(_) => format!(
+                    " If addresses have changed, run `chatty-server set-address`. If the servers were replaced, {}",
+                    how_to_join(me)
+                ),
+                None => String::new(),
+            };
             let action = format!(
-                "Start the other servers, or repair the network. If most of them are permanently gone, run \
-                 {first}`chatty-server recover`."
+                "Run `chatty-server start` on the other servers, or repair the network.{moved} If most of them are \
+                 permanently gone, run {first}`chatty-server recover`."
             );
             self.add(Code::NoQuorum, summary, action).grace = LINK_GRACE;
         }
@@ -123,15 +133,25 @@ impl Search<'_> {
                 {
                     let summary =
                         format!("{me} has not reached {name} since {}.", utc_minute(since_ms));
-                    let action = "Check the link between the sites. If such an absence is normal, raise the \
-                                  setting `sites.away_hours`.";
+                    let action = format!(
+                        "Check the link between the sites. If the main site has moved, {} If such an absence is normal, \
+                         raise the setting `sites.away_hours`.",
+                        how_to_join(if server.may_be_away { me } else { name })
+                    );
                     self.add(Code::SiteAway, summary, action).about(name);
                 }
                 continue;
             }
+            let lost = match server.roster {
+                Some(_) => format!(
+                    " If it has moved, run `chatty-server set-address {name} HOST`. If it has lost its data, run \
+                     `chatty-server join --replace {name}` on it."
+                ),
+                None => String::new(),
+            };
             let action = format!(
-                "Start {name}, or check its log and its network. If it is permanently gone, run \
-                 {first}`chatty-server remove {name}`."
+                "Run `chatty-server start` on {name}, or check its log and its network.{lost} If it is permanently gone, \
+                 run {first}`chatty-server remove {name}`."
             );
             let summary = format!("{name} is unreachable from {me}.");
             self.add(Code::ServerUnreachable, summary, action).about(name).grace = RESTART_GRACE;
@@ -236,7 +256,16 @@ impl Search<'_> {
                 let summary = format!(
                     "The data of {me} was replaced by an older copy, so it doesn't count toward a majority."
                 );
-                let action = format!("Stop any copy of {me}. Then {}", self.how_to_replace());
+                let cure =
+                    if server.roster.is_some() { how_to_join(me) } else { self.how_to_replace() };
+                let mut action = format!("Stop any copy of {me}. Then {cure}");
+                if server
+                    .peers
+                    .iter()
+                    .any(|peer| peer.link == LinkState::Down && peer.away_since_ms.is_none())
+                {
+                    action += " If that lacks a majority because servers are permanently gone, run `chatty-server recover` first.";
+                }
                 self.add(Code::DiskRolledBack, summary, action);
             }
         }
@@ -284,6 +313,31 @@ impl Search<'_> {
                 "If the date is right, run `chatty-server confirm-date` on {me}. Otherwise correct its clock."
             );
             self.add(Code::DateUnconfirmed, summary, action).grace = grace;
+        }
+    }
+
+    fn site_clocks(&mut self, host: &Host) {
+        for (name, _) in host.clock_leads.iter().filter(|(_, lead_ms)| **lead_ms > HORIZON_MS) {
+            let summary = format!(
+                "The clock of {name}, at another site, is far ahead, so its messages are dated in the future."
+            );
+            let action = format!(
+                "Correct the clock of {name}. Then run `chatty-server stop`, `reset-clock` and `start` on it."
+            );
+            self.add(Code::SiteClockAhead, summary, action).about(name).grace = LINK_GRACE;
+        }
+    }
+
+    fn proxy(&mut self, host: &Host) {
+        if let ProxyState::Untrusted(address) = host.proxy {
+            let summary = format!(
+                "{} refuses the web app to its reverse proxy, which connects from {address}.",
+                self.me
+            );
+            let action = format!(
+                "Add {address} to CHATTY_PROXY, or to `trusted_proxies` in server.toml and run `chatty-server restart`."
+            );
+            self.add(Code::ProxyUntrusted, summary, action);
         }
     }
 
@@ -353,15 +407,28 @@ impl Search<'_> {
                 action,
             );
         }
-        if server.roster_conflict.is_some() {
+        for Rival { name, should_join, .. } in &host.rivals {
+            let (guest, member) = if *should_join { (name, me) } else { (me, name) };
+            let (own, other) = if name == me { ("this ", "the other ") } else { ("", "") };
+            let (guest_is, member_is) = if *should_join { (other, own) } else { (own, other) };
             let summary = format!(
-                "{me} has met a server whose list of members contradicts its own: the cluster has split."
+                "The chat has split: {own}{me} and {other}{name} are in separate clusters. The log of {own}{me} has the address."
             );
             let action = format!(
-                "The log of {me} names that server. Keep one side, stop the other side's servers and run \
-                 `chatty-server join` on them. Then restart {me}."
+                "Run `chatty-server join` on {guest_is}{guest}, with a link from `chatty-server invite` on \
+                 {member_is}{member}. The messages of both are kept."
             );
-            self.add(Code::RosterConflict, summary, action);
+            self.add(Code::RosterConflict, summary, action).about(guest).grace = LINK_GRACE;
+        }
+        for (name, (site, _)) in &host.left_at_sites {
+            let summary = format!(
+                "{name} at the site {site} is not in the restored cluster, and goes on by itself."
+            );
+            let action = format!(
+                "When it is reachable, {} If it is gone, run `chatty-server remove {name}` on {me}.",
+                how_to_join(name)
+            );
+            self.add(Code::SiteLeftOut, summary, action).about(name);
         }
         for peer in
             server.peers.iter().filter(|peer| peer.stage == Stage::Joining && peer.is_link_expected)
@@ -419,6 +486,11 @@ impl Search<'_> {
             self.add(Code::UpgradeNeeded, summary, action).about(name);
         }
     }
+}
+
+/// The repair of a server, as the end of a sentence.
+fn how_to_join(name: &Slot) -> String {
+    format!("run `chatty-server join` on {name}, with a link from `chatty-server invite`.")
 }
 
 impl Condition {

@@ -1,8 +1,12 @@
 //! What the replica does not know about its server.
 
+use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::path::Path;
 use std::time::SystemTime;
 
+use chatty_core::id::Slot;
+use chatty_core::node::membership::Rival;
 use chatty_core::node::settings::Settings;
 
 /// The state of a server's host.
@@ -20,6 +24,22 @@ pub(super) struct Host {
     pub(super) is_sso_failing: bool,
     pub(super) is_backup_overdue: bool,
     pub(super) has_met_second_cluster: bool,
+    pub(super) proxy: ProxyState,
+    pub(super) rivals: Vec<Rival>,
+    /// The servers that a restore left out, each with its site and address.
+    pub(super) left_at_sites: BTreeMap<Slot, (Slot, String)>,
+    /// How far each site's clock is ahead, in milliseconds.
+    pub(super) clock_leads: BTreeMap<Slot, u64>,
+}
+
+/// Which reverse proxies have connected in this run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum ProxyState {
+    #[default]
+    None,
+    /// Only from a private address that is not trusted.
+    Untrusted(IpAddr),
+    Trusted,
 }
 
 /// The space on the data volume, in bytes.

@@ -6,6 +6,7 @@
 mod code;
 mod conditions;
 mod host;
+mod memory;
 mod metrics;
 mod tracker;
 
@@ -23,14 +24,16 @@ use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::watch;
 
 use crate::config::Config;
+use crate::local_state::FormerServers;
 use crate::push::Rejections;
 use crate::search::SearchIndex;
 use code::Code;
 use host::{DiskSpace, Host};
+use memory::Memory;
 use metrics::Scrape;
 use tracker::Tracker;
 
-pub(crate) use host::WebCertificate;
+pub(crate) use host::{ProxyState, WebCertificate};
 
 /// How often the monitor looks for problems.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -48,6 +51,7 @@ pub(crate) struct Monitor {
     pub(crate) is_sso_failing: watch::Sender<bool>,
     pub(crate) is_backup_overdue: watch::Sender<bool>,
     pub(crate) has_met_second_cluster: watch::Sender<bool>,
+    pub(crate) proxy: watch::Sender<ProxyState>,
     last_check: Arc<Mutex<Check>>,
 }
 
@@ -72,6 +76,7 @@ impl Monitor {
             is_sso_failing: watch::Sender::default(),
             is_backup_overdue: watch::Sender::default(),
             has_met_second_cluster: watch::Sender::default(),
+            proxy: watch::Sender::default(),
             last_check: Arc::default(),
         }
     }
@@ -97,10 +102,15 @@ impl Monitor {
 
     /// Checks for problems until the server stops.
     pub(crate) async fn run(self, web_certificate: impl Fn() -> WebCertificate) {
-        let mut tracker = Tracker::default();
+        let (mut tracker, mut memory) = (Tracker::default(), Memory::default());
         loop {
             let (data, reserve) = (self.data.clone(), self.disk_reserve);
-            let disk = tokio::task::spawn_blocking(move || DiskSpace::of(&data, reserve)).await;
+            let read = move || (DiskSpace::of(&data, reserve), FormerServers::read(&data).at_sites);
+            let (disk, left_at_sites) = tokio::task::spawn_blocking(read).await.unwrap_or_default();
+            let apart = self
+                .inbox
+                .request(|it, _| (it.membership_mut().take_rivals(), it.site_clock_leads()));
+            let (rivals, clock_leads) = apart.await.unwrap_or_default();
             let observed = self
                 .inbox
                 .request(|replica, now| (replica.observe(now), replica.settings().stored.clone()));
@@ -109,7 +119,11 @@ impl Monitor {
                 peer.settings = peer.settings.map(|it| it.overridden_by(&stored));
             }
             let host = Host {
-                disk: disk.ok().flatten(),
+                disk,
+                left_at_sites,
+                rivals: memory.rivals(&server, rivals),
+                clock_leads: memory.clock_leads(&server, clock_leads),
+                proxy: *self.proxy.borrow(),
                 web_certificate: web_certificate(),
                 settings: self.settings.overridden_by(&stored),
                 files_limit: stored.number(FILES).unwrap_or(FILES_MAX),

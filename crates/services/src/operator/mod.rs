@@ -22,6 +22,7 @@ use tokio::task::JoinSet;
 
 use crate::backup;
 use crate::control::{BROWSER_LINK_NOTE, Command, Reply, Socket};
+use crate::enrolment::changes::STOPPING;
 use crate::export;
 use crate::gateway::web;
 use crate::identity::certificate::CertificateReloader;
@@ -139,6 +140,11 @@ async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std
                 .err()
                 .map(|state| format!("the server accepts no clients: {state}"));
             link.reply(&refusal.map_or(Reply::Done(String::new()), Reply::Error)).await
+        }
+        Command::Links => {
+            let summary = context.inbox.request(roster::link_summary).await;
+            let text = summary.and_then(|it| serde_json::to_string(&it).ok());
+            link.reply(&text.map_or_else(|| Reply::Error(STOPPING.into()), Reply::Done)).await
         }
         Command::Import => {
             link.reply(&Reply::Bytes).await?;

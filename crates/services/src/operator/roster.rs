@@ -4,21 +4,24 @@ use std::time::Duration;
 
 use chatty_core::config::Members;
 use chatty_core::id::Slot;
+use chatty_core::io::Standing;
 use chatty_core::node::membership::{MemberStatus, Progress, RosterChange};
 use chatty_core::replica::Replica;
-use chatty_core::session::ServerState;
+use chatty_core::session::{LinkState, ServerState};
+use chatty_core::time::Now;
 use chatty_core::types::audit::AuditAction;
-use chatty_core::types::roster::{ClusterView, JoinTicket, Member, Stage};
+use chatty_core::types::roster::{ClusterView, JoinTicket, Member, Stage, client_key};
 use chatty_core::types::secret::Secret;
 use chatty_core::types::site::MAIN_SITE;
 use chatty_runtime::system::random;
 use tokio::io::AsyncWrite;
 
 use super::OperatorContext;
-use crate::control::{Reply, RosterCommand};
+use crate::control::{LinkSummary, Reply, RosterCommand};
 use crate::enrolment::changes::{STOPPING, apply, await_link, follow, stored_roster};
 use crate::enrolment::join_link::{JoinLink, VALID_MS};
 use crate::identity::authority;
+use crate::local_state::FormerServers;
 
 /// How long a changed address has to bring up its link before the command reports that it has not.
 const LINK_WAIT: Duration = Duration::from_secs(3);
@@ -67,6 +70,13 @@ pub(super) async fn execute(
                 false => " It does not answer there yet; this server keeps trying.",
             };
             Ok(format!("{name} is now at {address}.{note}"))
+        }
+        RosterCommand::SetClientAddress { name, address } => {
+            let member = member(view, &name)?;
+            let stored =
+                if address == view.address(member) { String::new() } else { address.clone() };
+            apply(inbox, RosterChange::SetAddress(client_key(member.disk), stored), caller).await?;
+            Ok(format!("Clients now reach {name} at {address}."))
         }
         RosterCommand::SetSite { name, site } => {
             let site_name = site.as_ref().map_or(MAIN_SITE, |it| it.name.as_str()).to_owned();
@@ -120,6 +130,15 @@ async fn remove(
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<String, String> {
     let (inbox, wanted) = (&context.inbox, name.clone());
+    let data = &context.reloader.config().data;
+    let mut former = FormerServers::read(data);
+    if former.at_sites.remove(&name).is_some() {
+        former.write(data).map_err(|error| error.to_string())?;
+        return Ok(format!(
+            "The {name} that the restore left out is no longer expected. {}",
+            summary(view)
+        ));
+    }
     let is_known =
         inbox.request(move |it, _| it.broadcast().holders().any(|old| old.slot == wanted));
     if is_known.await == Some(true) && view.roster.named(&name).is_none() {
@@ -150,8 +169,14 @@ async fn recover(
     // If all of them are gone already, this repeats a recovery, which may not have finished.
     let era = if named > 0 && lost.is_empty() { counter.saturating_sub(1) } else { counter };
     let disks = lost.iter().map(|name| member(view, name).map(|it| it.disk));
-    apply(inbox, RosterChange::Recover { era, lost: disks.collect::<Result<_, _>>()? }, caller)
-        .await?;
+    let change = RosterChange::Recover { era, lost: disks.collect::<Result<_, _>>()? };
+    let data = &context.reloader.config().data;
+    let applied = apply(inbox, change, caller).await;
+    // The new era may have begun even if this failed. Members are forgotten again.
+    let mut former = FormerServers::read(data);
+    former.add(view, |name| lost.contains(name));
+    former.write(data).map_err(|error| error.to_string())?;
+    applied?;
     Ok(format!(
         "Recovered. {}\nIf a lost server returns, it stops by itself; `chatty-server join` adds it \
          again with its messages.",
@@ -184,8 +209,11 @@ fn warnings(view: &ClusterView, leaver: &Member, has_web_app: bool) -> Vec<Strin
 fn readiness(replica: &Replica) -> Progress {
     let broadcast = replica.broadcast();
     let (lag, has_links) = (broadcast.lag_with_imports(), broadcast.links_announced() > 0);
-    let is_changing =
-        replica.membership().saved().is_some_and(|it| it.view.roster.next_voters.is_some());
+    // The caller goes on with the roster on disk.
+    let is_changing = replica.membership().saved().is_some_and(|it| {
+        it.view.roster.next_voters.is_some()
+            || Some(&it.view.roster) != replica.membership().roster()
+    });
     let files = replica.membership().marked_files();
     match (replica.membership().status(), replica.state()) {
         (MemberStatus::Member(Stage::Joining), _) if !has_links => {
@@ -206,6 +234,22 @@ fn readiness(replica: &Replica) -> Progress {
         }
         (MemberStatus::Member(Stage::Full), _) => Progress::Done,
         _ => Progress::Refused("this server is being removed from the cluster".into()),
+    }
+}
+
+pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
+    let (server, members) = (replica.observe(now), replica.members());
+    let (up, down): (Vec<_>, Vec<_>) = server.peers.iter().partition(|it| it.link == LinkState::Up);
+    let needed = down.into_iter().filter(|it| {
+        it.stage == Stage::Full && (members.counts(&it.name) || !members.is_remote(&it.name))
+    });
+    LinkSummary {
+        is_ready: server.state != ServerState::CatchingUp,
+        linked: Vec::from_iter(up.into_iter().map(|it| it.name.clone())),
+        missing: Vec::from_iter(needed.map(|it| it.name.clone())),
+        is_away: server.may_be_away && !server.has_quorum,
+        is_rolled_back: server.disk_health == Standing::RolledBack,
+        has_forks: server.has_forks,
     }
 }
 

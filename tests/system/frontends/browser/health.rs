@@ -23,7 +23,7 @@ fn only_the_owner_sees_a_problem_and_only_while_it_lasts() {
 
     cluster.ok(&["kill", "s3"]);
     let text = eventually("there is a banner", LONG, || banner(&ann).ok_or_else(|| ann.screen()));
-    assert!(text.contains("s3 is unreachable") && text.contains("Start s3"), "{text}");
+    assert!(text.contains("s3 is unreachable") && text.contains("start on s3"), "{text}");
     assert_eq!(banner(&bob), None);
     cluster.start_all();
     eventually("the banner is gone", LONG, || banner(&ann).map_or(Ok(()), Err));

@@ -23,7 +23,7 @@ pub struct Args {
     /// The cluster's chatty:// URL in quotes, its `client.toml`, or the directory with that file [default: .chatty,
     /// then the cluster created by `chatty-server up`, then the last one you joined by link or `login`].
     #[arg(long, global = true, value_name = "DIR|URL", env = "CHATTY_CLUSTER")]
-    cluster: Option<String>,
+    pub cluster: Option<String>,
 
     /// The server to connect to first. `history`, `search`, `activity`, `rooms`, `who`, `pins`, `people` and `audit`
     /// query only this server; `status` and `verify` query all. With a cluster URL, give host:port.
@@ -454,11 +454,18 @@ pub enum Command {
         /// Fail unless every server is ready and connected to all the others.
         #[arg(long)]
         strict: bool,
+        /// Leave out the sites that are away.
+        #[arg(long)]
+        skip_away: bool,
     },
     /// List the problems that need attention, and what to do. Fails if there are any, or if no server responds.
     Health,
     /// Check every server's stored data and compare the servers.
-    Verify,
+    Verify {
+        /// Leave out the sites that are away.
+        #[arg(long)]
+        skip_away: bool,
+    },
     /// Benchmark the cluster. Fails if a message is lost or duplicated.
     Bench(crate::bench::Plan),
 }

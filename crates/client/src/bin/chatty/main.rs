@@ -74,6 +74,12 @@ fn has_person() -> bool {
 
 async fn run(mut args: Args) -> Result<(), Trouble> {
     args.outbox()?;
+    // A server that waits for its peers has no cluster yet.
+    if let (Some(Command::Health), Err(_)) = (&args.command, args.cluster())
+        && let Some(problem) = commands::health::local_problem(&args)
+    {
+        return commands::health::report(output::printer::Printer::new(args.json), vec![problem]);
+    }
     // A link includes its cluster's address.
     let (cluster, secret) = match commands::links::from_args(&args)? {
         Some((cluster, secret)) => (cluster, secret),
@@ -219,16 +225,20 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         Some(Command::Appoint { first, whom: nick, office: role }) => {
             commands::admin::appoint(context, first, nick.as_deref(), *role).await
         }
-        Some(Command::Status { strict }) => {
+        Some(Command::Status { strict, skip_away }) => {
             let needed = if *strict {
                 commands::status::HealthRequirement::All
             } else {
                 commands::status::HealthRequirement::One
             };
-            commands::status::run(&cluster.discover().await, out, needed).await
+            let (cluster, away) = commands::routes::discover(cluster, *skip_away).await;
+            commands::status::run(&cluster, out, needed, &away).await
         }
-        Some(Command::Health) => commands::health::run(&cluster.discover().await, out).await,
-        Some(Command::Verify) => commands::verify::run(&cluster.discover().await, out).await,
+        Some(Command::Health) => commands::health::run(args, &cluster.discover().await, out).await,
+        Some(Command::Verify { skip_away }) => {
+            commands::verify::run(&commands::routes::discover(cluster, *skip_away).await.0, out)
+                .await
+        }
         Some(Command::Bench(plan)) => bench::run(cluster, out, plan, args.server.as_deref()).await,
     }
 }

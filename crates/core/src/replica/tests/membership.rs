@@ -7,11 +7,12 @@ use crate::kit::{self, Disk, Servers, WALL_MS, slot};
 use crate::node::membership::{Candidate, MemberStatus, Progress, RosterChange};
 use crate::replica::Replica;
 use crate::types::event::Event;
-use crate::types::id::{Log, Origin, ServerId};
+use crate::types::id::{Log, Origin, ServerId, Slot};
 use crate::types::roster::{
-    ClusterView, JoinTicket, Member, Roster, RosterKey, Stage, StoredRoster,
+    ClusterView, JoinTicket, Member, Roster, RosterKey, Stage, StoredRoster, client_key,
 };
 use crate::types::server::ServerState;
+use crate::types::site::Site;
 
 const TICKET: JoinTicket =
     JoinTicket { id: 1, epoch: 0, expires_ms: WALL_MS + 3_600_000, places: 2 };
@@ -202,4 +203,35 @@ fn an_address_changes_without_a_quorum_and_spreads() {
     cluster.0.restart(2);
     cluster.run(Duration::from_secs(1));
     assert_eq!(cluster.replica(2).members().all[1].addr, "moved:1");
+}
+
+#[test]
+fn site_outlasts_a_recovery_without_it_and_both_sides_say_that_it_should_join() {
+    let mut cluster = Cluster::of(4);
+    let ship = Site { name: Slot::new("ship").unwrap(), is_voter: false };
+    cluster.change(0, &RosterChange::SetSite(disk(3), Some(ship))).unwrap();
+    cluster.run(Duration::from_secs(1));
+    (1..4).for_each(|n| cluster.0.kill(n));
+    cluster.change(0, &RosterChange::Recover { era: 0, lost: (1..4).map(disk).collect() }).unwrap();
+    cluster.0.restart(3);
+    cluster.run(Duration::from_secs(1));
+    assert_eq!(cluster.status(3), MemberStatus::Member(Stage::Full));
+    let verdicts = [0, 3].map(|n| {
+        let rivals = cluster.0.replicas[n].as_mut().unwrap().membership_mut().take_rivals();
+        Vec::from_iter(rivals.into_iter().map(|it| (it.name.to_string(), it.should_join)))
+    });
+    assert_eq!(verdicts, [[("s4".into(), true)], [("s1".into(), false)]]);
+}
+
+#[test]
+fn address_for_clients_spreads_and_leaves_the_links_alone() {
+    let mut cluster = Cluster::of(3);
+    let internal = cluster.replica(0).members().all[1].addr.clone();
+    for (set, expected) in [("outside:1", "outside:1"), ("", &internal)] {
+        cluster.change(0, &RosterChange::SetAddress(client_key(disk(1)), set.into())).unwrap();
+        cluster.run(Duration::from_secs(1));
+        let members = cluster.replica(2).members();
+        assert_eq!(members.serving().nth(1).unwrap().addr, expected);
+        assert_eq!(members.all[1].addr, internal);
+    }
 }

@@ -5,3 +5,4 @@ pub mod encoding;
 pub mod hex;
 pub mod invisible;
 pub mod name;
+pub mod nearest;

@@ -8,6 +8,7 @@ use chatty_protocol::types::roster::{Roster, SignedRoster};
 use chatty_protocol::types::time::Time;
 
 use super::Membership;
+use super::rivals::{Side, was_removed};
 use crate::broadcast::Broadcast;
 use crate::io::Peer;
 
@@ -64,12 +65,28 @@ impl Membership {
         if !signed.is_signed(&state.key, peer.server) && !bug!(RosterUnverified) {
             return Err("a roster that this cluster's authority did not sign".into());
         }
-        if let Some(message) = contradiction(peer, ours, theirs).filter(|_| !bug!(ConflictIgnored))
-        {
+        // A roster doesn't say which side has a majority.
+        let sides = Side::new(&state.view, self.me.server, false).zip(Side::new(
+            &signed.view,
+            peer.server,
+            false,
+        ));
+        if ours.contradicts(theirs) && !bug!(ConflictIgnored) {
+            let message = describe_contradiction(peer, ours, theirs);
             self.conflict = Some((peer.server, message.clone()));
+            sides.into_iter().for_each(|(ours, theirs)| self.add_rival(ours, theirs));
             return Err(message);
         }
-        if was_removed(ours, peer) && !bug!(RemovedServerBelieved) {
+        if let Some((ours, theirs)) = sides
+            && (ours.outlasts(theirs) || theirs.outlasts(ours))
+        {
+            self.add_rival(ours, theirs);
+            return Err(format!(
+                "{} and {} are in separate clusters since a restore or a recovery; see `chatty health`",
+                self.me.slot, peer.slot
+            ));
+        }
+        if was_removed(ours, peer.server, peer.generation) {
             return Ok(());
         }
         self.unadopted.remove(&peer.server);
@@ -116,25 +133,14 @@ impl Membership {
     }
 }
 
-/// Whether the peer was once a member and no longer is. Later members have higher generations.
-fn was_removed(roster: &Roster, peer: &Peer) -> bool {
-    roster.member(peer.server).is_none() && peer.generation <= roster.generation
-}
-
-/// Describes how two rosters contradict each other. Neither may then replace the other.
-fn contradiction(peer: &Peer, ours: &Roster, theirs: &Roster) -> Option<String> {
-    let (era, other_era) = (ours.id.era, theirs.id.era);
-    let how = if era.counter == other_era.counter && era != other_era {
-        "`chatty-server recover` was run on both sides"
-    } else if ours.id == theirs.id && ours != theirs {
-        "an old copy of a data folder took part in a change"
-    } else {
-        return None;
+fn describe_contradiction(peer: &Peer, ours: &Roster, theirs: &Roster) -> String {
+    let how = match ours.id == theirs.id {
+        true => "an old copy of a data folder took part in a change",
+        false => "`chatty-server recover` was run on both sides",
     };
-    Some(format!(
+    format!(
         "SPLIT CLUSTER: the server list of {} contradicts this server's, because {how}. Choose \
-         one side, stop the servers of the other, and run `chatty-server join` on each of them. \
-         Their messages are kept.",
+         one side, and run `chatty-server join` on each server of the other. Their messages are kept.",
         peer.slot
-    ))
+    )
 }

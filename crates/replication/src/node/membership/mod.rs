@@ -2,6 +2,7 @@
 //! it is safe.
 //!
 //! - `admission.rs`: which servers may link, and whose rosters are believed
+//! - `rivals.rs`: servers of this chat that serve users in another cluster
 //! - `requests.rs`: the operator's changes, and when they are refused
 //! - `paxos.rs`, `voting.rs`: deciding the next roster
 //! - `marks.rs`, `marked_files.rs`: what must be copied before the voters change
@@ -19,19 +20,17 @@ mod marks;
 mod model_checking;
 mod paxos;
 mod requests;
+mod rivals;
 mod voting;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::id::{LinkId, ServerId, Slot};
+use chatty_protocol::types::id::{Generation, LinkId, ServerId, Slot};
 use chatty_protocol::types::rng::Rng;
 use chatty_protocol::types::roster::RosterId;
-use chatty_protocol::types::roster::{
-    ClusterView, Roster, SignedRoster, Stage, StoredRoster, Vote,
-};
-use chatty_protocol::types::site::site_key;
+use chatty_protocol::types::roster::{ClusterView, Roster, SignedRoster, Stage, StoredRoster};
 use chatty_protocol::types::time::Time;
 use chatty_protocol::wire::frame::Frame;
 
@@ -45,6 +44,8 @@ use changing::Changing;
 pub use marked_files::MarkedFiles;
 use marks::Marks;
 pub use requests::{Candidate, Progress, RosterChange};
+#[doc(hidden)]
+pub use rivals::Rival;
 use voting::Voting;
 
 /// This server's relation to the cluster.
@@ -88,6 +89,10 @@ pub struct Membership {
     informed: BTreeSet<ServerId>,
     /// The last server whose roster contradicted ours, and how.
     conflict: Option<(ServerId, String)>,
+    /// The rivals that were met since the driver last asked.
+    rivals: BTreeMap<Slot, Rival>,
+    /// The lowest generation for a disk that is joining.
+    generation_min: Option<(ServerId, Generation)>,
     /// Whether the links must be reopened, because a recovery has made this disk healthy.
     must_relink: bool,
     voting: Voting,
@@ -114,6 +119,8 @@ impl Membership {
             unadopted: BTreeMap::new(),
             informed: BTreeSet::new(),
             conflict: None,
+            rivals: BTreeMap::new(),
+            generation_min: None,
             must_relink: false,
             voting: Voting::default(),
             marks: Marks::default(),
@@ -326,17 +333,8 @@ impl Membership {
     /// Takes whatever is newer in another view: its roster, and each address.
     fn learn(&mut self, broadcast: &mut Broadcast, now: Time, other: &ClusterView) {
         let Some(old) = self.state.clone() else { return };
-        let mut state = StoredRoster::clone(&old);
-        if other.roster.id.is_after(old.view.roster.id) {
-            (state.view.roster, state.vote) = (other.roster.clone(), Vote::default());
-        }
-        let ClusterView { roster, addresses } = &mut state.view;
-        for (disk, address) in &other.addresses {
-            if addresses.get(disk) < Some(address) {
-                addresses.insert(*disk, address.clone());
-            }
-        }
-        addresses.retain(|key, _| roster.member(*key).or(roster.member(site_key(*key))).is_some());
+        let state = old.merged(other);
+
         if state != *old {
             self.apply(broadcast, now, state);
         }

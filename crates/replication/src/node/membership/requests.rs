@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::id::{ServerId, Slot};
+use chatty_protocol::types::id::{Generation, ServerId, Slot};
 use chatty_protocol::types::roster::{
     Address, ClusterView, Era, JoinTicket, LinkUse, MEMBERS_MAX, Member, Roster, RosterId, Stage,
     VOTERS_MAX,
@@ -44,7 +44,7 @@ pub enum RosterChange {
     Add(Candidate),
     /// This disk is not a member.
     Remove(ServerId),
-    /// This member has this host:port. It needs no quorum.
+    /// This member has this host:port. It needs no quorum. With a disk's `client_key`, it is the address for clients.
     SetAddress(ServerId, String),
     /// This member is at this site, and votes accordingly. `None` is the main site.
     SetSite(ServerId, Option<Site>),
@@ -87,9 +87,10 @@ impl RosterChange {
         match self {
             Self::Add(candidate) => roster.member(candidate.disk).is_some(),
             Self::Remove(disk) => roster.member(*disk).is_none(),
-            Self::SetAddress(disk, addr) => {
-                roster.member(*disk).is_some_and(|member| view.address(member) == addr)
-            }
+            Self::SetAddress(key, addr) => roster.member_with_key(*key).is_some_and(|member| {
+                let first = if member.disk == *key { member.first_address.as_str() } else { "" };
+                view.addresses.get(key).map_or(first, |it| &it.addr) == addr
+            }),
             Self::SetSite(disk, site) => {
                 view.site(*disk) == *site && voters_at(roster, *disk, site.as_ref()).is_none()
             }
@@ -103,6 +104,13 @@ impl RosterChange {
 }
 
 impl Membership {
+    /// Gives a disk at least this generation when it is added. Every server with a lower one that is not a member then counts
+    /// as removed, so the cluster that the disk comes from can't capture this one.
+    #[doc(hidden)]
+    pub const fn reserve_generation(&mut self, disk: ServerId, generation: Generation) {
+        self.generation_min = Some((disk, generation));
+    }
+
     /// Takes the next step towards a goal. `now` is in cluster time.
     pub fn request(
         &mut self,
@@ -172,7 +180,15 @@ impl Membership {
                 });
             }
             (RosterChange::Recover { .. }, None) => return Ok("saving the server list".into()),
-            (RosterChange::Add(candidate), None) => with_candidate(view, now, candidate)?,
+            (RosterChange::Add(candidate), None) => {
+                let wanted = self.generation_min.filter(|(disk, _)| *disk == candidate.disk);
+                with_candidate(
+                    view,
+                    now,
+                    candidate,
+                    wanted.map_or(0, |(_, generation)| generation),
+                )?
+            }
             (RosterChange::Remove(disk), None) => {
                 self.removal(broadcast, now.time, roster, *disk)?
             }
@@ -367,14 +383,19 @@ fn with_address(
     disk: ServerId,
     addr: &str,
 ) -> Result<ClusterView, String> {
-    view.roster.member(disk).ok_or("that server is not a member of this cluster")?;
+    view.roster.member_with_key(disk).ok_or("that server is not a member of this cluster")?;
     let after = view.addresses.get(&disk).map_or(0, |old| old.version.saturating_add(1));
     let address = Address { version: after.max(now.wall_ms), addr: addr.to_owned() };
     Ok(ClusterView { roster: view.roster.clone(), addresses: BTreeMap::from([(disk, address)]) })
 }
 
 /// The roster with a new member.
-fn with_candidate(view: &ClusterView, now: Now, candidate: &Candidate) -> Result<Roster, String> {
+fn with_candidate(
+    view: &ClusterView,
+    now: Now,
+    candidate: &Candidate,
+    generation_min: Generation,
+) -> Result<Roster, String> {
     let (Candidate { name, disk, addr, ticket }, roster) = (candidate, &*view.roster);
     let mut next = roster.clone();
     next.link_uses.retain(|used| used.expires_ms.saturating_add(LINK_MEMORY_MS) > now.wall_ms);
@@ -395,7 +416,7 @@ fn with_candidate(view: &ClusterView, now: Now, candidate: &Candidate) -> Result
              `chatty-server join --replace {name}`"
         ));
     }
-    next.generation = roster.generation.saturating_add(1);
+    next.generation = roster.generation.saturating_add(1).max(generation_min);
     next.link_uses.push(LinkUse { id: ticket.id, expires_ms: ticket.expires_ms });
     next.members.push(Member {
         name,

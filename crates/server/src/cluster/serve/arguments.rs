@@ -4,19 +4,21 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::ffi::OsString;
 use std::io::{self, Write as _};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use chatty_core::id::Slot;
 use chatty_core::types::secret::Secret;
-use chatty_core::types::setting_kind::parse_switch;
+use chatty_core::types::setting_kind::{parse_number, unquote};
+use chatty_core::types::strings::nearest::nearest;
 use chatty_runtime::system::files::{self, FileError};
 use chatty_runtime::system::random;
 use chatty_services::enrolment::discovery::Peers;
 use clap::{ArgAction, Args, Command};
 
 use super::super::home::Home;
-use super::super::options::{ClusterOptions, SiteOptions};
-use super::super::{Address, Outcome, install, server_name};
+use super::super::options::{ClusterOptions, SiteOptions, switch};
+use super::super::{Address, Outcome, any_ip, install, server_name};
 
 const PREFIX: &str = "CHATTY_";
 /// It has no flag, because other users can see arguments.
@@ -31,6 +33,9 @@ pub(crate) struct Serve {
     /// The name or IP address at which clients and other servers reach this one [default port: 7400].
     #[arg(long, value_name = "HOST[:PORT]")]
     pub(super) address: Address,
+    /// Another address for clients, if they can't use that one.
+    #[arg(long, value_name = "HOST[:PORT]")]
+    client_address: Option<Address>,
     /// The addresses of all servers, in the same order on each. The first creates the cluster [default: none].
     #[arg(long, value_name = "ADDRESSES", value_delimiter = ',')]
     peers: Vec<Address>,
@@ -43,11 +48,23 @@ pub(crate) struct Serve {
     /// With no, never create a cluster or let a peer do so. Use it once the cluster exists.
     #[arg(long, value_name = "yes|no", default_value = "yes", action = ArgAction::Set, value_parser = switch)]
     pub(super) create: bool,
+    /// A folder with backups. While it has any, a server without data waits for its peers or a restore, and creates no cluster.
+    #[arg(long, value_name = "FOLDER")]
+    pub(super) backups: Option<PathBuf>,
+    /// The log's level, from error to trace [default: info].
+    #[arg(long, value_name = "LEVEL")]
+    pub(super) log_level: Option<String>,
+    /// Serve health checks and metrics on this TCP port.
+    #[arg(long, value_name = "[IP:]PORT", value_parser = listener)]
+    pub(super) monitoring: Option<String>,
+    /// Serve IRC on this TCP port.
+    #[arg(long, value_name = "[IP:]PORT", value_parser = listener)]
+    pub(super) irc: Option<String>,
     /// Join again although this server was removed.
     #[arg(long)]
     pub(super) rejoin: bool,
     /// How long a majority must have missed the member at this address before this server replaces it.
-    #[arg(long, value_name = "SECONDS", default_value_t = 120)]
+    #[arg(long, value_name = "SECONDS", default_value_t = 120, value_parser = seconds)]
     pub(super) replace_after: u64,
     /// This server's name, if it is new [default: s1, s2, … by its position among the peers].
     #[arg(long, value_parser = server_name)]
@@ -61,8 +78,16 @@ pub(crate) struct Serve {
     pub(super) site: SiteOptions,
 }
 
-fn switch(text: &str) -> Result<bool, &'static str> {
-    parse_switch(text).ok_or("use yes or no")
+fn seconds(text: &str) -> Result<u64, &'static str> {
+    parse_number("seconds", text).ok_or("use a number of seconds, or a time such as 5min")
+}
+
+fn listener(text: &str) -> Result<String, &'static str> {
+    let address =
+        text.parse().or_else(|_| text.parse().map(|port| SocketAddr::new(any_ip(), port)));
+    address
+        .map(|it| it.to_string())
+        .map_err(|_| "use a port, or an IP address and a port as in 127.0.0.1:6667")
 }
 
 impl Serve {
@@ -88,6 +113,7 @@ impl Serve {
     pub(super) fn peers(&self) -> Outcome<Peers> {
         let (address, list) =
             (self.address.to_string(), Vec::from_iter(self.peers.iter().map(Address::to_string)));
+        let client_address = self.client_address.as_ref().map(Address::to_string);
         if !list.is_empty() && !list.contains(&address) {
             return Err(format!(
                 "CHATTY_PEERS must list all servers, but lacks this one's CHATTY_ADDRESS, {address}"
@@ -113,7 +139,7 @@ impl Serve {
                         .map_err(|error| format!("CHATTY_SECRET_FILE: {error}"))?,
                 ),
                 (None, None) if list.len() <= 1 => {
-                    return Ok(Peers { address, list, secret: None });
+                    return Ok(Peers { address, client_address, list, secret: None });
                 }
                 (secret, None) => (SECRET, secret.unwrap_or_default()),
             };
@@ -124,7 +150,7 @@ impl Serve {
             );
             return Err(reason.into());
         }
-        Ok(Peers { address, list, secret: Some(Secret::new(secret.trim())) })
+        Ok(Peers { address, client_address, list, secret: Some(Secret::new(secret.trim())) })
     }
 
     fn read_secret(&self, file: &Path) -> Outcome<String> {
@@ -180,7 +206,7 @@ pub(crate) fn from_environment() -> Result<Vec<OsString>, String> {
     let (known, mut flags) = (variables(), Vec::new());
     for (name, value) in std::env::vars_os() {
         let (name, value) = (name.to_string_lossy(), value.to_string_lossy());
-        let value = value.trim();
+        let value = unquote(&value).trim_end_matches([',', ' ']);
         match known.iter().find(|it| it.name == name) {
             Some(variable) if value.is_empty() || variable.is_given_as_flag() => {}
             Some(Variable { flag, takes_value: true, .. }) => {
@@ -194,7 +220,13 @@ pub(crate) fn from_environment() -> Result<Vec<OsString>, String> {
             None if !name.starts_with(PREFIX) || OTHER_VARIABLES.contains(&&*name) => {}
             None => {
                 let all = Vec::from_iter(known.iter().map(|it| it.name.as_str())).join(", ");
-                return Err(format!("{name} is not a known variable; there are {SECRET}, {all}"));
+                let names = known.iter().map(|it| it.name.as_str()).chain([SECRET]);
+                let advice = nearest(&name, names)
+                    .map(|it| format!("did you mean {it}? "))
+                    .unwrap_or_default();
+                return Err(format!(
+                    "{name} is not a known variable; {advice}there are {SECRET}, {all}"
+                ));
             }
         }
     }

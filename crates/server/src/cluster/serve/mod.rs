@@ -28,12 +28,14 @@ use chatty_services::system::console::print_err;
 
 use super::home::Home;
 use super::options::ClusterOptions;
-use super::{Outcome, install, join, new, restore};
+use super::{Outcome, enrol, install, new, pause, restore};
 use crate::run::{self, RunError};
 use arguments::Serve;
 
 /// The file with the options for the web app that were last applied.
 const HOSTING_FILE: &str = "serve-options.json";
+/// The file that names the sections whose key an option has set.
+const KEYS_FILE: &str = "serve-keys.json";
 /// Set in the later stages of a process.
 const CONTINUED: &str = "CHATTY_CONTINUED";
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
@@ -57,7 +59,7 @@ impl Folder {
                 "a restore was interrupted here; run `chatty-server recover --from` again".into()
             );
         }
-        if join::pending_disk(home)?.is_some() {
+        if enrol::pending_disk(home)?.is_some() {
             return Ok(Self::Joining);
         }
         if !files::exists(&file)? {
@@ -94,19 +96,24 @@ impl Folder {
 }
 
 pub(crate) fn run(serve: Serve) -> Outcome {
-    let home = Home { is_service: false, ..Home::choose(serve.dir.as_deref())? };
+    let home = Home { is_service: false, is_served: false, ..Home::choose(serve.dir.as_deref())? };
+    pause::wait(&home)?;
     let mut folder = Folder::of(&home, &serve.address.to_string())?;
     if folder == Folder::Empty {
         serve.check(&home).map_err(arguments::name_variables)?;
     }
     let peers = serve.peers()?;
+    let is_first_stage = std::env::var_os(CONTINUED).is_none();
+    if is_first_stage {
+        pause::claim(&home).map_err(|error| format!("CHATTY_DIR: {error}"))?;
+    }
     // Otherwise `remove` would not last.
-    if folder == Folder::Removed && serve.rejoin && std::env::var_os(CONTINUED).is_none() {
+    if folder == Folder::Removed && serve.rejoin && is_first_stage {
         folder = Folder::Joining;
     }
     if folder == Folder::Member {
         resume(&serve, &home, peers.clone())?;
-        if Folder::of(&home, &peers.address)? == Folder::Member {
+        if !pause::is_requested(&home) && Folder::of(&home, &peers.address)? == Folder::Member {
             return Ok(());
         }
     } else {
@@ -145,7 +152,20 @@ fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
             .into());
         }
     }
-    let public = roster_file::read(&config.data)?.and_then(|it| it.view.roster.public_name.clone());
+    let view = roster_file::read(&config.data)?.map(|it| it.view);
+    let public = view.as_ref().and_then(|it| it.roster.public_name.clone());
+    let name = &config.name;
+    let site = view.and_then(|it| it.site(it.roster.named(name)?.disk));
+    if serve.site.is_given() && serve.site.site() != site {
+        print_err(format!(
+            "warning: CHATTY_SITE and CHATTY_VOTER only apply to a new server; use `chatty-server set-site {name}`"
+        ));
+    }
+    if serve.name.as_ref().is_some_and(|it| it != name) {
+        print_err(format!(
+            "warning: CHATTY_NAME only applies to a new server; this one stays {name}"
+        ));
+    }
     let allows_guests = config.guests == config::GuestPolicy::Allowed;
     let ignored = [
         ("CHATTY_PUBLIC", "public_name", options.public.is_some() && options.public != public),
@@ -170,7 +190,33 @@ fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
             files::write(&config.data.join(HOSTING_FILE), &text, Readable::ByOwner)
         })?;
     }
-    Ok(())
+    apply_keys(serve, home, config)
+}
+
+/// Writes the options that stand for one key of `server.toml` each, and removes those that are no longer given.
+fn apply_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
+    let applied: Vec<String> = StateFile::open(&config.data, KEYS_FILE).1.unwrap_or_default();
+    let file: toml::Table = config::from_toml(&config.file, &files::read(&config.file)?)?;
+    let all = [
+        ("log", "level", serve.log_level.as_ref()),
+        ("monitoring", "listen", serve.monitoring.as_ref()),
+        ("irc", "listen", serve.irc.as_ref()),
+    ];
+    let changed = Vec::from_iter(all.into_iter().filter(|(section, key, wanted)| {
+        let current = file.get(*section).and_then(|it| it.get(*key)?.as_str());
+        current != wanted.map(String::as_str)
+            && (wanted.is_some() || applied.iter().any(|it| it == section))
+    }));
+    if changed.is_empty() {
+        return Ok(());
+    }
+    install::change_keys(home, config, &serve.address, &changed)?;
+    let given =
+        Vec::from_iter(all.iter().filter(|(.., it)| it.is_some()).map(|(section, ..)| section));
+    let text = serde_json::to_string(&given)?;
+    Ok(as_owner_of(&config.data, || {
+        files::write(&config.data.join(KEYS_FILE), &text, Readable::ByOwner)
+    })?)
 }
 
 /// Logs the links for users once the server has caught up, and so knows whether there is an owner.

@@ -3,44 +3,55 @@
 use std::fs::File;
 
 use chatty_core::id::{ClusterId, Slot};
+use chatty_core::types::problem::Problem;
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, Readable};
 use chatty_runtime::system::random;
+use chatty_services::backup::folder::backups_in;
+use chatty_services::config;
 use chatty_services::enrolment::discovery::{MemberState, Peers};
 use chatty_services::enrolment::join_link::JoinLink;
+use chatty_services::local_state::set_problem;
 use chatty_services::runtime::signals::Signals;
 use chatty_services::system::console::print_err;
 
 use super::super::home::Home;
-use super::super::join::{self, Join};
-use super::super::{Outcome, new, service};
+use super::super::join::Join;
+use super::super::{Outcome, enrol, new, pause, service};
 use super::arguments::Serve;
 use super::decision::{Candidate, Decision, members};
 use super::empty::EmptyListener;
 use super::{Folder, HOSTING_FILE, RETRY_INTERVAL};
 
-/// Returns once the folder holds a member.
+/// Returns once the folder holds a member, or a command wants to work on it.
 pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> Outcome {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
     // The first process of a container ignores signals that it does not handle.
     runtime.block_on(async { Signals::install() })?;
     if folder == Folder::Removed {
-        print_err(
-            "This server is no longer in the cluster, and stays out. Its messages \
-             are kept. To add it again, start it once with CHATTY_REJOIN=yes.",
-        );
+        let summary =
+            "This server is no longer in the cluster, and stays out. Its messages are kept.";
+        let action = "To add it again, run `chatty-server join` on it, or start it once with CHATTY_REJOIN=yes.";
+        print_err(format!("{summary} {action}"));
+        let name =
+            config::name_in(&home.config_file()).map_or_else(|| serve.preferred_name(), Ok)?;
+        set_problem(&home.data(), Some(&Problem::new("left_out", name.as_str(), summary, action)))?;
         // After an exit, it would only be restarted.
-        return runtime.block_on(std::future::pending());
+        while !pause::is_requested(home) {
+            std::thread::sleep(RETRY_INTERVAL);
+        }
+        return Ok(());
     }
     service::prepare(home).map_err(|error| format!("CHATTY_DIR: {error}"))?;
     let lock = File::open(&home.dir)?;
     lock.try_lock()
         .map_err(|_| "CHATTY_DIR: another server is using this folder; give each its own")?;
     let is_first = peers.list.first().is_none_or(|first| *first == peers.address);
-    let mut is_new = folder == Folder::Empty && serve.create;
+    let backups = serve.backups.as_ref().filter(|it| !backups_in(it).is_empty());
+    let mut is_new = folder == Folder::Empty && serve.create && backups.is_none();
     let (mut listener, mut logged) = (None, String::new());
-    loop {
+    while !pause::is_requested(home) {
         let may_create = is_new && is_first;
         let answers =
             runtime.block_on(peers.ask_all(&[], may_create.then(|| folder_id(home)).transpose()?));
@@ -61,23 +72,39 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
         let candidate = Candidate {
             address: &peers.address,
             may_create,
-            pending: join::pending_disk(home)?,
+            pending: enrol::pending_disk(home)?,
             replace_after: serve.replace_after,
         };
         let reason = match candidate.decide(&answers) {
-            Decision::Create => break create(serve, home),
-            Decision::Wait(reason) => reason,
+            Decision::Create => return create(serve, home),
+            Decision::Wait(reason) => match backups.filter(|_| members(&answers).is_empty()) {
+                Some(backups) => format!(
+                    "no peer answers as a member, and there are backups in {0}. If all servers have lost their data, run \
+                     `chatty-server recover --from {0}` on one of them. For an empty chat, move the backups away",
+                    backups.display()
+                ),
+                None => reason,
+            },
             Decision::Join { through, replacing } => match enrol(serve, home, through, replacing) {
-                Ok(()) => break Ok(()),
+                Ok(()) => return Ok(()),
                 Err(error) => error.to_string(),
             },
         };
         if reason != logged {
             print_err(format!("Waiting: {reason}"));
+            let name = serve.preferred_name()?;
+            let summary = format!("{name} is not a member yet, and waits.");
+            let problem =
+                Problem::new("waiting", name.as_str(), &summary, &format!("Reason: {reason}."));
+            set_problem(&home.data(), Some(&problem))?;
             logged = reason;
         }
         std::thread::sleep(RETRY_INTERVAL);
     }
+    // The command that has asked needs the port.
+    drop(listener);
+    drop(runtime);
+    Ok(())
 }
 
 /// Tells this folder from another one with the same address, also after a restart.
@@ -119,9 +146,9 @@ fn enrol(serve: &Serve, home: &Home, through: &MemberState, replacing: Option<Sl
         &serve.options,
     );
     join.site = serve.site.clone();
-    // Joining writes a new configuration.
+    // Joining may write a new configuration.
     files::remove(&home.data().join(HOSTING_FILE))?;
-    join::enrol(&join, home, &link)?;
+    enrol::enrol(&join, home, &link, &through.view)?;
     print_err(format!("Joined the cluster through {}.", through.address));
     Ok(())
 }

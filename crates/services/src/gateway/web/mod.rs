@@ -22,6 +22,7 @@ mod idle;
 mod websocket;
 mod tls;
 mod trust;
+mod untrusted_proxy;
 mod upgrade;
 mod flow_control;
 mod site;
@@ -37,6 +38,7 @@ mod root_page;
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, SystemTime};
 
 use chatty_core::id::Slot;
@@ -62,7 +64,7 @@ use tokio::time::{Instant, timeout_at};
 use crate::config::{Config, Web};
 use crate::gateway::IrcGateway;
 use crate::identity::credentials::ServerCredentials;
-use crate::monitoring::Monitor;
+use crate::monitoring::{Monitor, ProxyState};
 use crate::sso::{SingleSignOn, probe};
 use assets::Assets;
 use automatic_https::AutomaticHttps;
@@ -112,6 +114,7 @@ struct Inner {
     monitor: Monitor,
     /// Signals the listeners to close, so that browsers try the other servers with the same name.
     suspend: Notify,
+    has_logged_proxy: AtomicBool,
     http_connections: Arc<Semaphore>,
     http_addresses: AddressLimiter,
     file_requests: RequestLimiter,
@@ -212,6 +215,7 @@ impl WebGateway {
             sso,
             monitor,
             suspend: Notify::new(),
+            has_logged_proxy: AtomicBool::new(false),
             http_connections: Arc::new(Semaphore::new(HTTP_CONNECTIONS_MAX)),
             http_addresses: AddressLimiter::new(ADDRESS_CONNECTIONS_MAX),
             file_requests: RequestLimiter::new(),
@@ -268,6 +272,9 @@ impl WebGateway {
     async fn serve(self, stream: TcpStream, from: SocketAddr) {
         let from = from.ip().to_canonical();
         let is_proxy = self.0.web.trusted_proxies.contains(&from);
+        if is_proxy {
+            self.0.monitor.proxy.send_replace(ProxyState::Trusted);
+        }
         let Ok(visit) = self.0.http_connections.clone().try_acquire_owned() else { return };
         let here = self.0.http_addresses.acquire(from);
         if here.is_none() && !is_proxy {

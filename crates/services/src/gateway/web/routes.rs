@@ -172,7 +172,10 @@ impl WebGateway {
             return Ok(answer);
         }
         if caller.exposure == Exposure::Plaintext {
-            return Err(redirect_to_https(site.origin.as_deref(), request.uri()));
+            let refusal = self.refuse_proxy(request.headers(), caller.from);
+            return Err(
+                refusal.unwrap_or_else(|| redirect_to_https(site.origin.as_deref(), request.uri()))
+            );
         }
         let forbidden = |reason: String| plain_text(StatusCode::FORBIDDEN, reason);
         let (origins, headers) = (&site.allowed, request.headers());

@@ -23,6 +23,7 @@ use super::known_origins::KnownOrigins;
 use super::origin::{Origins, host_of};
 use crate::config::{Config, Https, Web, loopback_origin};
 use crate::identity::owner_link;
+use crate::local_state::{PLACEMENT_FILE, Placement};
 use crate::system::hosts::is_public_host;
 
 /// The file of the [`KnownOrigins`].
@@ -257,6 +258,8 @@ impl SiteUpdater {
     pub(super) async fn run(mut self, announcements: Announcements) {
         let mut peers = announcements.watch();
         let (mut url_file, _) = StateFile::open::<String>(&self.config.data, URL_FILE);
+        let (mut placement_file, _) =
+            StateFile::open::<Placement>(&self.config.data, PLACEMENT_FILE);
         loop {
             let cluster = self.cluster.borrow_and_update().clone();
             // With a fixed list, the configuration says everything.
@@ -275,6 +278,12 @@ impl SiteUpdater {
                     self.site.send_replace(Arc::new(site));
                 }
                 let url = self.site.borrow().cluster_url.clone();
+                if let Some((signed, authority)) = cluster.roster.as_ref().zip(self.authority)
+                    && let Some(own) =
+                        Placement::of(&self.config, &signed.view, self.disk, authority)
+                {
+                    placement_file.save(&own).await;
+                }
                 url_file.save(&url).await;
                 self.file.save(&self.known).await;
             }

@@ -14,6 +14,10 @@ use crate::monitoring::tracker::Tracker;
 
 const GIB: u64 = 1 << 30;
 
+fn name(text: &str) -> Slot {
+    Slot::new(text).unwrap()
+}
+
 /// The first of three linked servers.
 fn healthy() -> (Observation, Host) {
     let mut server = kit::Server::new(kit::config(1, 3), &LoadedState::default(), 1);
@@ -23,7 +27,7 @@ fn healthy() -> (Observation, Host) {
     }
     let mut server = server.replica.observe(server.now);
     server.certificate_ends_ms = Some(WALL_MS + RENEWAL_MS);
-    let mut host = Host::default();
+    let mut host = Host { files_limit: 1_000_000, ..Host::default() };
     set_free(&mut host, 2 * GIB, 100 * GIB);
     set_web_days_left(&mut host, 19);
     (server, host)
@@ -49,7 +53,30 @@ type Fault = fn(&mut Observation, &mut Host);
 /// Each fault with its code, the affected server and the grace period in seconds.
 const FAULTS: &[(Fault, &str, &str, u64)] = &[
     (|it, _| it.has_quorum = false, "no_quorum", "s1", 3),
-    (|it, _| it.roster_conflict = Some(String::new()), "roster_conflict", "s1", 0),
+    (
+        |_, host| host.rivals = vec![Rival::new(name("s4"), String::new(), true)],
+        "roster_conflict",
+        "s4",
+        3,
+    ),
+    (
+        |_, host| host.left_at_sites = [(name("s4"), (name("ship"), String::new()))].into(),
+        "site_left_out",
+        "s4",
+        0,
+    ),
+    (
+        |_, host| host.clock_leads = [(name("s2"), 8 * 3_600_000)].into(),
+        "site_clock_ahead",
+        "s2",
+        3,
+    ),
+    (
+        |_, host| host.proxy = ProxyState::Untrusted([10, 89, 0, 1].into()),
+        "proxy_untrusted",
+        "s1",
+        0,
+    ),
     (|it, _| it.has_forks = true, "log_forked", "s1", 0),
     (|it, _| (it.is_disk_full, it.is_disk_failing) = (true, true), "disk_full", "s1", 0),
     (|it, _| it.is_disk_failing = true, "disk_failing", "s1", 0),

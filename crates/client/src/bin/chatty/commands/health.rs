@@ -1,11 +1,14 @@
 //! `health`: lists the problems that a person must act on, from every server that answers.
 
+use std::path::Path;
+
 use chatty_client::{Cluster, query, sanitize};
 use chatty_protocol::types::problem::Problem;
 use serde::Serialize;
 
 use super::status::{TIMEOUT, named_addresses};
 use crate::Trouble;
+use crate::args::Args;
 use crate::output::printer::{self, Paint, Printer};
 
 /// The output. `GET /health` has the same fields.
@@ -15,7 +18,12 @@ struct Health {
     problems: Vec<Problem>,
 }
 
-pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
+/// The reason that a server on this machine has left for not serving.
+pub fn local_problem(args: &Args) -> Option<Problem> {
+    Cluster::local_problem(args.cluster.as_deref().map(Path::new))
+}
+
+pub async fn run(args: &Args, cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
     let check_server = |(name, address): (String, String)| {
         (name, tokio::spawn(problems_at(cluster.clone(), address)))
     };
@@ -32,11 +40,17 @@ pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
     }
     // An address may be outdated, or unreachable only from here. The servers know better.
     silent.iter().for_each(|line| printer::note(line));
+    reports.extend(local_problem(args).map(|problem| vec![problem]));
     if reports.is_empty() {
-        let action = "Start the servers, or check this machine's network connection.";
+        let action = "Run `chatty-server start` on the servers, or check this machine's network connection. If all have lost \
+                      their data, run `chatty-server recover --from BACKUP` on one.";
         reports.push(vec![Problem::new("no_answer", "", "No server answers.", action)]);
     }
-    let problems = Problem::merge(reports.iter().flatten());
+    report(out, Problem::merge(reports.iter().flatten()))
+}
+
+/// Prints the problems, and fails if there are any.
+pub fn report(out: Printer, problems: Vec<Problem>) -> Result<(), Trouble> {
     let health = Health { healthy: problems.is_empty(), problems };
     out.print(&health, |paint| format_problems(paint, &health.problems))?;
     match health.problems.len() as u64 {

@@ -24,7 +24,7 @@ pub(crate) mod pins;
 pub(crate) mod profile;
 pub(crate) mod room_settings;
 pub(crate) mod rooms;
-mod routes;
+pub mod routes;
 pub(crate) mod run;
 pub(crate) mod search;
 pub(crate) mod second_factor;

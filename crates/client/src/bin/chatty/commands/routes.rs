@@ -3,11 +3,42 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chatty_client::query::{FullStatus, Route};
+use chatty_client::Cluster;
+use chatty_client::query::{FullStatus, Route, full_status};
 use chatty_protocol::session::LinkState;
+use chatty_protocol::types::strings::calendar::utc_minute;
+
+use super::status::{TIMEOUT, named_addresses};
+use crate::output::printer;
 
 /// The timeout for an answer from another site.
 const RELAYED_TIMEOUT: Duration = Duration::from_secs(45);
+
+/// The cluster with its current servers. With `skips_away`, it lacks those that are away from the first one that answers, whose
+/// names are returned too.
+pub async fn discover(cluster: &Cluster, skips_away: bool) -> (Cluster, Vec<String>) {
+    let (mut current, mut away) = (cluster.discover().await, Vec::new());
+    if !skips_away {
+        return (current, away);
+    }
+    // The given addresses lead to the caller's own site.
+    for (_, address) in named_addresses(cluster).chain(named_addresses(&current)) {
+        let Ok(answer) = full_status(cluster, Route::Direct(&address), TIMEOUT).await else {
+            continue;
+        };
+        let links = answer.network.into_iter().flat_map(|it| it.links);
+        for (server, since_ms) in links.filter_map(|it| Some((it.server, it.away_since_ms?))) {
+            printer::note(&format!(
+                "{server} is left out: it has been away since {}",
+                utc_minute(since_ms)
+            ));
+            away.push(server.to_string());
+        }
+        break;
+    }
+    current.servers.retain(|server| !away.iter().any(|it| it == server.name.as_str()));
+    (current, away)
+}
 
 /// For each server, the address of one at another site that is linked to it.
 #[derive(Default)]

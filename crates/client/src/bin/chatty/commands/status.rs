@@ -107,6 +107,7 @@ pub async fn run(
     cluster: &Cluster,
     out: Printer,
     needed: HealthRequirement,
+    away: &[String],
 ) -> Result<(), Trouble> {
     let mut all = Vec::new();
     for object in query_all(cluster).await {
@@ -128,6 +129,9 @@ pub async fn run(
     }
     if all.iter().all(|server| server.state == DOWN) {
         return Err(Trouble::Say("no server of the cluster answers".into()));
+    }
+    for report in all.iter_mut().filter_map(|server| server.report.as_mut()) {
+        report.links.retain(|link| !away.contains(&link.server));
     }
     let missing = problems(&all);
     if needed == HealthRequirement::All && !missing.is_empty() {

@@ -1,0 +1,106 @@
+//! Rivals: servers that have this chat's keys, and serve its users in another cluster. No server changes sides by itself,
+//! or a restore drill or a stolen backup could capture it. The operator is told which side should join the other.
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::id::{ServerId, Slot};
+use chatty_protocol::types::roster::{ClusterView, MEMBERS_MAX, Member, Roster};
+use chatty_protocol::types::to_bytes;
+
+use super::Membership;
+
+/// A server in another cluster of this chat.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct Rival {
+    /// Its name there.
+    pub name: Slot,
+    /// Its host:port.
+    pub address: String,
+    /// Whether it should join this cluster. Otherwise this server should join its cluster.
+    pub should_join: bool,
+}
+
+impl Rival {
+    /// Describes one.
+    pub const fn new(name: Slot, address: String, should_join: bool) -> Self {
+        Self { name, address, should_join }
+    }
+}
+
+/// A server and its cluster.
+#[derive(Clone, Copy)]
+pub(super) struct Side<'a> {
+    view: &'a ClusterView,
+    member: &'a Member,
+    has_quorum: bool,
+}
+
+impl<'a> Side<'a> {
+    pub(super) fn new(view: &'a ClusterView, disk: ServerId, has_quorum: bool) -> Option<Self> {
+        Some(Self { view, member: view.roster.member(disk)?, has_quorum })
+    }
+
+    /// Whether the other's roster is newer, and lacks this server although it was never removed.
+    fn is_left_out_by(self, other: Self) -> bool {
+        let (own, theirs) = (self.view.roster.id, &other.view.roster);
+        theirs.id.is_after(own)
+            && theirs.member(self.member.disk).is_none()
+            && (theirs.id.era != own.era || own.is_provisional())
+    }
+
+    /// Whether it goes on all the same. Any other server that is left out stops.
+    pub(super) fn outlasts(self, other: Self) -> bool {
+        let is_site = self.view.may_be_away(self.member.disk);
+        let Member { disk, generation, .. } = *other.member;
+        self.is_left_out_by(other) && (is_site || was_removed(&self.view.roster, disk, generation))
+    }
+
+    /// Of two sides, the lower joins the higher. A site that reaches its main site ranks as that does.
+    fn rank(self) -> impl Ord {
+        let (is_main, roster) =
+            (self.has_quorum || !self.view.may_be_away(self.member.disk), &*self.view.roster);
+        (is_main, self.has_quorum, roster.members.len(), roster.id.era.counter, to_bytes(roster))
+    }
+}
+
+/// Whether a server was once a member and no longer is. Later members have higher generations.
+pub(super) fn was_removed(roster: &Roster, disk: ServerId, generation: u64) -> bool {
+    roster.member(disk).is_none() && generation <= roster.generation && !bug!(RemovedServerBelieved)
+}
+
+impl Membership {
+    /// Compares this cluster with that of a server which has proved that it has the keys. Neither changes.
+    #[doc(hidden)]
+    pub fn compare(
+        &mut self,
+        has_quorum: bool,
+        view: &ClusterView,
+        disk: ServerId,
+        other_has_quorum: bool,
+    ) {
+        let Some(state) = self.state.clone() else { return };
+        let ours = Side::new(&state.view, self.me.server, has_quorum);
+        if let Some((ours, theirs)) = ours.zip(Side::new(view, disk, other_has_quorum))
+            && (state.view.roster.contradicts(&view.roster)
+                || ours.is_left_out_by(theirs)
+                || theirs.is_left_out_by(ours))
+        {
+            self.add_rival(ours, theirs);
+        }
+    }
+
+    pub(super) fn add_rival(&mut self, ours: Side<'_>, theirs: Side<'_>) {
+        let (name, address) =
+            (theirs.member.name.clone(), theirs.view.address(theirs.member).into());
+        if self.rivals.len() < MEMBERS_MAX {
+            let should_join = theirs.rank() < ours.rank();
+            self.rivals.insert(name.clone(), Rival::new(name, address, should_join));
+        }
+    }
+
+    /// The rivals that were met since the last call.
+    #[doc(hidden)]
+    pub fn take_rivals(&mut self) -> Vec<Rival> {
+        std::mem::take(&mut self.rivals).into_values().collect()
+    }
+}

@@ -1,0 +1,83 @@
+//! The layout of `chatty-server --help`. Clap has no headings for subcommands.
+
+use clap::builder::Styles;
+
+/// Each heading with its commands and their summaries, in display order.
+pub(super) const GROUPS: &[(&str, &[(&str, &str)])] = &[
+    (
+        "Everyday",
+        &[
+            ("status", "Show whether this machine's server is running"),
+            ("restart", "Drain and start it, and wait until it is safe to go on"),
+            ("start", "Start it"),
+            ("stop", "Stop it"),
+            ("config", "Show or change the settings of the whole cluster"),
+            ("backup", "Save a backup"),
+            ("url", "Print the cluster's URL"),
+        ],
+    ),
+    (
+        "Setting up and repairing",
+        &[
+            ("new", "Create a cluster with this machine as its first server"),
+            ("invite", "Print a join link"),
+            ("join", "Add or repair this machine's server, with a join link"),
+            ("serve", "Create, join or resume in the foreground, as in a container"),
+            ("remove", "Remove a running or dead server"),
+            ("set-address", "Tell the cluster a server's new address"),
+            ("set-site", "Say at which site a server is"),
+            ("recover", "Go on after most or all servers are lost, or after a theft"),
+        ],
+    ),
+    (
+        "Users and data",
+        &[
+            ("owner", "Print a link that makes someone the owner"),
+            ("reset-password", "Print a link with which a user sets a new password"),
+            ("sso", "Set up or check single sign-on"),
+            ("import", "Add the history of another chat"),
+            ("export", "Save all messages and files to a folder"),
+            ("verify-backup", "Check a backup"),
+            ("purge", "Erase deleted text from the servers' files now"),
+        ],
+    ),
+    ("A whole cluster on this machine", &[("up", "Create and start it"), ("down", "Stop it")]),
+    (
+        "Rarely needed",
+        &[
+            ("check", "Check a configuration"),
+            ("live", "Print a link to the live dashboard"),
+            ("drain", "Stop a server after handing over its clients and data"),
+            ("reload", "Reload certificates and the log level"),
+            ("run", "Run a server in the foreground"),
+            ("confirm-date", "Confirm a date that has jumped ahead"),
+            ("reset-clock", "Forget the cluster time, after clocks were ahead"),
+        ],
+    ),
+    (
+        "With an offline authority",
+        &[
+            ("init", "Create such a cluster"),
+            ("renew", "Renew its certificates"),
+            ("reissue", "Give a server that lost its data a new identity"),
+            ("restore", "Restore a backup into a new server"),
+            ("adopt", "Convert it, so that its servers can change"),
+        ],
+    ),
+];
+
+pub(super) fn template() -> String {
+    let styles = Styles::default();
+    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let group = |(heading, commands): &(&str, &[(&str, &str)])| {
+        let lines = commands
+            .iter()
+            .map(|(name, summary)| format!("  {literal}{name:16}{literal:#}{summary}\n"));
+        format!("\n{header}{heading}:{header:#}\n{}", String::from_iter(lines))
+    };
+    format!(
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{}\n{header}Options:{header:#}\n{{options}}\n\n\
+         Run `chatty-server help COMMAND` for details on a command, and `chatty health` if something is wrong.",
+        String::from_iter(GROUPS.iter().map(group))
+    )
+}

@@ -1,0 +1,45 @@
+//! A reverse proxy that is not trusted. Redirecting its plain requests to HTTPS would send them back through it for ever.
+
+use std::net::IpAddr;
+
+use hyper::{HeaderMap, StatusCode, header};
+
+use super::assets::{HttpResponse, plain_text};
+use super::{WebGateway, origin};
+use crate::monitoring::ProxyState;
+use crate::system::hosts::is_private;
+
+impl WebGateway {
+    /// The explanation for a plain request, if it seems to come through a proxy.
+    pub(super) fn refuse_proxy(&self, headers: &HeaderMap, from: IpAddr) -> Option<HttpResponse> {
+        let text = |name: &str| headers.get(name).and_then(|it| it.to_str().ok());
+        let (web, site) = (&self.0.web, self.site());
+        let public_host = site.origin.as_deref().and_then(|it| it.strip_prefix("https://"));
+        let is_proxied = text("x-forwarded-proto") == Some("https")
+            || (web.https.is_none()
+                && web.certificate.is_none()
+                && (origin::is_forwarded(headers) || text(header::HOST.as_str()) == public_host));
+        if !is_proxied {
+            return None;
+        }
+        let advice = format!(
+            "the reverse proxy at {from} is not trusted; add that address to CHATTY_PROXY, or to trusted_proxies in server.toml"
+        );
+        // Anyone can send such headers, so only the first is logged, and only a private address is a problem.
+        let is_first = !self.0.has_logged_proxy.swap(true, std::sync::atomic::Ordering::Relaxed);
+        let is_new = self.0.monitor.proxy.send_if_modified(|state| {
+            let is_new = *state == ProxyState::None && is_private(&from.to_string());
+            if is_new {
+                *state = ProxyState::Untrusted(from);
+            }
+            is_new
+        });
+        if is_first || is_new {
+            tracing::warn!("{advice}");
+        }
+        Some(plain_text(
+            StatusCode::FORBIDDEN,
+            format!("This chat is not set up correctly: {advice}."),
+        ))
+    }
+}

@@ -1,0 +1,215 @@
+//! `chatty-server join` as a repair, and `restart`.
+
+use std::fs;
+
+use chatty_tests::system::{copy_folder, output};
+use chatty_tests::{LONG, Release, Server, TestCluster, eventually};
+
+fn run(server: &Server, arguments: &[&str]) -> Result<String, String> {
+    output(&mut server.command(arguments))
+}
+
+fn join(server: &Server, member: &Server, options: &[&str]) -> Result<String, String> {
+    run(server, &[&["join", run(member, &["invite"])?.trim()], options].concat())
+}
+
+/// Waits until `chatty health` on a server's machine reports this problem, and returns its advice.
+#[track_caller]
+fn advice(cluster: &TestCluster, server: &Server, code: &str) -> String {
+    let user = cluster.user("ann").at(server.home().to_str().unwrap());
+    eventually(code, LONG, || {
+        let report = user.run(&["health"]).objects.remove(0);
+        let problem = report["problems"].as_array().unwrap().iter().find(|it| it["code"] == code);
+        problem.map(|it| it["action"].as_str().unwrap().to_owned()).ok_or(report.to_string())
+    })
+}
+
+#[test]
+fn running_old_copy_gets_a_new_identity_and_keeps_its_configuration() {
+    let cluster = TestCluster::up(3);
+    let (s1, s3, copy) =
+        (cluster.server("s1"), cluster.server("s3"), cluster.folder().join("copy"));
+    s3.edit_config("# feeds = 2", "feeds = 1 # mine").unwrap();
+    let (config, disk) = (fs::read(s3.config()).unwrap(), cluster.status_of("s3")["disk"].clone());
+    join(&s3, &s1, &[]).unwrap();
+    assert_eq!(cluster.status_of("s3")["disk"], disk, "a healthy server stays as it is");
+
+    cluster.ok(&["stop", "s3"]);
+    copy_folder(&s3.data(), &copy).unwrap();
+    cluster.start_all();
+    cluster.user("ann").send("lobby", "later");
+    cluster.wait_converged();
+    cluster.ok(&["stop", "s3"]);
+    fs::remove_dir_all(s3.data()).unwrap();
+    fs::rename(&copy, s3.data()).unwrap();
+    run(&s3, &["start"]).unwrap();
+    assert!(advice(&cluster, &s3, "disk_rolled_back").contains("`chatty-server join` on s3"));
+    assert!(
+        join(&s3, &s1, &[])
+            .unwrap()
+            .starts_with(&format!("s3 has joined at {}", cluster.address("s3")))
+    );
+    assert_ne!(cluster.status_of("s3")["disk"], disk);
+    assert_eq!(fs::read(s3.config()).unwrap(), config);
+}
+
+#[test]
+fn one_of_two_servers_is_replaced_although_the_other_is_no_majority() {
+    let cluster = TestCluster::up(2);
+    let (s1, s2) = (cluster.server("s1"), cluster.server("s2"));
+    cluster.user("ann").send("lobby", "before");
+    let moved = format!("127.0.0.1:{}", cluster.base_port() + 2);
+    assert!(join(&s2, &s1, &["--address", &moved]).unwrap().contains("has 2 servers"));
+    let ann = cluster.user("ann").at(s2.home().to_str().unwrap());
+    assert_eq!(ann.send("lobby", "after")["level"], "replicated");
+    assert_eq!(ann.history("lobby"), ["before", "after"]);
+}
+
+#[test]
+fn server_that_knows_only_dead_addresses_keeps_its_identity() {
+    let cluster = TestCluster::up(2);
+    let (s1, s2) = (cluster.server("s1"), cluster.server("s2"));
+    let disk = cluster.status_of("s2")["disk"].clone();
+    cluster.ok(&["stop", "s2"]);
+    let [moved, wrong] = [2, 3].map(|n| format!("127.0.0.1:{}", cluster.base_port() + n));
+    // Neither side can dial the other.
+    run(&s1, &["set-address", "s2", &wrong]).unwrap();
+    run(&s1, &["set-address", "s1", &moved]).unwrap();
+    s1.edit_config(
+        &format!("\nlisten = \"{}\"", cluster.address("s1")),
+        &format!("\nlisten = \"{moved}\""),
+    )
+    .unwrap();
+    run(&s1, &["restart", "--force", "--limit", "2"]).unwrap();
+    run(&s2, &["start"]).unwrap();
+    assert!(advice(&cluster, &s2, "no_quorum").contains("`chatty-server join` on s2"));
+    join(&s2, &s1, &[]).unwrap();
+    assert_eq!(cluster.status_of("s2")["disk"], disk);
+    assert_eq!(cluster.user("ann").on("s2").send("lobby", "again")["level"], "replicated");
+}
+
+#[test]
+fn split_is_reported_on_both_sides_and_leaving_a_majority_needs_confirmation() {
+    let (cluster, unrelated) = (TestCluster::up(2), TestCluster::up(1));
+    let servers = ["s1", "s2"].map(|name| cluster.server(name));
+    for (server, other) in servers.iter().zip(["s2", "s1"]) {
+        cluster.ok(&["down"]);
+        run(server, &["start"]).unwrap();
+        run(server, &["recover", "--lost", other]).unwrap();
+        cluster.user(other).at(server.home().to_str().unwrap()).send("lobby", server.name());
+    }
+    run(&servers[0], &["start"]).unwrap();
+    let [first, second] =
+        servers.each_ref().map(|server| advice(&cluster, server, "roster_conflict"));
+    assert_eq!(first, second);
+    let loser = usize::from(first.contains("join` on s2"));
+    let (guest, member) = (&servers[loser], &servers[1 - loser]);
+
+    assert!(
+        join(guest, &unrelated.server("s1"), &["--yes"]).unwrap_err().contains("another cluster")
+    );
+    assert!(join(guest, member, &[]).unwrap_err().contains("Add --yes"));
+    run(guest, &["status"]).unwrap();
+    join(guest, member, &["--yes"]).unwrap();
+    let ann = cluster.user("ann");
+    eventually("health passes", LONG, || {
+        ann.run(&["health"]).status.success().then_some(()).ok_or(String::new())
+    });
+    assert_eq!(cluster.converged_history("lobby").len(), 2);
+}
+
+#[test]
+fn server_that_was_left_out_says_so_on_its_machine() {
+    let cluster = TestCluster::up(2);
+    let (s1, s2) = (cluster.server("s1"), cluster.server("s2"));
+    cluster.ok(&["stop", "s2"]);
+    run(&s1, &["recover", "--lost", "s2"]).unwrap();
+    // It may have stopped again before it answers.
+    let _ = run(&s2, &["start"]);
+    assert!(advice(&cluster, &s2, "left_out").contains("`chatty-server join` on s2"));
+    assert!(
+        join(&s2, &s1, &[])
+            .unwrap()
+            .starts_with(&format!("s2 has joined at {}", cluster.address("s2")))
+    );
+    cluster.user("ann").at(s2.home().to_str().unwrap()).ok(&["health"]);
+}
+
+#[test]
+fn restart_upgrades_a_released_server_and_refuses_while_another_is_down() {
+    let cluster = TestCluster::down(3);
+    let Some(released) = Release::LAST.programs(cluster.folder()) else { return };
+    cluster.start_with_roster_of(&released);
+    for name in cluster.names() {
+        run(&cluster.server(&name), &["restart"]).unwrap();
+    }
+    cluster.user("ann").ok(&["status", "--strict"]);
+    let (s1, pid) = (cluster.server("s1"), cluster.pid("s1"));
+    cluster.ok(&["stop", "s3"]);
+    advice(&cluster, &s1, "server_unreachable");
+    assert!(run(&s1, &["restart"]).unwrap_err().contains("has no link to s3"));
+    s1.edit_config("# feeds = 2", "feed = 1").unwrap();
+    assert!(run(&s1, &["restart", "--force"]).unwrap_err().contains("did you mean feeds?"));
+    assert_eq!(cluster.pid("s1"), pid);
+}
+
+#[test]
+fn new_server_takes_over_the_proxy_and_clients_get_their_own_address() {
+    let cluster = TestCluster::down(2);
+    let [s1, s2] = ["s1", "s2"].map(|name| cluster.server(name));
+    run(
+        &s1,
+        &[
+            "new",
+            &cluster.address("s1"),
+            "--proxy",
+            "127.0.0.1",
+            "--client-address",
+            "s1.example.org",
+        ],
+    )
+    .unwrap();
+    join(
+        &s2,
+        &s1,
+        &["--address", &cluster.address("s2"), "--client-address", "s2.example.org:7401"],
+    )
+    .unwrap();
+    assert!(
+        fs::read_to_string(s2.config()).unwrap().contains("\ntrusted_proxies = [\"127.0.0.1\"]")
+    );
+    assert!(
+        run(&s2, &["url"])
+            .unwrap()
+            .starts_with("chatty://s1.example.org:7400,s2.example.org:7401/#")
+    );
+}
+
+#[test]
+fn up_makes_a_cluster_whose_backups_have_the_keys_and_a_folder_of_them_is_restored() {
+    let (cluster, other) = (TestCluster::down(1), TestCluster::up(1));
+    cluster.start_all();
+    let (s1, folder) = (cluster.server("s1"), cluster.folder().join("backups"));
+    fs::create_dir(&folder).unwrap();
+    let back_up = |server: &Server, name: &str| {
+        run(server, &["backup", "--with-keys", "--out", folder.join(name).to_str().unwrap()])
+            .unwrap()
+    };
+    for text in ["old", "intact", "damaged"] {
+        cluster.user("ann").send("lobby", text);
+        back_up(&s1, text);
+    }
+    let bytes = fs::read(folder.join("damaged")).unwrap();
+    fs::write(folder.join("damaged"), &bytes[..bytes.len() - 9]).unwrap();
+    back_up(&other.server("s1"), "foreign");
+    cluster.ok(&["down"]);
+    fs::remove_dir_all(s1.home()).unwrap();
+    let restore = |options: &[&str]| {
+        run(&s1, &[&["recover", "--from", folder.to_str().unwrap()], options].concat())
+    };
+    assert!(restore(&[]).unwrap_err().contains("several clusters"));
+    fs::remove_file(folder.join("foreign")).unwrap();
+    assert!(restore(&["--site"]).unwrap_err().contains("no backup of a site"));
+    restore(&[]).unwrap();
+    assert_eq!(cluster.user("ann").history("lobby"), ["old", "intact"]);
+}
