@@ -4,7 +4,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use chatty_tests::repository;
@@ -275,11 +275,7 @@ fn go_inside(folder: &Path) -> ExitCode {
 /// ends with this process, however that ends.
 fn inside(folder: &Path, more: &[String]) -> ExitCode {
     let ran = std::env::current_exe().and_then(|program| {
-        Command::new("setpriv")
-            .args(["--pdeathsig", "KILL", "unshare"])
-            .args(["--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"])
-            .args(["--propagation", "private"])
-            .arg(program)
+        chatty_tools::in_namespaces(&program)
             .args(std::env::args_os().skip(1))
             .args(more)
             .env(INSIDE, folder)

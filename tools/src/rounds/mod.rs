@@ -13,7 +13,7 @@ mod report;
 mod clients;
 mod fault;
 mod faults;
-mod network;
+pub(crate) mod network;
 mod modes;
 mod recorder;
 mod relay;

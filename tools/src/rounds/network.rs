@@ -52,11 +52,7 @@ pub fn spare_address() -> String {
 /// # Errors
 /// A system command failed.
 pub fn create_hosts(servers: usize) -> Result<(), String> {
-    run("mkdir -p /run/netns")?;
-    run("mount -t tmpfs none /run/netns")?;
-    run("ip link set lo up")?;
-    run("ip link add net type bridge")?;
-    run("ip link set net up")?;
+    create_bridge()?;
     run(&format!("ip address add {WATCHER}/24 dev net"))?;
     for server in 0..servers {
         add_host(&server_host(server), &server_address(server))?;
@@ -64,6 +60,15 @@ pub fn create_hosts(servers: usize) -> Result<(), String> {
     }
     add_host(SPARE, &spare_address())?;
     create_relay_host()
+}
+
+/// Creates the network without any host.
+pub(crate) fn create_bridge() -> Result<(), String> {
+    run("mkdir -p /run/netns")?;
+    run("mount -t tmpfs none /run/netns")?;
+    run("ip link set lo up")?;
+    run("ip link add net type bridge")?;
+    run("ip link set net up")
 }
 
 /// The relay host treats every packet that it receives as local, but answers ARP only for its own
@@ -77,7 +82,7 @@ fn create_relay_host() -> Result<(), String> {
 }
 
 /// Adds a host to the bridge.
-fn add_host(name: &str, address: &str) -> Result<(), String> {
+pub(crate) fn add_host(name: &str, address: &str) -> Result<(), String> {
     run(&format!("ip netns add {name}"))?;
     run(&format!("ip link add to-{name} type veth peer name eth0 netns {name}"))?;
     run(&format!("ip link set to-{name} master net up"))?;
