@@ -14,7 +14,7 @@ export type Step =
 | ["changed"]
 | ["pick_file"]
 | ["call", string]
-| ["ended", "goodbye" | "refused" | "stranger" | "locked" | "deleted" | "name_taken" | "expired" | "factor_required", string];
+| ["ended", "goodbye" | "refused" | "stranger" | "locked" | "unrecorded" | "deleted" | "name_taken" | "expired" | "factor_required", string];
 
 
 

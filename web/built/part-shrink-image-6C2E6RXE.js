@@ -1,1 +1,0 @@
-import{p as a,q as b,r as c,s as d}from"./part-chunk-4E2UD3V3.js";import"./part-chunk-BFCKSZM7.js";import"./part-chunk-GTQD5I3D.js";export{d as drawRegion,a as readImage,c as shrinkEmoji,b as shrinkPhoto};
