@@ -136,7 +136,8 @@ impl Rooms {
     ) -> Option<(Hlc, StoredDevice)> {
         let Written { value: (mut stored, sources, approvers), key, .. } =
             self.written(registers::device(account, device))?;
-        let (sources, approvers) = (sources.or_default(), approvers.or_default());
+        let (sources, approvers) =
+            (self.all_sources(account, sources.or_default()), approvers.or_default());
         let revoked_at = |other| self.revoked_at(account, other);
         if sources.into_iter().find_map(revoked_at).is_some()
             || (approvers.into_iter().filter_map(revoked_at).any(|at| at < key.hlc)
@@ -146,6 +147,24 @@ impl Rooms {
             stored.access = DeviceAccess::TakenBack;
         }
         Some((key.hlc, stored))
+    }
+
+    /// Adds the sources of these sources, which the server that wrote a record may not have known.
+    fn all_sources(
+        &self,
+        account: AccountId,
+        mut sources: BTreeSet<DeviceId>,
+    ) -> BTreeSet<DeviceId> {
+        let mut next = Vec::from_iter(sources.iter().copied());
+        while let Some(source) = next.pop() {
+            next.extend(
+                self.device_origin(account, source)
+                    .sources
+                    .into_iter()
+                    .filter(|it| sources.insert(*it)),
+            );
+        }
+        sources
     }
 
     /// Whether a device is an app password or a certificate.
