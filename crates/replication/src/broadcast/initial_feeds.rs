@@ -48,6 +48,17 @@ impl Broadcast {
         for (log, of) in &logs {
             self.plan_one(*log, of, link, &peer.slot, LogKnown::Now);
         }
+        // The peer may be linked to servers that this one has lost, and then follows the plan for their logs.
+        self.last_runs.insert(peer.slot.clone(), Log::of(peer.origin));
+        for (of, log) in &self.last_runs {
+            let is_lost = logs.iter().all(|(linked, _)| linked != log);
+            if is_lost
+                && !self.is_planned(of, &peer.slot, &self.members.me)
+                && let Some(state) = self.logs.get_mut(log)
+            {
+                state.feeding.expect_nothing(link);
+            }
+        }
         // The new log, for all other links. A server that has already requested it keeps receiving
         // it.
         let others: Vec<(LinkId, Slot)> =

@@ -115,6 +115,8 @@ pub struct Broadcast {
     rng: Rng,
     logs: BTreeMap<Log, LogState>,
     links: BTreeMap<LinkId, Link>,
+    /// The log of each server's last run that was linked to this one.
+    last_runs: BTreeMap<Slot, Log>,
     /// Logs with a timer armed.
     waiting: BTreeSet<Log>,
     /// What is fsynced here, log by log.
@@ -172,6 +174,7 @@ impl Broadcast {
             rng: Rng::new(seed),
             logs,
             links: BTreeMap::new(),
+            last_runs: BTreeMap::new(),
             waiting: BTreeSet::new(),
             durable: Arc::new(loaded.logs.iter().map(|l| (l.log, l.upto)).collect()),
             disks,
