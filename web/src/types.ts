@@ -170,6 +170,8 @@ id: ConversationId,
 name: string,
 /** Whether it is a private room. */
 is_private: boolean,
+/** Whether it is a group conversation. It has no settings, leaving only hides it, and adding someone starts another. */
+is_group_conversation: boolean,
 /** The room's settings as arguments of `/room`. Empty until a server reports them. */
 rules: Array<string>,
 /** The user's role. If absent, the server does not report it, so offer every action. */
@@ -224,7 +226,7 @@ unread: number,
 is_favourite: boolean,
 /** Whether it is archived. */
 is_archived: boolean,
-/** The other members, if it is a group without a name of its own. Present it like direct messages. */
+/** The other members, if it is a group conversation or an imported one. Present it like direct messages. */
 group: Array<Author> | null,
 /** Whether to offer adding people. */
 can_add_people: boolean,
@@ -261,6 +263,8 @@ author: Author,
 time_ms: number,
 /** The message's first 200 characters on one line, without formatting but with mentions. */
 excerpt: Array<TextSpan>,
+/** The start of a thread's first message, if that is known. */
+subject: string | null,
 /** Whether the user has yet to see it. */
 is_unread: boolean,
 /** A thread's unread replies; 100 means 100 or more. */
@@ -307,6 +311,7 @@ export type AttentionAction = { "shown": Array<EntryId> }
   | { "restrict_room_mentions": boolean }
   | { "set_do_not_disturb": DoNotDisturb }
   | { "set_quiet_hours": [number, number] | null }
+  | { "set_weekend_quiet_hours": [number, number] | null }
   | { "set_requires_at": boolean }
   | { "set_silences_urgent": boolean }
   | { "set_time_zone": [string, Array<[number, number]>] };
@@ -437,7 +442,7 @@ has_draft: boolean,
 is_favourite: boolean,
 /** Whether it is archived. Leave it out of the sidebar unless it is active. */
 is_archived: boolean,
-/** The other members, if it is a group without a name of its own. Present it like direct messages. */
+/** The other members, if it is a group conversation or an imported one. Present it like direct messages. */
 group: Array<Author> | null,
 /** Whether to offer adding people. */
 can_add_people: boolean,
@@ -711,6 +716,10 @@ export type NotificationSettings = {
 do_not_disturb: DoNotDisturb,
 /** The minutes after local midnight at which quiet hours start and end. */
 quiet_hours: [number, number] | null,
+/** The same for Saturdays and Sundays, if those differ. Equal minutes mean the whole day. */
+weekend_quiet_hours: [number, number] | null,
+/** When notifications resume, in Unix milliseconds, if they are paused now and not indefinitely. */
+quiet_until_ms: number | null,
 /** The name of their time zone, which may be empty. */
 time_zone: string,
 /** Whether do not disturb or quiet hours apply now. */
@@ -837,6 +846,8 @@ is_imported: boolean,
 is_online: boolean,
 /** Whether the account was deleted. Nothing is left of its profile then. */
 is_deleted: boolean,
+/** Whether do not disturb or their quiet hours apply now. */
+has_paused_notifications: boolean,
 };
 
 export type ProfileStatus = {
@@ -906,6 +917,7 @@ export type Request = { "set_nick": string }
   | { "set_away": string | null }
   | { "ignore": string }
   | { "create_group": Array<string> }
+  | { "open_group": Array<string> }
   | { "set_moderator": [string, boolean] }
   | { "set_read_only": [string, boolean] }
   | { "kick": {
@@ -1149,7 +1161,7 @@ export type TextSpan = { "text": string }
   | { "labelled_link": {
 /** What to show. It contains no links. */
 label: Array<TextSpan>,
-/** The complete target. It starts with `http://`, `https://` or `mailto:`. */
+/** The complete target. It starts with `http://`, `https://` or `mailto:`, or is `#` and a [`TimelineEntry::link`]. */
 url: string, } }
   | { "block_quote": Array<TextSpan> }
   | { "list": {
@@ -1266,6 +1278,9 @@ is_pinned: boolean,
 membership: MembershipChange | null,
 /** Whom its author removed, banned or gave another role. */
 target?: Author,
+/** Whom it names with `@`, under the nicknames that its text has. Other names after `@` mean nobody. Absent if that
+ * is not recorded. */
+mentioned?: Array<Author>,
 };
 
 export type Upload = {

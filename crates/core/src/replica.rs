@@ -414,6 +414,11 @@ impl Replica {
         self.chat.listeners.main_web_address()
     }
 
+    /// The chat's name, if it has one.
+    pub fn chat_name(&self) -> Option<String> {
+        crate::chat::features::admin::chat_name::name(&self.chat.rooms)
+    }
+
     /// What the holder of a link is shown before using it.
     pub fn preview_link(&self, now: Now, secret: &Secret) -> LinkPreview {
         LinkPreview::of(&self.chat, &self.node.config, self.time_ms(now), secret)

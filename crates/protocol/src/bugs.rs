@@ -155,6 +155,8 @@ mod chosen {
         /// A private group is identified by its name, so unrelated groups created elsewhere merge
         /// with it.
         GroupsMeet = "groups-meet",
+        /// The owner moderates the group conversations that they are in.
+        ConversationHasModerators = "conversation-has-moderators",
         /// A private group is public until its join policy arrives.
         GroupsBeginOpen = "groups-begin-open",
         /// A room is deleted although a server is unreachable.

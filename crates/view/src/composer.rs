@@ -6,8 +6,10 @@ pub(crate) mod type_ahead;
 
 use std::time::Duration;
 
+use chatty_protocol::features::timeline::flags::FlagChange;
 use chatty_protocol::id::AccountId;
 use chatty_protocol::time::Time;
+use chatty_protocol::types::id::RoomId;
 
 use crate::commands::grammar::password_at;
 use crate::composer::type_ahead::TypeAhead;
@@ -86,7 +88,12 @@ impl Composer {
     }
 
     /// Encodes the state for the next run, and stops the timer.
-    pub(crate) fn save(&mut self, conversations: &Conversations, session: &Session) -> Vec<u8> {
+    pub(crate) fn save(
+        &mut self,
+        flags: Vec<(RoomId, FlagChange)>,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> Vec<u8> {
         self.save_at = None;
         let name = |conv: &ConversationId| conversations.get(conv).map(|c| c.name.clone());
         let active = conversations.active_id().and_then(|active| Some((active, name(&active)?)));
@@ -108,7 +115,13 @@ impl Composer {
         let rooms = rooms.collect();
         let (me, people) = (session.my_name().to_owned(), recent_partners(conversations));
         let names = SavedNames { me, people, rooms };
-        let closed_directs = conversations.closed_directs().iter().copied().collect();
+        let (mut closed_directs, mut closed_groups) = (Vec::new(), Vec::new());
+        for conv in conversations.closed() {
+            match *conv {
+                ConversationId::Person(account) => closed_directs.push(account),
+                ConversationId::Room(room) => closed_groups.push(room),
+            }
+        }
         let opened_groups = conversations.opened_groups().iter().copied().collect();
         let replies = conversations.iter().filter_map(|(conv, c)| {
             let (reply, threads) = (c.lasting_reply(), c.thread_drafts.filter(is_saved));
@@ -121,7 +134,16 @@ impl Composer {
             })
         });
         let replies = replies.collect();
-        let saved = SavedState { active, drafts, names, closed_directs, opened_groups, replies };
+        let saved = SavedState {
+            active,
+            drafts,
+            names,
+            closed_directs,
+            opened_groups,
+            replies,
+            closed_groups,
+            flags,
+        };
         saved.write()
     }
 }

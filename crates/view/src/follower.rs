@@ -99,15 +99,14 @@ impl Follower {
             let is_awaited = self.awaited.remove(&listing.room);
             let (conv, name) = match &listing.with {
                 ConversationKind::Room { name, .. } => (ConversationId::Room(listing.room), name),
-                ConversationKind::Person { account, .. }
-                    if listing.unread == 0 && conversations.closed_directs().contains(account) =>
-                {
-                    continue;
-                }
+
                 ConversationKind::Person { account, nick } => {
                     (ConversationId::Person(*account), nick)
                 }
             };
+            if listing.unread == 0 && conversations.closed().contains(&conv) {
+                continue;
+            }
             conversations.on_room_renamed(conv, name, session);
             let conversation = conversations.get_or_insert(conv, name);
             conversation.name.clone_from(name);

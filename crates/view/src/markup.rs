@@ -22,8 +22,8 @@ use crate::text::{self, MentionMatcher, Span};
 const BLOCK_DEPTH_MAX: usize = 4;
 /// How deep emphasis and links nest.
 const INLINE_DEPTH_MAX: usize = 3;
-/// The schemes that a labelled link may have.
-const SCHEMES: [&str; 3] = ["https://", "http://", "mailto:"];
+/// How the target of a labelled link may start. The last leads to a message in this chat, at any of its addresses.
+const SCHEMES: [&str; 4] = ["https://", "http://", "mailto:", "#message/"];
 /// Put before a paragraph, so that the parser finds no blocks in it.
 const LEAD: &str = "x ";
 

@@ -28,6 +28,8 @@ pub(crate) struct Navigation {
     /// The entry of the active conversation that the last jump led to.
     focus: Option<Focus>,
     first_unread: FirstUnread,
+    /// Whether any conversation was opened with a server's knowledge of what is unread.
+    has_opened: bool,
 }
 
 /// A step through the unread conversations.

@@ -178,16 +178,19 @@ impl People {
     /// Sends the requests that are due. Returns whether a status has ended.
     pub(crate) fn advance(&mut self, conversations: &Conversations, session: &mut Session) -> bool {
         if self.can_fetch(session) {
-            let peer = match conversations.active_id() {
-                Some(ConversationId::Person(account)) => account,
-                _ => session.me(),
-            };
-            self.profiles.advance([session.me(), peer], session);
+            self.profiles.advance(pinned(conversations, session), session);
             self.searches.advance(session);
             self.images.advance(session);
         }
         let has_expired = self.expiry.is_some_and(|at| at <= session.now());
         if has_expired {
+            // A profile has only its user's next pause.
+            let is_over =
+                |it: &&UserProfile| it.pause_ms.is_some_and(|(_, end)| end <= session.clock_ms());
+            for account in Vec::from_iter(self.profiles.iter().filter(is_over).map(|it| it.account))
+            {
+                self.profiles.invalidate(account);
+            }
             self.on_changed(session);
         }
         has_expired
@@ -202,14 +205,19 @@ impl People {
         self.version += 1;
         let now_ms = session.clock_ms();
         let ends = self.known().filter_map(|profile| profile.status.as_ref()?.expires_ms);
-        let next = ends.filter(|end| *end > now_ms).min();
+        let pauses = self.known().filter_map(|profile| profile.pause_ms).flat_map(<[u64; 2]>::from);
+        let next = ends.chain(pauses.filter(|ms| *ms < u64::MAX)).filter(|end| *end > now_ms).min();
         self.expiry =
             next.map(|end| session.now() + Duration::from_millis(end - now_ms).min(TIMER_MAX));
     }
 
     /// Every profile in memory. The current ones come first, and some may be repeated.
-    fn known(&self) -> impl Iterator<Item = &UserProfile> {
+    pub(crate) fn known(&self) -> impl Iterator<Item = &UserProfile> {
         self.profiles.iter().chain(self.searches.found())
+    }
+
+    pub(crate) fn full_name(&self, account: AccountId) -> Option<&str> {
+        self.profiles.get(account).map(|it| it.name.as_str()).filter(|name| !name.is_empty())
     }
 
     /// A user's profile, if it is loaded or a search has found it.
@@ -253,6 +261,18 @@ impl People {
     }
 }
 
+/// The users whose names can be typed without being on screen: the active conversation's, then those of the direct ones.
+fn pinned(conversations: &Conversations, session: &Session) -> Vec<AccountId> {
+    let peer = |conv: &ConversationId| {
+        if let ConversationId::Person(it) = conv { Some(*it) } else { None }
+    };
+    let members = conversations.active().into_iter().flat_map(|it| &it.members.people);
+    let active =
+        members.map(|it| it.account).chain(conversations.active_id().as_ref().and_then(peer));
+    let peers = conversations.iter().filter_map(|(conv, _)| peer(conv));
+    [session.me()].into_iter().chain(active).chain(peers).take(profiles::PINNED_MAX).collect()
+}
+
 fn render_profile(profile: &UserProfile, session: &Session) -> Profile {
     let UserProfile { account, nick, name, title, time_zone, status, photo, .. } = profile.clone();
     let status = status.filter(|status| status.is_shown(session.clock_ms()));
@@ -271,6 +291,9 @@ fn render_profile(profile: &UserProfile, session: &Session) -> Profile {
         is_name_ambiguous: profile.is_name_ambiguous,
         is_imported: account.is_imported(),
         is_deleted: profile.is_deleted,
+        has_paused_notifications: profile
+            .pause_ms
+            .is_some_and(|(from, until)| (from..until).contains(&session.clock_ms())),
         is_online: profile.is_online && session.client().server().is_some(),
     }
 }

@@ -127,7 +127,11 @@ impl Rooms {
         self.details.get(&conv).is_some_and(|it| it.is_archived)
     }
 
-    pub(crate) fn group(&self, conv: ConversationId) -> Option<Vec<Author>> {
+    /// The other members of a conversation that is named by them. An unnamed private room isn't: it has a moderator.
+    pub(crate) fn group(&self, conv: ConversationId, session: &Session) -> Option<Vec<Author>> {
+        if !conv.is_group_conversation() && session.imported.state(conv).is_none() {
+            return None;
+        }
         self.details.get(&conv)?.group.clone()
     }
 
@@ -145,10 +149,11 @@ impl Rooms {
             user.tag.is_none() && nicks.iter().any(|nick| fold(nick) == fold(&user.nick))
         };
         let found = self.details.iter().find(|(conv, details)| {
-            details
-                .group
-                .as_ref()
-                .is_some_and(|all| all.len() == nicks.len() && all.iter().all(is_named))
+            conv.is_group_conversation()
+                && details
+                    .group
+                    .as_ref()
+                    .is_some_and(|all| all.len() == nicks.len() && all.iter().all(is_named))
                 && conversations.get(conv).is_some_and(|it| it.listed_at.is_some())
         });
         found.map(|(conv, _)| *conv)

@@ -3,6 +3,7 @@
 //!
 //! Unacknowledged messages are stored by the client state machine, in its journal.
 
+use chatty_protocol::features::timeline::flags::FlagChange;
 use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::types::message::Reply;
 use serde::{Deserialize, Serialize};
@@ -28,6 +29,10 @@ pub(crate) struct SavedState {
     pub(crate) opened_groups: Vec<RoomId>,
     /// The replies that are being written. Absent up to 0.2.0.
     pub(crate) replies: Vec<SavedReplies>,
+    /// Group conversations that the user closed. Absent up to 0.3.0, like the next.
+    pub(crate) closed_groups: Vec<RoomId>,
+    /// What the user saved, followed or marked, and no server has accepted.
+    pub(crate) flags: Vec<(RoomId, FlagChange)>,
 }
 
 /// What a conversation's draft replies to, and the drafts of its threads.
@@ -91,6 +96,8 @@ impl SavedState {
         let (names, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (closed_directs, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (opened_groups, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+        let (replies, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+        let (closed_groups, flags) = postcard::from_bytes(rest).unwrap_or_default();
         Self {
             active: active.map(|(conv, name)| (conv.into(), name)),
             drafts: drafts
@@ -100,7 +107,9 @@ impl SavedState {
             names,
             closed_directs,
             opened_groups,
-            replies: postcard::from_bytes(rest).unwrap_or_default(),
+            replies,
+            closed_groups,
+            flags,
         }
     }
 
@@ -115,6 +124,8 @@ impl SavedState {
             self.closed_directs,
             self.opened_groups,
             self.replies,
+            self.closed_groups,
+            self.flags,
         ))
     }
 }
@@ -133,6 +144,8 @@ mod tests {
             names: SavedNames { me: "bosun".into(), people: vec![], rooms: vec![RoomId::new(1)] },
             closed_directs: vec![AccountId::new(3)],
             opened_groups: vec![RoomId::new(4)],
+            closed_groups: vec![RoomId::new(5)],
+            flags: vec![(RoomId::new(1), FlagChange::ClearUnread)],
             replies: vec![],
         };
         assert_eq!(SavedState::read(&saved.clone().write()), saved);

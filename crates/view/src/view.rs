@@ -5,6 +5,7 @@ mod execute;
 mod submit;
 mod sending;
 mod imported;
+mod names;
 mod navigation;
 mod server_items;
 mod client_events;
@@ -315,7 +316,11 @@ impl View {
 
     /// Saves all drafts immediately, for a program that is exiting.
     pub fn keep(&mut self) {
-        let bytes = self.composer.save(&self.conversations, &self.session);
+        let bytes = self.composer.save(
+            self.attention.items.flags.unaccepted(),
+            &self.conversations,
+            &self.session,
+        );
         self.outputs.push_back(Output::Keep(bytes));
     }
 
@@ -415,6 +420,9 @@ impl View {
     /// Restores the previous run's state and its unsent messages.
     fn restore_state(&mut self, mut saved: SavedState, journal: &Journal) {
         let people = std::mem::take(&mut saved.names.people);
+        for (room, change) in std::mem::take(&mut saved.flags) {
+            self.attention.items.flags.set(room, change);
+        }
         self.conversations.restore(saved);
         for (&nth, message) in journal.messages() {
             let to = match (&message.to, journal.room(nth)) {

@@ -354,7 +354,7 @@ impl<'a> Knowledge<'a> {
 
     pub(super) fn moderates(self, room: RoomId, account: AccountId) -> bool {
         self.has_room_role(room, account, Rank::Op)
-            || (self.is_owner(account) && self.is_inside(room, account))
+            || (self.is_owner(account) && self.is_inside(room, account) && !room.is_conversation())
             || (self.is_administrator(account) && self.is_administered(room))
     }
 }

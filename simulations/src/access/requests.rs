@@ -15,8 +15,8 @@ use chatty_core::chat::features::members::{
 };
 use chatty_core::chat::features::moderation::{admit::*, ban::*, quiet::*, transfer::*};
 use chatty_core::chat::features::room::{
-    add::*, defaults::*, directory::*, entry::*, export::*, export_details::*, flags::*, group::*,
-    imported_direct::*, leave::*, modes::*, naming::*, policy::*, webhooks::*,
+    add::*, conversation::*, defaults::*, directory::*, entry::*, export::*, export_details::*,
+    flags::*, group::*, imported_direct::*, leave::*, modes::*, naming::*, policy::*, webhooks::*,
 };
 use chatty_core::chat::features::timeline::{
     activity::*,
@@ -53,6 +53,7 @@ use chatty_core::vector::Vector;
 use chatty_protocol::features::timeline::files::SendFileFields;
 use chatty_protocol::features::timeline::replies::SendReplyFields;
 use chatty_protocol::features::timeline::urgent::SendMessageFields;
+use chatty_protocol::features::user_ref::UserRef;
 
 use super::Explorer;
 use super::cluster::{FILE_BYTES, PUSH_SERVICE};
@@ -240,6 +241,11 @@ generators! { d;
     Chat Nothing ListInvitedRooms => Self;
     Api Nothing FindRoom => Self { name: d.name() };
     Chat Nothing MakeRoom => Self { name: format!("room{}", d.number() % 1000) };
+    Stored Nothing OpenGroupConversation => {
+        let members = Vec::from_iter(d.explorer.model.users.iter().map(|(_, user)| user.0).take(3));
+        let third = d.among(&members);
+        Self::new(vec![d.newcomer(), UserRef::Account(third)])
+    };
     Stored Nothing CreateGroup => Self { name: None, people: vec![d.newcomer()] };
     Api Nothing Open =>
         Self { request: d.request, room: d.name(), last: 20, mode: d.among(&[Mode::Join, Mode::Watch]) };

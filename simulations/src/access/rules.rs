@@ -89,6 +89,11 @@ impl Knowledge<'_> {
         let has_room_role = self.has_room_role(room, account, Rank::Op);
         match need {
             Need::Nothing => true,
+            Need::Moderator | Need::Manager | Need::RoomRole | Need::Founder
+                if room.is_conversation() =>
+            {
+                false
+            }
             Need::Moderator => self.moderates(room, account),
             Need::Manager => {
                 has_room_role || is_owner || (is_full && self.moderates(room, account))
@@ -105,7 +110,8 @@ impl Knowledge<'_> {
         let disk = &self.cluster.servers.disks[self.server];
         let is_own = |(room, _): &(RoomId, &str)| {
             let register = disk.registers.get(&RegisterKey::Room(*room));
-            matches!(register, Some(Register::Room { founder, .. }) if *founder == account)
+            !room.is_conversation()
+                && matches!(register, Some(Register::Room { founder, .. }) if *founder == account)
         };
         let own_files = disk.files.iter().filter(|(message, _)| message.account == account);
         Usage {
@@ -436,6 +442,19 @@ impl Explorer {
                 if link.grant.has_ended {
                     found.push((Rule::Grants, "an invitation outlasts its creator's role".into()));
                 }
+            }
+        }
+        for (room, _) in known.rooms().rooms().filter(|(room, _)| room.is_conversation()) {
+            let is_gone = |it: &AccountId| known.rooms().is_account_deleted(*it);
+            let users = self.model.users.iter().map(|(_, user)| user.0);
+            let was_member = |it: &AccountId| known.rooms().membership(room, *it).is_some();
+            let members = BTreeSet::from_iter(users.filter(was_member));
+            let is_whole =
+                members.iter().all(|it| is_gone(it) || known.rooms().is_member(room, *it));
+            let is_same = self.model.users.iter().any(|(_, it)| is_gone(&it.0))
+                || RoomId::conversation(&members) == room;
+            if !(known.is_private(room) && is_whole && is_same) {
+                found.push((Rule::Privacy, "a group conversation's members have changed".into()));
             }
         }
         self.report_all(found);

@@ -5,6 +5,7 @@ mod accounts;
 mod activity;
 mod administration;
 mod files;
+mod group_conversations;
 mod identities;
 mod invitations;
 mod messages;

@@ -17,6 +17,18 @@ impl Replica {
         expiry::on_denied(&mut self.chat, &mut self.node, now, identity);
     }
 
+    /// Reports whether a login failed because the provider rejects this client. All servers treat that as an outage,
+    /// until a login succeeds or the client's settings change.
+    pub fn provider_login_tried(&mut self, now: Now, is_client_rejected: bool) {
+        let now = self.node.tick(now);
+        expiry::on_login_tried(&mut self.chat, &mut self.node, now, is_client_rejected);
+    }
+
+    /// Whether such an outage lasts.
+    pub fn is_provider_client_rejected(&self) -> bool {
+        expiry::is_client_rejected(&self.chat.rooms)
+    }
+
     /// Reports whether the provider answers. If so, overdue accounts are paused. If not, connected users get more time.
     pub fn provider_checked(&mut self, now: Now, is_reachable: bool) {
         let now = self.node.tick(now);

@@ -68,11 +68,16 @@ impl RoomMention {
         ("here", Self::Here),
     ];
 
-    /// The widest such mention in a text, outside code and links. A user who has one of the names keeps it.
+    /// The widest such mention in a text, outside code, links and quotations. A user who has one of the names keeps it.
     pub fn find(text: &str, is_user: impl Fn(&str) -> bool) -> Option<Self> {
         if !text.contains('@') {
             return None;
         }
+        let unquoted = |line: &str| match line.trim_start().starts_with('>') {
+            true => line.replace('@', " "),
+            false => line.to_owned(),
+        };
+        let text = String::from_iter(text.split_inclusive('\n').map(unquoted));
         let matcher = MentionMatcher::new("", [], Self::NAMES.map(|(name, _)| name));
         let meaning = |span: Span| {
             let Span::Name(word) = span else { return None };
@@ -81,7 +86,7 @@ impl RoomMention {
                 Self::NAMES.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(word))?;
             (!is_user(name)).then_some(mention)
         };
-        spans(text, &matcher).into_iter().filter_map(meaning).max()
+        spans(&text, &matcher).into_iter().filter_map(meaning).max()
     }
 }
 

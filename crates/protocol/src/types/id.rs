@@ -122,6 +122,8 @@ const NEXT_ROOMS: Uuid = Uuid::from_u128(0x228c_c2a2_99dd_4fc1_89e1_c2bd_142f_02
 /// The last four bytes of a private group's id, which spell `shut` and make servers treat it as
 /// private. Older groups have random bytes there.
 const PRIVATE_GROUP_TAG: u32 = 0x7368_7574;
+/// The same for a group conversation. They spell `talk`.
+const CONVERSATION_TAG: u32 = 0x7461_6c6b;
 /// The cluster's own pseudo-room: a random UUID that must never change.
 const CLUSTER_ROOM: u128 = 0x6c1a_10b3_db1c_4c3d_b2a0_e4e4_c2e1_6949;
 
@@ -162,9 +164,21 @@ impl RoomId {
         Self::group(super::first_sixteen(&hash.into()))
     }
 
-    /// Whether it was made by [`Self::group`].
+    /// The group conversation of these accounts. Both sides of a partition derive the same one.
+    pub fn conversation(members: &std::collections::BTreeSet<AccountId>) -> Self {
+        let hash = blake3::derive_key("chatty group conversation", &super::to_bytes(members));
+        let bits = uuid_v8(super::first_sixteen(&hash.into()), 0);
+        Self((bits & !(u32::MAX as u128)) | CONVERSATION_TAG as u128)
+    }
+
+    /// Whether it was made by [`Self::conversation`]. The UUID's version tells it from an ID that a name yields.
+    pub const fn is_conversation(self) -> bool {
+        self.0 & u32::MAX as u128 == CONVERSATION_TAG as u128 && (self.0 >> 76) & 0xf == 8
+    }
+
+    /// Whether it was made by [`Self::group`] or [`Self::conversation`].
     pub const fn is_group(self) -> bool {
-        self.0 & u32::MAX as u128 == PRIVATE_GROUP_TAG as u128
+        self.0 & u32::MAX as u128 == PRIVATE_GROUP_TAG as u128 || self.is_conversation()
     }
 
     /// The pseudo-room for an account's own data, such as its settings. It has no messages.

@@ -14,6 +14,7 @@ use crate::types::attention::{self, Attention};
 use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
 use crate::types::file::Attachment;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::mentioned::MentionedUsers;
 use crate::types::message_style::Manner;
 use crate::types::time::Key;
 use crate::types::to_bytes;
@@ -130,6 +131,9 @@ pub struct Edit {
     pub time_ms: u64,
     /// The new text. For a message with a file, this is only the caption.
     pub text: String,
+    /// Whom it names. It is encoded at the end of the message or the update.
+    #[serde(skip)]
+    pub mentioned: MentionedUsers,
 }
 
 impl Edit {
@@ -229,6 +233,9 @@ pub struct MessageDetails {
     /// How it asks for attention. Unless it is the default, it follows the file or the tags.
     #[serde(skip)]
     pub attention: Attention,
+    /// Whom its current text names. If that is recorded, it follows the attention.
+    #[serde(skip)]
+    pub mentioned: MentionedUsers,
 }
 
 impl MessageDetails {
@@ -236,7 +243,15 @@ impl MessageDetails {
     pub const fn new(salt: [u8; 16], reply: Option<Reply>) -> Self {
         let attention =
             Attention { is_thread_only: false, room_mention: None, urgent_for: Vec::new() };
-        Self { salt, reply, annotations: None, file: None, tags: String::new(), attention }
+        Self {
+            salt,
+            reply,
+            annotations: None,
+            file: None,
+            tags: String::new(),
+            attention,
+            mentioned: MentionedUsers::UNRECORDED,
+        }
     }
 
     /// The details of a new message that may have a file.
@@ -257,7 +272,7 @@ impl MessageDetails {
         let mut bytes = postcard::to_extend(&(mentions, access, manner, self), body.encode())
             .unwrap_or_default();
         bytes.extend(self.file.iter().flat_map(to_bytes));
-        let has_attention = self.attention != Attention::default();
+        let has_attention = self.attention != Attention::default() || self.mentioned.is_recorded();
         if !self.tags.is_empty() || has_attention {
             bytes.push(0);
             bytes.extend_from_slice(self.tags.as_bytes());
@@ -265,6 +280,9 @@ impl MessageDetails {
         if has_attention {
             bytes.push(attention::SEPARATOR);
             bytes.extend(to_bytes(&self.attention));
+        }
+        if self.mentioned.is_recorded() {
+            bytes.extend(to_bytes(&self.mentioned));
         }
         bytes
     }
@@ -309,6 +327,7 @@ pub struct UpdateCause {
 /// failover, and has an ID to recognize that.
 #[update(30)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(from = "EncodedUpdate", into = "EncodedUpdate")]
 #[non_exhaustive]
 pub struct MessageUpdate {
     /// The message.
@@ -321,6 +340,38 @@ pub struct MessageUpdate {
     pub cause: Option<UpdateCause>,
     /// The access changes that a server must know before it sends this.
     pub(crate) access: Vec<EventId>,
+}
+
+/// An update, followed by whom its edit names.
+#[derive(Serialize, Deserialize)]
+struct EncodedUpdate {
+    fields: (Identity, Annotations, Option<UpdateCause>, Vec<EventId>),
+    #[serde(deserialize_with = "super::trailing", skip_serializing_if = "is_unrecorded")]
+    mentioned: MentionedUsers,
+}
+
+const fn is_unrecorded(mentioned: &MentionedUsers) -> bool {
+    !mentioned.is_recorded()
+}
+
+impl From<MessageUpdate> for EncodedUpdate {
+    fn from(MessageUpdate { message, mut annotations, cause, access }: MessageUpdate) -> Self {
+        let mentioned = annotations.edit.as_mut().map(|edit| std::mem::take(&mut edit.mentioned));
+        Self {
+            fields: (message, annotations, cause, access),
+            mentioned: mentioned.unwrap_or_default(),
+        }
+    }
+}
+
+impl From<EncodedUpdate> for MessageUpdate {
+    fn from(EncodedUpdate { fields, mentioned }: EncodedUpdate) -> Self {
+        let (message, mut annotations, cause, access) = fields;
+        if let Some(edit) = &mut annotations.edit {
+            edit.mentioned = mentioned;
+        }
+        Self { message, annotations, cause, access }
+    }
 }
 
 impl MessageUpdate {
@@ -381,16 +432,18 @@ impl Event {
             (details.file, rest) = postcard::take_from_bytes(rest)
                 .map_or((None, &[][..]), |(file, rest)| (Some(file), rest));
         }
-        if let [0, rest @ ..] = rest {
-            let mut parts = rest.splitn(2, |byte| *byte == attention::SEPARATOR);
+        if let [0, additions @ ..] = rest {
+            let mut parts = additions.splitn(2, |byte| *byte == attention::SEPARATOR);
             let tags = parts.next().unwrap_or_default();
             details.tags.push_str(str::from_utf8(tags).unwrap_or_default());
-            let attention = parts.next().and_then(|bytes| postcard::from_bytes(bytes).ok());
-            details.attention = attention.unwrap_or_default();
+            let attention = parts.next().and_then(|bytes| postcard::take_from_bytes(bytes).ok());
+            (details.attention, rest) = attention.unwrap_or_default();
+            details.mentioned = postcard::from_bytes(rest).unwrap_or_default();
         }
         let text = details.caption(text);
         if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
             text.clone_into(&mut edit.text);
+            edit.mentioned.clone_from(&details.mentioned);
         }
         details
     }
@@ -432,6 +485,8 @@ impl Event {
             besides.manner = Manner::of(&new_text).0;
             // They may repeat the old text.
             details.tags.clear();
+            let edit = details.annotations.as_ref().and_then(|it| it.edit.as_ref());
+            details.mentioned = edit.map(|edit| edit.mentioned.clone()).unwrap_or_default();
             *text = new_text;
         }
         Self { body: details.encode_after(&body, &besides), ..*self }
@@ -505,7 +560,12 @@ mod tests {
     }
 
     fn edited(mid: u128, text: &str) -> Annotations {
-        let edit = Edit { mid: Mid::new(mid), time_ms: 6, text: text.into() };
+        let edit = Edit {
+            mid: Mid::new(mid),
+            time_ms: 6,
+            text: text.into(),
+            mentioned: MentionedUsers::UNRECORDED,
+        };
         Annotations { edit: Some(edit), ..Annotations::default() }
     }
 

@@ -16,6 +16,7 @@ pub mod selection;
 pub mod setting_kind;
 pub mod setting_table;
 pub mod mask;
+pub mod mentioned;
 pub mod message;
 pub mod message_style;
 pub mod password;
@@ -41,6 +42,15 @@ pub mod vector;
 // The released paths of renamed modules.
 #[doc(hidden)]
 pub use message_style as manner;
+
+/// Reads a last field that earlier releases leave out. Its type must not be followed by anything.
+pub(crate) fn trailing<'de, D, T>(deserializer: D) -> Result<T, D::Error>
+where
+    D: serde::Deserializer<'de>,
+    T: serde::Deserialize<'de> + Default,
+{
+    Ok(T::deserialize(deserializer).unwrap_or_default())
+}
 
 /// Serializes a value for storage or the wire.
 pub fn to_bytes(value: &impl serde::Serialize) -> Vec<u8> {

@@ -122,7 +122,7 @@ settings! {
     SSO_CLIENT_SECRET = "sso.client_secret", Kind::Secret, "", None,
         "Its secret. Set it with `chatty-server sso setup --secret-file`.";
     SSO_GROUPS = "sso.groups", Kind::Text, "", None,
-        "The groups whose members are admitted, separated by commas.";
+        "The groups whose members are admitted, separated by commas. A comma in a name needs a backslash before it.";
     SSO_DOMAINS = "sso.domains", Kind::Text, "", None,
         "The domains whose verified email addresses are admitted, separated by commas.";
     SSO_EVERYONE = "sso.everyone", Switch, "no", None,

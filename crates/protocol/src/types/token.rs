@@ -151,6 +151,11 @@ pub const FOREIGN_TOKEN: &str =
     "the account's token is not of this cluster; remove the identity file or choose another";
 
 impl Token {
+    /// Whether it was issued while its account had neither a password nor a provider.
+    pub fn is_of_guest(&self) -> bool {
+        self.given.is_none_or(|it| it.password == Mid::default() && !self.account.is_of_provider())
+    }
+
     /// Encodes the token and appends its MAC.
     pub fn seal(&self, key: &TokenKey) -> Vec<u8> {
         self.seal_with(key, None)

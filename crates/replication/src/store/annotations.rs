@@ -233,7 +233,8 @@ impl<'a, V: View> AnnotationReader<'a, V> {
         };
         Ok(event.and_then(|event| match event.annotation()?.2.kind {
             AnnotationKind::Edit { text, .. } => {
-                Some(EditFields { mid: event.mid, time_ms: event.wall_ms, text }.build())
+                let mentioned = event.mentioned_in_edit();
+                Some(EditFields { mid: event.mid, time_ms: event.wall_ms, text, mentioned }.build())
             }
             _ => None,
         }))

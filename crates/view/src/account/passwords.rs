@@ -39,7 +39,7 @@ impl Account {
     /// The token shows whether the user is a guest, even offline.
     pub(super) fn read_token(&mut self, session: &Session) {
         self.state.is_guest =
-            Token::unverified(session.client().token()).is_some_and(|token| token.given.is_none());
+            Token::unverified(session.client().token()).is_some_and(|token| token.is_of_guest());
     }
 
     /// Whether the user is a guest who has something to lose: they have sent a message, or own the chat.

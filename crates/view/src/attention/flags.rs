@@ -97,6 +97,14 @@ impl Flags {
         });
     }
 
+    /// The changes that the user asked for, and that no server has accepted.
+    pub(crate) fn unaccepted(&self) -> Vec<(RoomId, FlagChange)> {
+        let is_waiting = |held: &&HeldChange| {
+            !matches!(held.stage, Stage::Accepted(_)) && !is_automatic(held.change)
+        };
+        self.held.iter().filter(is_waiting).map(|held| (held.room, held.change)).collect()
+    }
+
     /// Queues everything again for a new server.
     pub(super) fn resend(&mut self) {
         for held in &mut self.held {

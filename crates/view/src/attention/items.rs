@@ -89,8 +89,24 @@ impl Items {
         self.get(room).is_some_and(|state| state.unread.len() >= ITEMS_MAX)
     }
 
-    /// Whether the user has read an item on this device, which the server may not know yet.
+    /// Whether an item is unread because the user marked its room or a thread so.
+    pub(crate) fn is_marked(&self, room: RoomId, kind: ActivityKind, key: Key) -> bool {
+        let is_thread = kind == ActivityKind::Thread;
+        self.marked_unread(room).is_some_and(|it| it.key <= key && (it.count == 0) == is_thread)
+    }
+
+    /// Whether the user has read an item on this device, which the server may not know yet, and not marked it since.
     pub(crate) fn was_read_here(
+        &self,
+        room: RoomId,
+        kind: ActivityKind,
+        message: MessageRef,
+        key: Key,
+    ) -> bool {
+        self.was_seen_here(room, kind, message, key) && !self.is_marked(room, kind, key)
+    }
+
+    pub(crate) fn was_seen_here(
         &self,
         room: RoomId,
         kind: ActivityKind,
@@ -134,6 +150,11 @@ impl Items {
         self.flags.marked_unread(room).unwrap_or_else(|| self.get(room)?.marked_unread)
     }
 
+    /// The same, unless the mark is on a reply that is only in its thread.
+    pub(crate) fn marked_in_room(&self, room: RoomId) -> Option<MarkedUnread> {
+        self.marked_unread(room).filter(|marked| marked.count > 0)
+    }
+
     /// Adds a conversation's items to its counts of unread messages and mentions.
     pub(crate) fn add_to_counts(
         &self,
@@ -151,8 +172,8 @@ impl Items {
                 // Every direct message counts already.
                 ConversationId::Person(_) => usize::from(mentions).max(count(false)),
             };
-        let marked = self.marked_unread(room).map_or(0, |marked| marked.count.max(1));
-        (unread.max(marked), capped(mentions))
+        let marked = self.marked_in_room(room).map_or(0, |marked| marked.count);
+        (capped(usize::from(unread) + usize::from(marked)), capped(mentions))
     }
 }
 

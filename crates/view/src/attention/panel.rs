@@ -9,6 +9,7 @@ use chatty_protocol::features::timeline::activity::{
 };
 use chatty_protocol::features::timeline::flags::FlagChange;
 use chatty_protocol::id::RoomId;
+use chatty_protocol::session::Line;
 use chatty_protocol::time::{Key, Time};
 
 use crate::attention::AttentionRequest;
@@ -36,6 +37,9 @@ const ROWS_MAX: usize = 1000;
 
 /// The time between two requests to a server that is catching up.
 const INCOMPLETE_RETRY: Duration = Duration::from_secs(3);
+
+/// How long an outage lasts before a panel says so. A failover is shorter.
+const OFFLINE_AFTER: Duration = Duration::from_secs(1);
 
 /// The open panel.
 #[derive(Clone, Debug, Default)]
@@ -69,6 +73,11 @@ pub(crate) struct Row {
 }
 
 impl Row {
+    pub(crate) fn is_marked(&self, items: &Items) -> bool {
+        self.kind != activity::ActivityKind::Saved
+            && items.is_marked(self.subject.room, self.kind, self.key)
+    }
+
     /// The change that dismisses it.
     pub(crate) fn dismissal(&self) -> (RoomId, FlagChange) {
         let subject = self.subject.into();
@@ -171,7 +180,8 @@ impl Panel {
             return;
         };
         let rows = page.items.into_iter();
-        let rows = rows.filter_map(|item| row_of(item, preferences, conversations, session));
+        let rows =
+            rows.filter_map(|item| row_of(item, &page.roots, preferences, conversations, session));
         let (mut newer, older) = match before {
             Some(_) => (std::mem::take(&mut self.rows), rows.collect()),
             None => {
@@ -223,6 +233,7 @@ impl Panel {
         items: &Items,
         deleted: &Deleted,
         preferences: &Preferences,
+        session: &Session,
     ) -> ActivityPanel {
         let render = |row: &Row| {
             let (room, subject) = (row.subject.room, row.subject.into());
@@ -244,7 +255,15 @@ impl Panel {
         };
         ActivityPanel {
             filter: self.filter,
-            status: self.status.clone(),
+            status: match &self.status {
+                RequestStatus::Pending if session.outage() >= OFFLINE_AFTER => {
+                    RequestStatus::Failed(tr!(
+                        "view-activity-offline",
+                        "You're offline. This list loads when you are connected again."
+                    ))
+                }
+                status => status.clone(),
+            },
             items: self.rows.iter().filter_map(render).collect(),
             has_more: self.next.is_some(),
             is_incomplete: self.is_incomplete,
@@ -254,6 +273,7 @@ impl Panel {
 
 fn row_of(
     item: activity::ActivityItem,
+    roots: &[Line],
     preferences: &Preferences,
     conversations: &Conversations,
     session: &Session,
@@ -268,7 +288,12 @@ fn row_of(
         _ => (ActivityKind::Mention, "mention"),
     };
     let names = preferences.highlight_names(conv, conversations, session);
+    let root = roots
+        .iter()
+        .find(|root| kind == ActivityKind::Thread && root.identity() == Some(item.message));
     let shown = ActivityItem {
+        subject: root
+            .and_then(|root| Some(entry_text::entry(EntryId::default(), root, None)?.preview())),
         id: format!("{prefix}/{}", link::format(item.message)),
         kind,
         title: String::new(),

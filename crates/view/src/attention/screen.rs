@@ -106,8 +106,12 @@ impl Screen {
         {
             let wanted = |entry: &RawEntry| preferences.is_unblocked(entry);
             let seen = self.shown.iter().filter_map(|id| thread.replies.seen_upto(*id, wanted));
+            let marked = items.marked_unread(room).filter(|it| it.count == 0);
+            if marked.is_some_and(|it| thread.replies.message(it.message).is_some()) {
+                changes.push(FlagChange::ClearUnread);
+            }
             let is_news =
-                |key: &_| !items.was_read_here(room, ActivityKind::Thread, thread.root, *key);
+                |key: &_| !items.was_seen_here(room, ActivityKind::Thread, thread.root, *key);
             changes.extend(
                 seen.max().filter(is_news).map(|key| FlagChange::ThreadRead(thread.root, key)),
             );

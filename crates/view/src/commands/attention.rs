@@ -87,9 +87,16 @@ pub(crate) fn describe(settings: &NotificationSettings, now_ms: u64) -> String {
         },
     };
     let time = |minutes: u16| format!("{:02}:{:02}", minutes / 60, minutes % 60);
-    let hours = settings.quiet_hours.map_or(switch(false), |(start, end)| {
-        format!("{}-{} {}", time(start), time(end), settings.time_zone).trim_end().to_owned()
-    });
+    let range = |(start, end)| {
+        format!("{}-{}", time(start), time(if start == end { end + 24 * 60 } else { end }))
+    };
+    let mut hours = settings.quiet_hours.map_or(switch(false), range);
+    if let Some(weekend) = settings.weekend_quiet_hours.map(range) {
+        hours = tr!("view-quiet-hours-weekend", "{hours}, at weekends {weekend}", hours, weekend);
+    }
+    if settings.quiet_hours.or(settings.weekend_quiet_hours).is_some() {
+        hours = format!("{hours} {}", settings.time_zone).trim_end().to_owned();
+    }
 
     tr!(
         "view-notification-settings",

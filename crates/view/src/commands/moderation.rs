@@ -5,12 +5,13 @@ use chatty_protocol::features::moderation::ban::{Ban, BanAction};
 use chatty_protocol::features::moderation::quiet::SetReadOnly;
 use chatty_protocol::features::moderation::transfer::TransferRoom;
 use chatty_protocol::features::room::flags::SetArchived;
-use chatty_protocol::features::room::group::CreateGroup;
+use chatty_protocol::features::room::group::{CreateGroup, OpenGroupConversation};
 use chatty_protocol::features::room::modes::RoomMode;
 use chatty_protocol::features::room::policy::{
     Door, Listing, RoomDetails, RoomRelation, RoomRules, SetRoom, Writers,
 };
 use chatty_protocol::features::user_ref::UserRef;
+use chatty_protocol::wire::session::CONVERSATIONS_SINCE;
 
 use crate::commands::grammar::{incomplete, required_nick, split};
 use crate::commands::restrictions;
@@ -43,6 +44,8 @@ pub enum ModerationCommand {
     Archive(bool),
     /// Create a private room with these users.
     Group(Vec<String>),
+    /// Creates a private room with these users.
+    PrivateGroup(Vec<String>),
 }
 
 impl ModerationCommand {
@@ -240,7 +243,16 @@ pub(crate) fn run_moderation(
             let change = restrictions::change(room, mode, conversations);
             session.request_feature(active, RequestPurpose::Restricted, &change);
         }
-        ModerationCommand::Group(people) => {
+        ModerationCommand::Group(people)
+            if people.len() > 1
+                && session.server_minor().is_none_or(|it| it >= CONVERSATIONS_SINCE) =>
+        {
+            let request =
+                OpenGroupConversation::new(people.into_iter().map(UserRef::Nick).collect());
+            session.request_feature(active, RequestPurpose::Group, &request);
+            composer.type_ahead(tr!("view-the-new-room", "the new room"), conversations, session);
+        }
+        ModerationCommand::Group(people) | ModerationCommand::PrivateGroup(people) => {
             let people = people.into_iter().map(UserRef::Nick).collect();
             session.request_feature(
                 active,

@@ -19,7 +19,10 @@ pub(crate) fn command(request: Request) -> Result<ParsedInput, String> {
         }
         Request::SetAway(reason) => ParsedInput::Away(reason),
         Request::Ignore(nick) => ParsedInput::Ignore(Some(nick), Switch::On),
-        Request::CreateGroup(nicks) => ParsedInput::Moderation(ModerationCommand::group(&nicks)?),
+        Request::CreateGroup(nicks) => {
+            ParsedInput::Moderation(ModerationCommand::PrivateGroup(nicks))
+        }
+        Request::OpenGroup(nicks) => ParsedInput::Moderation(ModerationCommand::group(&nicks)?),
         Request::SetModerator(nick, on) => {
             ParsedInput::Role(nick, if on { Rank::Op } else { Rank::Member })
         }

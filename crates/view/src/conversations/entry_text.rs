@@ -70,6 +70,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         attention: details.attention,
         stands_for: None,
         has_unsaved_text: false,
+        mentioned: details.mentioned,
     })
 }
 
@@ -123,6 +124,7 @@ impl RawEntry {
         let edit = annotations.edit.as_ref().filter(|edit| self.edit < Some(edit.mid));
         if let Some(edit) = edit {
             self.set_text(&edit.text);
+            self.mentioned.clone_from(&edit.mentioned);
             (self.edit, self.is_edited) = (Some(edit.mid), edit.edited_ms().is_some());
         }
         let is_same =
@@ -138,6 +140,7 @@ impl RawEntry {
             (self.edit, self.is_edited, self.kind) = (other.edit, other.is_edited, other.kind);
             self.text.clone_from(&other.text);
             self.markup.clone_from(&other.markup);
+            self.mentioned.clone_from(&other.mentioned);
         }
     }
 

@@ -16,7 +16,7 @@ pub(crate) mod topic;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::id::RoomId;
 
 use crate::composer::modes;
 use crate::conversations::outbox::Outbox;
@@ -33,8 +33,8 @@ pub(crate) const CONVERSATIONS_MAX: usize = 20_000;
 pub(crate) struct Conversations {
     listed: BTreeMap<ConversationId, Conversation>,
     active: Option<ConversationId>,
-    /// Direct conversations that the user closed, up to [`CONVERSATIONS_MAX`]. A new message reopens one.
-    closed_directs: BTreeSet<AccountId>,
+    /// Direct and group conversations that the user closed, up to [`CONVERSATIONS_MAX`]. A new message reopens one.
+    closed: BTreeSet<ConversationId>,
     /// Groups without messages that the user has opened, up to [`CONVERSATIONS_MAX`]. They are no longer new.
     opened_groups: BTreeSet<RoomId>,
     pub(crate) outbox: Outbox,
@@ -96,17 +96,15 @@ impl Conversations {
         std::mem::take(&mut self.changed)
     }
 
-    pub(crate) const fn closed_directs(&self) -> &BTreeSet<AccountId> {
-        &self.closed_directs
+    pub(crate) const fn closed(&self) -> &BTreeSet<ConversationId> {
+        &self.closed
     }
 
-    /// Keeps a direct conversation off the list until its next message. Returns whether that was recorded.
-    pub(crate) fn close_direct(&mut self, account: AccountId) -> bool {
-        let has_space = self.closed_directs.len() < CONVERSATIONS_MAX;
-        if has_space {
-            self.closed_directs.insert(account);
+    /// Keeps a conversation off the list until its next message.
+    pub(crate) fn close(&mut self, conv: ConversationId) {
+        if self.closed.len() < CONVERSATIONS_MAX {
+            self.closed.insert(conv);
         }
-        has_space
     }
 
     pub(crate) const fn opened_groups(&self) -> &BTreeSet<RoomId> {
@@ -120,7 +118,7 @@ impl Conversations {
 
     pub(crate) fn reset(&mut self) {
         self.listed.clear();
-        self.closed_directs.clear();
+        self.closed.clear();
         self.opened_groups.clear();
         self.outbox.clear();
         self.active = None;
@@ -128,7 +126,8 @@ impl Conversations {
 
     /// Lists the conversations of the previous run.
     pub(crate) fn restore(&mut self, saved: SavedState) {
-        self.closed_directs.extend(saved.closed_directs);
+        self.closed.extend(saved.closed_directs.into_iter().map(ConversationId::Person));
+        self.closed.extend(saved.closed_groups.into_iter().map(ConversationId::Room));
         self.opened_groups.extend(saved.opened_groups);
         for (conv, name, draft) in saved.drafts {
             self.get_or_insert(conv, &name).draft = draft;
@@ -206,9 +205,7 @@ impl Conversations {
 
     /// Returns a conversation, adding it to the list if necessary.
     pub(crate) fn get_or_insert(&mut self, conv: ConversationId, name: &str) -> &mut Conversation {
-        if let ConversationId::Person(account) = conv {
-            self.closed_directs.remove(&account);
-        }
+        self.closed.remove(&conv);
         if self.listed.len() >= CONVERSATIONS_MAX && !self.listed.contains_key(&conv) {
             let idle = self.listed.iter().filter(|(conv, _)| Some(**conv) != self.active);
             let idle = idle.min_by_key(|(_, c)| (!c.draft.is_empty(), c.visited));

@@ -102,6 +102,9 @@ impl Conversations {
                 Failure::Refused(_, reason) => DeliveryState::Rejected(reason.clone()),
                 failure => DeliveryState::Unconfirmed(translate(&failure)),
             };
+            // Its correction is urgent too.
+            conversation.is_draft_urgent |=
+                entry.is_urgent && matches!(failure, Failure::Refused(..));
             entry.mid = mid;
             entry.who = entry.who.map(|(_, nick)| (me, nick));
             let open = conversation.thread.as_ref().map(|thread| thread.root);

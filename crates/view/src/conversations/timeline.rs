@@ -15,6 +15,7 @@ use chatty_protocol::id::{AccountId, Mid};
 use chatty_protocol::time::Key;
 use chatty_protocol::types::attention::Attention;
 use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::mentioned::MentionedUsers;
 use chatty_protocol::types::message::{MessageRef, Reaction, Reply};
 
 use crate::markup::Markup;
@@ -71,6 +72,8 @@ pub(crate) struct RawEntry {
     pub(crate) stands_for: Option<MessageRef>,
     /// Whether it is a note with the only copy of something that the user wrote.
     pub(crate) has_unsaved_text: bool,
+    /// Whom its text names with `@`.
+    pub(crate) mentioned: MentionedUsers,
 }
 
 /// The loaded entries of one conversation.

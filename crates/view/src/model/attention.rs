@@ -53,6 +53,8 @@ pub enum AttentionAction {
     SetDoNotDisturb(DoNotDisturb),
     /// Sets [`NotificationSettings::quiet_hours`], in this device's time zone.
     SetQuietHours(Option<(u16, u16)>),
+    /// Sets [`NotificationSettings::weekend_quiet_hours`], in this device's time zone.
+    SetWeekendQuietHours(Option<(u16, u16)>),
     /// Sets [`NotificationSettings::requires_at`].
     SetRequiresAt(bool),
     /// Sets [`NotificationSettings::silences_urgent`].
@@ -153,6 +155,8 @@ pub struct ActivityItem {
     pub time_ms: u64,
     /// The message's first 200 characters on one line, without formatting but with mentions.
     pub excerpt: Vec<TextSpan>,
+    /// The start of a thread's first message, if that is known.
+    pub subject: Option<String>,
     /// Whether the user has yet to see it.
     pub is_unread: bool,
     /// A thread's unread replies; 100 means 100 or more.
@@ -196,6 +200,10 @@ pub struct NotificationSettings {
     pub do_not_disturb: DoNotDisturb,
     /// The minutes after local midnight at which quiet hours start and end.
     pub quiet_hours: Option<(u16, u16)>,
+    /// The same for Saturdays and Sundays, if those differ. Equal minutes mean the whole day.
+    pub weekend_quiet_hours: Option<(u16, u16)>,
+    /// When notifications resume, in Unix milliseconds, if they are paused now and not indefinitely.
+    pub quiet_until_ms: Option<u64>,
     /// The name of their time zone, which may be empty.
     pub time_zone: String,
     /// Whether do not disturb or quiet hours apply now.

@@ -18,6 +18,13 @@ pub enum ConversationId {
     Person(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId),
 }
 
+impl ConversationId {
+    /// Whether it is a group conversation: direct messages between three or more users, who never change.
+    pub const fn is_group_conversation(self) -> bool {
+        matches!(self, Self::Room(room) if room.is_conversation())
+    }
+}
+
 impl Default for ConversationId {
     /// An id that no conversation has.
     fn default() -> Self {
@@ -52,8 +59,11 @@ pub struct ConversationSummary {
     pub is_favourite: bool,
     /// Whether it is archived. Leave it out of the sidebar unless it is active.
     pub is_archived: bool,
-    /// The other members, if it is a group without a name of its own. Present it like direct messages.
+    /// The other members, if it is a group conversation or an imported one. Present it like direct messages.
     pub group: Option<Vec<Author>>,
+    /// The other user's full name, if it is known.
+    #[serde(skip)]
+    pub full_name: Option<String>,
     /// Whether to offer adding people.
     pub can_add_people: bool,
     /// Whether it is an imported group, or is with someone who hasn't joined. Its name is generated, so show `group`.
@@ -74,6 +84,8 @@ pub struct ActiveConversation {
     pub name: String,
     /// Whether it is a private room.
     pub is_private: bool,
+    /// Whether it is a group conversation. It has no settings, leaving only hides it, and adding someone starts another.
+    pub is_group_conversation: bool,
     /// The room's settings as arguments of `/room`. Empty until a server reports them.
     pub rules: Vec<&'static str>,
     /// The user's role. If absent, the server does not report it, so offer every action.
@@ -131,7 +143,7 @@ pub struct ActiveConversation {
     pub is_favourite: bool,
     /// Whether it is archived.
     pub is_archived: bool,
-    /// The other members, if it is a group without a name of its own. Present it like direct messages.
+    /// The other members, if it is a group conversation or an imported one. Present it like direct messages.
     pub group: Option<Vec<Author>>,
     /// Whether to offer adding people.
     pub can_add_people: bool,

@@ -83,6 +83,11 @@ pub struct TimelineEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "ts", ts(optional))]
     pub target: Option<Author>,
+    /// Whom it names with `@`, under the nicknames that its text has. Other names after `@` mean nobody. Absent if that
+    /// is not recorded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub mentioned: Option<Vec<Author>>,
     /// Its text with the markup left in and its file's label, if it has either, for the released types.
     #[serde(skip)]
     pub(crate) unformatted: Option<Vec<Span>>,
@@ -195,7 +200,7 @@ pub enum TextSpan {
     LabelledLink {
         /// What to show. It contains no links.
         label: Vec<TextSpan>,
-        /// The complete target. It starts with `http://`, `https://` or `mailto:`.
+        /// The complete target. It starts with `http://`, `https://` or `mailto:`, or is `#` and a [`TimelineEntry::link`].
         url: String,
     },
     /// Lines that start with `>`, without that mark.

@@ -57,13 +57,24 @@ pub struct Profile {
     pub is_online: bool,
     /// Whether the account was deleted. Nothing is left of its profile then.
     pub is_deleted: bool,
+    /// Whether do not disturb or their quiet hours apply now.
+    pub has_paused_notifications: bool,
 }
 
 impl Profile {
     /// The name, title, status and time zone on one line. Empty if none of them is set.
     pub fn summary(&self) -> String {
         let status = self.status.as_ref().map(|it| format!("{} {}", it.emoji, it.text));
-        let parts = [&self.name, &self.title, &status.unwrap_or_default(), &self.time_zone];
+        let pause = self
+            .has_paused_notifications
+            .then(|| crate::tr!("view-has-paused", "notifications paused"));
+        let parts = [
+            &self.name,
+            &pause.unwrap_or_default(),
+            &self.title,
+            &status.unwrap_or_default(),
+            &self.time_zone,
+        ];
         Vec::from_iter(parts.iter().map(|it| it.trim()).filter(|it| !it.is_empty())).join(" · ")
     }
 }

@@ -18,6 +18,8 @@ pub enum Request {
     Ignore(String),
     /// Creates a private room with the users of these nicknames, and opens it.
     CreateGroup(Vec<String>),
+    /// Opens the group conversation with the users of these nicknames, and starts it if necessary.
+    OpenGroup(Vec<String>),
     /// Grants or revokes the moderator role of the member with this nickname.
     SetModerator(String, bool),
     /// Makes the member with this nickname read-only, or lets them post again.

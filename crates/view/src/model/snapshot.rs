@@ -151,10 +151,14 @@ pub struct SiteAway {
 }
 
 impl Snapshot {
-    /// Replaces the generated names of imported conversations with their members', for a front end that shows only names.
+    /// Replaces the generated names of group and imported conversations with their members', for a front end that shows only names.
     #[must_use]
     pub fn with_member_names(mut self) -> Self {
-        for summary in self.conversations.iter_mut().filter(|it| it.is_imported) {
+        for summary in self
+            .conversations
+            .iter_mut()
+            .filter(|it| it.is_imported || it.id.is_group_conversation())
+        {
             let Some(members) = &summary.group else { continue };
             summary.name = Vec::from_iter(members.iter().map(super::Author::label)).join(", ");
             let hits = self.search.iter_mut().flat_map(|search| &mut search.hits);

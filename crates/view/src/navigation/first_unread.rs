@@ -90,6 +90,13 @@ impl Navigation {
         self.first_unread = FirstUnread { hold: Hold::MarkedUnread, ..FirstUnread::default() };
     }
 
+    /// The user has chosen the conversation in which the app started, so they read what they had marked.
+    pub(crate) fn release_mark(&mut self) {
+        if self.first_unread.hold == Hold::MarkedUnread && self.first_unread.marked.is_some() {
+            self.first_unread.hold = Hold::UnreadAbove;
+        }
+    }
+
     /// Lets the read position follow the screen.
     pub(crate) fn release_reading(&mut self) {
         self.first_unread = FirstUnread::default();
@@ -140,7 +147,13 @@ impl Navigation {
             return;
         }
         if std::mem::replace(&mut self.first_unread.stage, Stage::Done) == Stage::Opening {
-            let marked = items.marked_unread(room);
+            let marked = items.marked_in_room(room);
+            // Starting the app is not the user's choice to read what they marked.
+            let is_start = !self.has_opened;
+            self.has_opened |= is_online;
+            if is_start && marked.is_some() {
+                self.first_unread.hold = Hold::MarkedUnread;
+            }
             self.first_unread.marked = marked.map(|marked| marked.message);
             let divider = match (current_divider(conversation), marked) {
                 (unread, Some(marked))

@@ -164,6 +164,7 @@ impl Session {
             let kind = match change {
                 Change::Edit(text) => {
                     shown.to_mut().set_text(text);
+                    shown.to_mut().mentioned = Default::default();
                     PendingChange::Edit
                 }
                 Change::Delete => PendingChange::Deletion,

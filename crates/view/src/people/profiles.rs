@@ -14,11 +14,13 @@ use super::{PeopleRequest, send};
 use crate::session::Session;
 
 /// The most accounts and nicknames that count as shown.
-const ACCOUNTS_MAX: usize = 550;
-const NICKS_MAX: usize = 150;
+const ACCOUNTS_MAX: usize = 520;
+const NICKS_MAX: usize = 100;
+/// The most profiles that are loaded so that their names can be typed.
+pub(super) const PINNED_MAX: usize = 200;
 /// How many profiles are retained besides those, so that switching conversations shows names at once.
-pub(crate) const SPARE_MAX: usize = 250;
-const _: () = assert!(ACCOUNTS_MAX + NICKS_MAX + SPARE_MAX + 2 < WATCHED_MAX);
+pub(crate) const SPARE_MAX: usize = 170;
+const _: () = assert!(ACCOUNTS_MAX + NICKS_MAX + SPARE_MAX + PINNED_MAX < WATCHED_MAX);
 /// Longer texts are no nicknames, and a server would refuse their whole batch.
 const NICK_BYTES_MAX: usize = 128;
 /// The pause after a request, which leaves most of the rate limit to the user.
@@ -55,8 +57,8 @@ pub(crate) struct Profiles {
     /// Whom the front end shows. The nicknames are in lower case.
     accounts: Vec<AccountId>,
     nicks: Vec<String>,
-    /// The user, and the other side of the active conversation.
-    pinned: [AccountId; 2],
+    /// Whose profiles are needed whatever the front end shows.
+    pinned: Vec<AccountId>,
     /// Those of the nicknames that the current server was asked for.
     requested_nicks: Vec<String>,
     /// How many profiles have been requested.
@@ -185,8 +187,9 @@ impl Profiles {
     }
 
     /// Sends the next batch, if one is due.
-    pub(super) fn advance(&mut self, pinned: [AccountId; 2], session: &mut Session) {
-        if std::mem::replace(&mut self.pinned, pinned) != pinned {
+    pub(super) fn advance(&mut self, pinned: Vec<AccountId>, session: &mut Session) {
+        if self.pinned != pinned {
+            self.pinned = pinned;
             self.check_soon();
         }
         let now = session.now();
@@ -211,7 +214,7 @@ impl Profiles {
     /// Makes entries for everyone who is shown, and drops those that were shown longest ago.
     fn start_round(&mut self) {
         self.round += 1;
-        for account in Vec::from_iter(self.shown().chain(self.pinned)) {
+        for account in Vec::from_iter(self.shown().chain(self.pinned.iter().copied())) {
             self.entry(account).shown_in = self.round;
         }
         let spare = self.entries.iter().filter(|entry| entry.shown_in < self.round).count();

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use chatty_protocol::client::Ticket;
 use chatty_protocol::features::account::notifications::{
-    DAY_MINUTES, NotificationPreferences, OFFSETS_MAX, SetNotificationPreferences, TimeZone,
+    NotificationPreferences, OFFSETS_MAX, SetNotificationPreferences, TimeZone,
 };
 use chatty_protocol::time::Time;
 
@@ -13,7 +13,8 @@ use crate::model::{ConversationId, DoNotDisturb, NotificationSettings};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
 
-const MINUTE_MS: u64 = 60_000;
+/// The longest timer, because a pause can end at any time.
+const TIMER_MAX: Duration = Duration::from_hours(24);
 
 /// The account's preferences, and this device's time zone.
 #[derive(Clone, Debug, Default)]
@@ -97,17 +98,9 @@ impl Notifications {
 
     /// Sets the timer for the next start or end of the quiet time. Returns whether the last one has passed.
     pub(crate) fn advance(&mut self, session: &Session) -> bool {
-        let (preferences, now_ms) = (self.current(), session.clock_ms());
-        let minute = preferences.time_zone.minute_of_day(now_ms);
-        let until = |boundary: u16| {
-            let minutes = (boundary % DAY_MINUTES + DAY_MINUTES - minute - 1) % DAY_MINUTES + 1;
-            u64::from(minutes) * MINUTE_MS - now_ms % MINUTE_MS
-        };
-        let hours = preferences.quiet_hours.map(|(start, end)| until(start).min(until(end)));
-        let pause = preferences.paused_until_ms.checked_sub(now_ms).filter(|ms| *ms > 0);
-        let day_ms = u64::from(DAY_MINUTES) * MINUTE_MS;
-        let next = hours.into_iter().chain(pause).min().map(|ms| ms.min(day_ms));
-        let next = next.map(|ms| session.now() + Duration::from_millis(ms));
+        let now_ms = session.clock_ms();
+        let next = self.current().next_change_ms(now_ms).filter(|ms| *ms < u64::MAX);
+        let next = next.map(|ms| session.now() + Duration::from_millis(ms - now_ms).min(TIMER_MAX));
         std::mem::replace(&mut self.changes_at, next).is_some_and(|at| at <= session.now())
     }
 
@@ -120,6 +113,10 @@ impl Notifications {
                 _ => DoNotDisturb::Off,
             },
             quiet_hours: preferences.quiet_hours,
+            weekend_quiet_hours: preferences.weekend_quiet_hours,
+            quiet_until_ms: preferences
+                .next_change_ms(session.clock_ms())
+                .filter(|ms| self.is_quiet(session) && *ms < u64::MAX),
             time_zone: preferences.time_zone.name.clone(),
             is_quiet: self.is_quiet(session),
             requires_at: preferences.requires_at,

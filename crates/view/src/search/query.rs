@@ -14,7 +14,8 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
     let (mut words, mut is_quoted) = (Vec::new(), false);
     // Phones type curly quotes.
     let query = query.replace(['“', '”', '„'], "\"");
-    for word in query.split_whitespace() {
+    let mut all = query.split_whitespace();
+    while let Some(word) = all.next() {
         let filter = word.split_once(':').filter(|_| !is_quoted);
         let (name, value) = filter.unwrap_or_default();
         let midnight = || {
@@ -29,7 +30,16 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
                 days(value).ok_or_else(problem)? * DAY_MS - i64::from(utc_offset_minutes) * 60_000;
             Ok::<_, String>(Some(u64::try_from(ms).unwrap_or(0)))
         };
-        let bare = value.trim_start_matches(['#', '@']).to_owned();
+        let mut bare = value.trim_start_matches(['#', '@']).to_owned();
+        // A full name is in quotes.
+        if ["in", "from"].iter().any(|it| it.eq_ignore_ascii_case(name)) && bare.starts_with('"') {
+            while bare.matches('"').count() == 1
+                && let Some(next) = all.next()
+            {
+                bare = format!("{bare} {next}");
+            }
+            bare = bare.trim_matches(['"', '@']).to_owned();
+        }
         match name.to_lowercase().as_str() {
             "in" | "from" if bare.is_empty() => {
                 return Err(tr!(

@@ -56,7 +56,7 @@ impl View {
             Action::Submit => self.submit(),
             Action::SubmitConfirmed => self.submit_draft(),
             Action::RunCommand(text) => self.run(self.parse(&text)),
-            Action::Request(Request::CreateGroup(nicks))
+            Action::Request(Request::OpenGroup(nicks))
                 if let Some(conv) = self.rooms.group_with(&nicks, &self.conversations) =>
             {
                 self.go_to(conv)

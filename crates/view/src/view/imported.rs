@@ -57,7 +57,7 @@ impl View {
         else {
             return;
         };
-        let is_closed = self.conversations.closed_directs().contains(peer);
+        let is_closed = self.conversations.closed().contains(&ConversationId::Person(*peer));
         let Some(earlier) = self.conversations.get_mut(&room) else { return };
         if is_closed && earlier.counts.unread == 0 {
             return;
@@ -103,7 +103,7 @@ impl View {
     /// Says that the other person has not joined, if that is so.
     pub(super) fn waiting_reason(&self, conv: ConversationId) -> Option<String> {
         self.session.imported.state(conv).filter(|state| **state == DirectState::Waiting)?;
-        let name = self.rooms.group(conv)?.pop()?.nick;
+        let name = self.rooms.group(conv, &self.session)?.pop()?.nick;
         Some(tr!(
             "imported-not-joined",
             "{name} hasn't joined yet. You can send them messages once they have.",

@@ -32,6 +32,7 @@ impl View {
             self.conversations.get_or_insert(conv, &nick);
         }
         self.activate(conv);
+        self.navigation.release_mark();
         self.composer.cancel_lookup(&mut self.conversations, &self.session);
     }
 
@@ -204,6 +205,15 @@ impl View {
                 );
                 self.show_in_active(EntryKind::Error, text);
             }
+            ConversationId::Room(room) if room.is_conversation() => {
+                let room = conversation.room_reference(room);
+                self.session.request(
+                    conv,
+                    RequestPurpose::Background,
+                    Ask::Close { room, mode: CloseMode::Keep },
+                );
+                self.close_conversation(conv);
+            }
             ConversationId::Room(room) if self.conversations.removal_reason(conv).is_none() => {
                 let room = conversation.room_reference(room);
                 self.session.request(
@@ -217,19 +227,19 @@ impl View {
                     self.go_to_previous(conv);
                 }
             }
-            _ => {
-                if let ConversationId::Person(account) = conv
-                    && self.conversations.close_direct(account)
-                {
-                    self.composer.save_later(&self.session);
-                }
-                self.remove_conversation(conv);
-            }
+            ConversationId::Room(_) => self.remove_conversation(conv),
+            ConversationId::Person(_) => self.close_conversation(conv),
         }
         if self.conversations.active_id() != active && self.composer.is_logging_in() {
             // The input waiting for the login was typed in the room being left.
             self.composer.cancel_lookup(&mut self.conversations, &self.session);
         }
+    }
+
+    fn close_conversation(&mut self, conv: ConversationId) {
+        self.conversations.close(conv);
+        self.composer.save_later(&self.session);
+        self.remove_conversation(conv);
     }
 
     /// Handles a completed leave. A draft started there meanwhile is kept, and is not sent to any

@@ -65,13 +65,15 @@ impl View {
         all.retain(|(conv, _)| imported.shown_in(**conv).is_none());
         let dormant = imported.dormant(&self.conversations);
         all.sort_by_cached_key(|(conv, c)| match conv {
-            ConversationId::Room(_) if imported.state(**conv).is_none() => {
+            ConversationId::Room(room)
+                if imported.state(**conv).is_none() && !room.is_conversation() =>
+            {
                 (0, Reverse(None), c.name.to_lowercase(), **conv)
             }
             _ => (1, Reverse(c.counts.newest), c.name.to_lowercase(), **conv),
         });
         let entry = |(conv, c): (&ConversationId, &Conversation)| {
-            let group = self.rooms.group(*conv);
+            let group = self.rooms.group(*conv, &self.session);
             let counts = match (self.preferences.is_silenced(*conv, &self.session), conv) {
                 _ if self.is_being_read(*conv, c) => (0, 0),
                 (false, _) => {
@@ -111,6 +113,12 @@ impl View {
                 is_favourite,
                 is_archived,
                 group,
+                full_name: match conv {
+                    ConversationId::Person(account) => {
+                        self.people.full_name(*account).map(str::to_owned)
+                    }
+                    ConversationId::Room(_) => None,
+                },
                 can_add_people: self.rooms.can_add_people(*conv, &self.conversations),
                 is_imported,
                 is_dormant: dormant.contains(conv) && !is_used,
@@ -156,12 +164,14 @@ impl View {
             is_room && chat.can_administer && !chat.is_owner && c.join_policy == Door::Open;
         let rank = c.rank.or(administers.then_some(Rank::Op));
         let is_moderator = is_room
+            && !conv.is_group_conversation()
             && (rank >= Some(Rank::Op) || chat.is_owner)
             && self.conversations.removal_reason(conv).is_none();
         Some(ActiveConversation {
             id: conv,
             name: c.name.clone(),
             is_private: c.join_policy == Door::Invited,
+            is_group_conversation: conv.is_group_conversation(),
             rules: c.rules.map(rule_arguments).unwrap_or_default(),
             role: rank.map(Into::into),
             topic: c.topic.text().to_owned(),
@@ -199,7 +209,7 @@ impl View {
             unread: self.unread_in_active(conv, c),
             is_favourite: self.rooms.is_favourite(conv, &self.session),
             is_archived,
-            group: self.rooms.group(conv),
+            group: self.rooms.group(conv, &self.session),
             can_add_people: self.rooms.can_add_people(conv, &self.conversations),
             can_archive: is_moderator,
             can_pin: is_moderator && !is_archived,
@@ -216,6 +226,7 @@ impl View {
         matcher: &MentionMatcher,
     ) -> TimelineEntry {
         let (entry, pending) = self.session.with_queued_changes(conv, entry);
+        let entry = self.with_current_nicks(conv, entry);
         let entry = entry.as_ref();
         let typed = match entry.kind {
             EntryKind::Message | EntryKind::Emote | EntryKind::Notice => {
@@ -257,6 +268,7 @@ impl View {
         }
         self.add_message_details(conv, entry, &mut shown);
         self.add_attention(conv, entry, &mut shown);
+        self.add_mentioned(entry, &mut shown);
         shown
     }
 
@@ -272,7 +284,10 @@ impl View {
     pub fn complete(&self, before: &str) -> Vec<String> {
         let rooms =
             self.conversations.iter().filter(|(conv, _)| matches!(conv, ConversationId::Room(_)));
-        let rooms = rooms.filter(|(conv, _)| self.session.imported.state(**conv).is_none());
+        let rooms = rooms.filter(|(conv, _)| {
+            self.rooms.group(**conv, &self.session).is_none()
+                && self.session.imported.state(**conv).is_none()
+        });
         let rank = self.conversations.rank_in_active().unwrap_or(Rank::Member);
         let mut found = crate::commands::completion::complete(
             before,

@@ -74,6 +74,15 @@ impl View {
                 if self.session.changes.is_some()
                     || !self.messages.deleted().contains(&identity) =>
             {
+                // A note ends with this run, but a draft doesn't.
+                if let Some(conversation) =
+                    self.conversations.get_mut(&conv).filter(|it| it.composer_mode.is_none())
+                    && self.session.changes.is_some()
+                {
+                    conversation.draft =
+                        join_drafts(std::mem::take(&mut conversation.draft), text.clone());
+                    self.composer.save_later(&self.session);
+                }
                 let text = if failure.is_certain() {
                     tr!(
                         "view-edit-text-failed",

@@ -58,7 +58,7 @@ impl View {
             self.show_note(conv, EntryKind::Error, reason);
             return false;
         }
-        let Some(pieces) = split_message(text, PARTS_MAX) else {
+        let Some(pieces) = split_message(&self.with_nicks(conv, text).0, PARTS_MAX) else {
             let reason = tr!(
                 "view-message-too-long",
                 "That message is too long (the limit is 1 MB). It is saved as a draft."
@@ -126,6 +126,7 @@ impl View {
         }
         if let Some(entry) = conversation.timeline.remove(id) {
             let text = entry_text::as_typed(entry.kind, &entry.text);
+            conversation.is_draft_urgent &= !entry.is_urgent;
             self.send_part(active, &text, SendOptions::of_entry(&entry), entry.file);
         }
     }
@@ -220,6 +221,7 @@ impl View {
 
     pub(super) fn start_upload(&mut self, to: Destination, file: Attachment, caption: &str) {
         let (Destination { conv, options }, caption) = (to, caption.trim());
+        let caption = &self.with_nicks(conv, caption).0;
         let problem = if self.composer.is_logging_in() {
             Some(tr!("view-because-logging-in", "you are still logging in"))
         } else if !self.conversations.contains_key(&conv) {

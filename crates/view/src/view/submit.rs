@@ -25,6 +25,7 @@ impl View {
                 &self.session,
             )
             .or_else(|| self.room_mention_warning(active))
+            .or_else(|| self.name_question(active))
             && !is_confirmed(
                 active,
                 &self.composer,
@@ -46,6 +47,15 @@ impl View {
             return self.show_note(active, EntryKind::Error, question);
         }
         self.submit_draft();
+    }
+
+    fn name_question(&self, active: ConversationId) -> Option<String> {
+        match self.parse(self.composer.draft(&self.conversations)) {
+            ParsedInput::Text(text) | ParsedInput::Marked(_, text) => {
+                self.with_nicks(active, &text).1
+            }
+            _ => None,
+        }
     }
 
     fn room_mention_warning(&self, active: ConversationId) -> Option<String> {
@@ -117,7 +127,7 @@ impl View {
             return false;
         };
         let (entry, message) = (editing.entry, editing.message);
-        let text = self.composer.draft(&self.conversations).to_owned();
+        let (text, _) = self.with_nicks(conv, self.composer.draft(&self.conversations));
         if password_at(&text).is_some() {
             let reason = tr!(
                 "view-edit-looks-like-password",

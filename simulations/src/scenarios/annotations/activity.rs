@@ -176,8 +176,8 @@ impl Inbox {
                 unread == self.unseen,
             )?;
             context.require(
-                &format!("{server} counts the unread replies, not {replies}"),
-                replies == self.unseen_replies.len(),
+                &format!("{server} counts the unread replies that are no mentions, not {replies}"),
+                replies == self.unseen_replies.difference(&self.unseen).count(),
             )?;
             context.require(&format!("{server} has sent what it lists"), sent.eq(listed))?;
         }

@@ -87,6 +87,8 @@ pub(crate) enum Denied {
     Archived,
     /// Only the user's role in the chat allows it, and their credential doesn't have that.
     LimitedLogin,
+    /// It is a group conversation, which has no moderators.
+    Equals,
 }
 
 /// The refusal for a room that does not exist.
@@ -139,6 +141,10 @@ impl Denied {
                 )
             }
             Self::Unknown => return no_such_room(&name.to_arg().to_string()),
+            Self::Equals => text!(
+                "conversation-has-no-moderators",
+                "nobody can do that in a group conversation; start a new one, or create a private room"
+            ),
             Self::Uninvited => {
                 text!("room-is-private", "{name} is private; ask a moderator to add you", name)
             }
@@ -256,6 +262,7 @@ impl Denied {
             Self::AddressBanned => Why::AddressBanned,
             Self::BelowLevel(_) | Self::Writers(Writers::Ops) | Self::SteppedDown => Why::OpsOnly,
             Self::Archived
+            | Self::Equals
             | Self::LimitedLogin
             | Self::Quiet
             | Self::Silenced

@@ -225,7 +225,11 @@ pub(crate) fn check_permission(
             Permission::Ban => is_founder(rooms, room, by) || administers(rooms, room, by),
             // An abandoned room would otherwise hold its name forever. The cluster's owner sees it
             // in their room list.
-            Permission::Delete => owner(rooms) == Some(by) && rooms.members(room).next().is_none(),
+            Permission::Delete => {
+                owner(rooms) == Some(by)
+                    && rooms.members(room).next().is_none()
+                    && !room.is_conversation()
+            }
             _ => false,
         };
         if allowed {
@@ -394,6 +398,13 @@ fn access_level(
 
 fn role_level(rooms: &Rooms, room: RoomId, by: AccountId) -> AccessLevel {
     match rooms.rank(room, by) {
+        _ if room.is_conversation()
+            && rooms.is_member(room, by)
+            && !bug!(ConversationHasModerators) =>
+        {
+            AccessLevel::Member
+        }
+        _ if room.is_conversation() && !rooms.is_member(room, by) => AccessLevel::Outside,
         _ if owner(rooms) == Some(by) => AccessLevel::Founder,
         Rank::Founder => AccessLevel::Founder,
         Rank::Op => AccessLevel::Op,
@@ -420,6 +431,7 @@ fn denial_reason(
             Denied::Removal(removal, rules.door)
         }
         (AccessLevel::Admitted, _) => Denied::Unjoined,
+        (AccessLevel::Member, _) if room.is_conversation() => Denied::Equals,
         (AccessLevel::Member | AccessLevel::Op | AccessLevel::Founder, _) => {
             Denied::BelowLevel(required)
         }

@@ -6,7 +6,7 @@ use chatty_protocol::features::account::api_tokens::ApiTokenId;
 
 use crate::bugs::bug;
 use crate::chat::rooms::Rooms;
-use crate::types::id::{AccountId, DeviceId};
+use crate::types::id::{AccountId, DeviceId, Mid};
 use crate::types::token::{DeviceClaims, DeviceScope, LoginClaims, Token};
 
 /// The first half of the device ID with which a file ticket names an API token. The second half is the token's ID.
@@ -39,7 +39,7 @@ impl Scope {
 /// What a session or a ticket has proved.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Credential {
-    /// Guests and visitors have none. That of an API token is the one that created it.
+    /// Visitors have none, and guests only on a device that they approved. That of an API token is the one that created it.
     pub(crate) login: Option<LoginClaims>,
     pub(crate) device: DeviceClaims,
     pub(crate) api_token: Option<ApiTokenId>,
@@ -80,6 +80,11 @@ impl Credential {
         }
     }
 
+    /// Whether it was issued while the account had neither a password nor a provider.
+    pub(crate) fn is_of_guest(self, account: AccountId) -> bool {
+        self.login.is_none_or(|it| it.password == Mid::default() && !account.is_of_provider())
+    }
+
     pub(crate) fn scope(self, rooms: &Rooms, account: AccountId) -> Scope {
         if self.api_token.is_some() {
             return Scope::ApiToken;
@@ -88,6 +93,7 @@ impl Credential {
             return if account.is_of_visitor() { Scope::Visitor } else { Scope::Guest };
         }
         match self.device_scope(rooms, account) {
+            DeviceScope::Full if self.is_of_guest(account) => Scope::Guest,
             DeviceScope::Full => Scope::Login,
             DeviceScope::Unknown if bug!(UnknownDeviceIsFull) => Scope::Login,
             DeviceScope::App | DeviceScope::Unknown => Scope::App,

@@ -37,6 +37,8 @@ pub(crate) const PASSWORD: u128 = 2;
 /// The subkey of a guest's last visit, if their name can expire: a [`GuestUsage`].
 pub(crate) const LAST_USED: u128 = 3;
 
+/// Stands for the device on which a guest joined, which has no record.
+pub(crate) const GUEST_DEVICE: DeviceId = DeviceId::new(0);
 /// The maximum number of devices per account.
 pub(crate) const DEVICES_MAX: usize = 1000;
 
@@ -192,7 +194,9 @@ impl Rooms {
 
     /// What a device can do, if this server has its record and those of the devices that approved it.
     pub(crate) fn device_scope(&self, account: AccountId, device: DeviceId) -> DeviceScope {
-        let mut chain = self.approvers(account, device).into_iter().chain([device]);
+        let approvers =
+            self.approvers(account, device).into_iter().filter(|it| *it != GUEST_DEVICE);
+        let mut chain = approvers.chain([device]);
         if self.is_app(account, device) {
             DeviceScope::App
         } else if chain.all(|it| self.has(registers::device(account, it))) {
@@ -230,7 +234,7 @@ impl Rooms {
     /// The claims for a token of a device, if it has access.
     pub(crate) fn claims_of(&self, account: AccountId, device: DeviceId) -> Option<LoginClaims> {
         self.active_device(account, device)?;
-        Some(self.generation(account)?.claims(device))
+        Some(self.generation(account).unwrap_or_default().claims(device))
     }
 
     /// A guest's last visit, if their name can expire.
@@ -254,7 +258,7 @@ impl Rooms {
         account: AccountId,
         id: DeviceId,
     ) -> Option<(Hlc, StoredDevice)> {
-        let generation = self.generation(account)?;
+        let generation = self.generation(account).unwrap_or_default();
         self.device(account, id).filter(|(_, device)| {
             device.access == DeviceAccess::Open
                 && device.password == generation.id
@@ -297,10 +301,11 @@ impl Rooms {
                  with the earlier one, or ask the owner for a reset link"
             ));
         }
-        // A guest, or an account whose password has not reached this server yet.
-        let Some(generation) = self.generation(account) else { return Ok(()) };
-        // Another server may know newer credentials.
-        if given.is_none_or(|it| it.password != generation.id && it.set_at <= generation.since) {
+        // A guest has no generation, nor has an account whose password has not reached this server yet. Another server
+        // may know newer credentials.
+        if let Some(generation) = self.generation(account)
+            && given.is_none_or(|it| it.password != generation.id && it.set_at <= generation.since)
+        {
             return Err(self.outdated_login(account, given));
         }
         let device = given.and_then(|it| self.device(account, it.device)).map(|(_, device)| device);

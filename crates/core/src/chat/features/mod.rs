@@ -130,7 +130,9 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::ASSIGNMENT => admin::identities::assigned(context),
         kinds::PUSH_SUBSCRIPTION => context.add_push_subscriber(),
         kinds::NOTIFY_ALL => context.changed_push_settings(),
-        kinds::PROFILE | kinds::PHOTO | kinds::CUSTOM_EMOJI => profiles::changed(context),
+        kinds::PROFILE | kinds::PHOTO | kinds::CUSTOM_EMOJI | kinds::NOTIFICATIONS => {
+            profiles::changed(context)
+        }
         kinds::API_TOKEN => context.review_sessions(context.event.actor),
         _ => {}
     }

@@ -60,7 +60,7 @@ impl Chat {
             None => {
                 known_ms.saturating_add(RECORD_ARRIVES_WITHIN_MS) < now_ms
                     && node.is_fully_synced()
-                    && rooms.generation(account).is_some()
+                    && (rooms.generation(account).is_some() || credential.is_of_guest(account))
             }
         };
         if is_lost && !bug!(UnrecordedLoginWorks) {

@@ -62,6 +62,8 @@ pub struct ImportedMessage {
     pub part_of: Option<Identity>,
     /// Whether its text names a file that could not be read.
     pub lacks_file: bool,
+    /// The author under whom an earlier release may have stored it.
+    pub former_author: Option<AccountId>,
 }
 
 impl ImportedMessage {
@@ -81,6 +83,7 @@ impl ImportedMessage {
             urgent_for: Vec::new(),
             part_of: None,
             lacks_file: false,
+            former_author: None,
         }
     }
 

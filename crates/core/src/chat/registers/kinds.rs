@@ -321,6 +321,14 @@ registers! {
         /// Someone has posted in it since.
         direct_resumed(room: RoomId) at (room, 1) => bool, First;
     }
+    PROVIDER_REJECTION = 79 since 6, revokes Nothing, notifies [] {
+        /// A hash of the client settings that the sign-on provider rejected at the last login.
+        provider_rejection() at (cluster(), 0) => Option<u128>, Last;
+    }
+    CONVERSATION = 80 since 6, revokes Nothing, notifies [] {
+        /// The accounts from which a group conversation's ID is derived.
+        conversation_members(room: RoomId) at (room, 0) => BTreeSet<AccountId>, First;
+    }
 }
 
 /// The subkey of the status, which follows those of the [`ProfileField`]s.

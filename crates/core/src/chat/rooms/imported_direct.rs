@@ -27,7 +27,12 @@ pub(crate) fn is_direct(rooms: &Rooms, room: RoomId) -> bool {
         )
 }
 
-/// Whether it is one in which nobody has written since.
+/// Whether a room stands for direct messages: it is such a one, or a group conversation.
+pub(crate) fn is_group_direct(rooms: &Rooms, room: RoomId) -> bool {
+    room.is_conversation() || is_direct(rooms, room)
+}
+
+/// Whether it is an imported one in which nobody has written since.
 pub(crate) fn is_dormant(rooms: &Rooms, room: RoomId) -> bool {
     is_direct(rooms, room) && !rooms.has(registers::direct_resumed(room))
 }

@@ -73,10 +73,10 @@ impl Rooms {
         rules::transferred_to(self, room).or_else(|| self.creator(room))
     }
 
-    /// The user who created a room, or who holds the imported identity that did.
+    /// The user who created a room, or who holds the imported identity that did. A group conversation has none.
     pub(super) fn creator(&self, room: RoomId) -> Option<AccountId> {
         match self.registers.get(&RegisterKey::Room(room)) {
-            Some(Register::Room { founder, .. }) => {
+            Some(Register::Room { founder, .. }) if !room.is_conversation() => {
                 Some(self.identity_holder(*founder).unwrap_or(*founder))
             }
             _ => None,

@@ -90,7 +90,7 @@ pub struct Rooms {
     pub(super) owner: Option<AccountId>,
     /// Each account's direct-message rooms.
     directs: BTreeMap<AccountId, BTreeSet<RoomId>>,
-    /// The total number of direct conversations.
+    /// The total number of direct and group conversations.
     conversations: usize,
     /// The rooms that each account has created, including deleted ones.
     founded: BTreeMap<AccountId, BTreeSet<RoomId>>,
@@ -211,6 +211,10 @@ impl Rooms {
                 self.masks.update(room, subkey, value);
             }
             (RegisterKey::Feature(OWNER, ..), _) => self.owner = ownership::granted_to(self),
+            (RegisterKey::Room(room), _) if room.is_conversation() => {
+                self.conversations += usize::from(before.is_none());
+                applied.renamed_rooms = self.reindex_names(room);
+            }
             (RegisterKey::Room(room), Register::Room { founder, .. }) => {
                 match before {
                     Some(Register::Room { founder, .. }) => {
@@ -395,7 +399,7 @@ impl Rooms {
         self.rooms.saturating_sub(self.deleted_rooms)
     }
 
-    /// The number of direct conversations.
+    /// The number of direct and group conversations.
     pub const fn conversations(&self) -> usize {
         self.conversations
     }

@@ -122,6 +122,17 @@ impl Rooms {
         self.profiles.by_text.range((from, Bound::Unbounded)).map(|(text, id)| (&**text, *id))
     }
 
+    /// The users whose full name is this one, or else starts with it as a first name.
+    pub(crate) fn with_name(&self, name: &str) -> Vec<AccountId> {
+        let name = searchable(name);
+        let starting_with = |start: String| {
+            let from = self.directory(Some((&start, AccountId::new(0))));
+            Vec::from_iter(from.take_while(|(text, _)| text.starts_with(&start)).map(|(_, it)| it))
+        };
+        let full = starting_with(format!("{name}\n"));
+        if full.is_empty() { starting_with(format!("{name} ")) } else { full }
+    }
+
     /// Whether an account's full name looks like another user's name or nickname.
     pub(crate) fn has_namesake(&self, account: AccountId, name: &str) -> bool {
         appearances(name).into_iter().any(|hash| self.profiles.namesake(account, hash).is_some())

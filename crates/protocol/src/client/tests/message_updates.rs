@@ -10,7 +10,12 @@ fn receive(client: &mut Client, conn: Conn, update: &impl Tell) {
 }
 
 fn edited(entry: &Line, text: &str) -> MessageUpdate {
-    let edit = Some(Edit { mid: Mid::new(1), time_ms: 1, text: text.into() });
+    let edit = Some(Edit {
+        mid: Mid::new(1),
+        time_ms: 1,
+        text: text.into(),
+        mentioned: Default::default(),
+    });
     MessageUpdate::new(entry.identity().unwrap(), Annotations { edit, ..Annotations::default() })
 }
 

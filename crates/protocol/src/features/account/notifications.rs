@@ -25,6 +25,9 @@ pub struct NotificationPreferences {
     pub requires_at: bool,
     /// Whether urgent messages obey muting, do not disturb and quiet hours.
     pub silences_urgent: bool,
+    /// The quiet hours of Saturdays and Sundays, if they differ. Equal minutes mean the whole day.
+    #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Option::is_none")]
+    pub weekend_quiet_hours: Option<(u16, u16)>,
 }
 
 /// A time zone as its offsets for the next years. Clients compute them, so servers need no time zone database.
@@ -44,6 +47,12 @@ impl TimeZone {
         current.or(self.offsets.first()).map_or(0, |(_, minutes)| *minutes)
     }
 
+    fn is_weekend(&self, unix_ms: u64) -> bool {
+        let minutes = i128::from(unix_ms / 60_000) + i128::from(self.offset_at(unix_ms));
+        // Day 0 was a Thursday.
+        matches!(minutes.div_euclid(DAY_MINUTES.into()).rem_euclid(7), 2 | 3)
+    }
+
     /// The local minute of the day at this Unix millisecond.
     pub fn minute_of_day(&self, unix_ms: u64) -> u16 {
         let minutes = i128::from(unix_ms / 60_000) + i128::from(self.offset_at(unix_ms));
@@ -56,13 +65,35 @@ impl NotificationPreferences {
     pub fn is_quiet(&self, unix_ms: u64) -> bool {
         let minute = self.time_zone.minute_of_day(unix_ms);
         let contains = |(start, end): (u16, u16)| {
-            if start <= end {
+            if start < end {
                 (start..end).contains(&minute)
             } else {
                 !(end..start).contains(&minute)
             }
         };
-        unix_ms < self.paused_until_ms || self.quiet_hours.is_some_and(contains)
+        let weekend = self.weekend_quiet_hours.filter(|_| self.time_zone.is_weekend(unix_ms));
+        unix_ms < self.paused_until_ms || weekend.or(self.quiet_hours).is_some_and(contains)
+    }
+
+    /// The first Unix millisecond after this one at which [`Self::is_quiet`] changes, if it does within a week.
+    pub fn next_change_ms(&self, unix_ms: u64) -> Option<u64> {
+        const MINUTE_MS: u64 = 60_000;
+        const WEEK_MS: u64 = 7 * DAY_MINUTES as u64 * MINUTE_MS;
+        let hours = self.quiet_hours.into_iter().chain(self.weekend_quiet_hours);
+        let boundaries = Vec::from_iter(hours.flat_map(|(start, end)| [start, end, 0]));
+        let next = |at: &u64| {
+            let minute = self.time_zone.minute_of_day(*at);
+            let daily = boundaries.iter().map(|boundary| {
+                let minutes = (boundary % DAY_MINUTES + DAY_MINUTES - minute - 1) % DAY_MINUTES + 1;
+                (at - at % MINUTE_MS).saturating_add(u64::from(minutes) * MINUTE_MS)
+            });
+            let offsets = self.time_zone.offsets.iter().map(|(from_ms, _)| *from_ms);
+            daily.chain(offsets).chain([self.paused_until_ms]).filter(|ms| ms > at).min()
+        };
+        let (from_ms, is_quiet) = (unix_ms.max(self.paused_until_ms), self.is_quiet(unix_ms));
+        std::iter::successors(Some(from_ms), next)
+            .take_while(|at| *at < from_ms.saturating_add(WEEK_MS))
+            .find(|at| self.is_quiet(*at) != is_quiet)
     }
 }
 

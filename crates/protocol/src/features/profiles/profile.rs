@@ -33,6 +33,10 @@ pub struct UserProfile {
     pub is_online: bool,
     /// Whether the account was deleted.
     pub is_deleted: bool,
+    /// From when until when their notifications are paused, now or next, in Unix milliseconds. Only a [`ProfileList`]
+    /// has it.
+    #[serde(skip)]
+    pub pause_ms: Option<(u64, u64)>,
 }
 
 /// A short note beside a user's name.
@@ -88,10 +92,32 @@ pub struct GetProfiles {
 /// Profiles that were requested or have changed.
 #[update(81)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[serde(from = "EncodedList", into = "EncodedList")]
 #[non_exhaustive]
 pub struct ProfileList {
     /// The profiles.
     pub profiles: Vec<UserProfile>,
+}
+
+/// The profiles, followed by the pause of each.
+#[derive(Serialize, Deserialize)]
+struct EncodedList {
+    profiles: Vec<UserProfile>,
+    #[serde(deserialize_with = "crate::types::trailing")]
+    pauses: Vec<Option<(u64, u64)>>,
+}
+
+impl From<ProfileList> for EncodedList {
+    fn from(ProfileList { profiles }: ProfileList) -> Self {
+        Self { pauses: profiles.iter().map(|it| it.pause_ms).collect(), profiles }
+    }
+}
+
+impl From<EncodedList> for ProfileList {
+    fn from(EncodedList { mut profiles, pauses }: EncodedList) -> Self {
+        profiles.iter_mut().zip(pauses).for_each(|(profile, pause)| profile.pause_ms = pause);
+        Self { profiles }
+    }
 }
 
 /// The maximum number of profiles whose changes one session is sent.

@@ -33,6 +33,22 @@ pub struct ExportDetails {
     pub pins: Vec<MessageRef>,
     /// The members who have it as a favourite. A user learns that only of themselves.
     pub favourite_of: Vec<AccountId>,
+    /// Whether only some users can post in it, and whether any are banned or read-only. Absent before 0.4.0.
+    #[serde(deserialize_with = "crate::types::trailing")]
+    pub restrictions: (bool, bool),
+}
+
+impl ExportDetails {
+    /// A warning about the restrictions, which an export doesn't hold.
+    pub fn warning(&self, name: &str) -> Option<String> {
+        let what = match self.restrictions {
+            (false, false) => return None,
+            (true, false) => "who can post",
+            (false, true) => "who is banned or read-only",
+            (true, true) => "who can post and who is banned or read-only",
+        };
+        Some(format!("the export leaves out {what} in {name}; set that again after importing it"))
+    }
 }
 
 /// An account or an imported identity. Only the operator's export has more than the profile.

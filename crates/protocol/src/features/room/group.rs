@@ -21,7 +21,17 @@ pub struct CreateGroup {
     pub people: Vec<UserRef>,
 }
 
-/// The members of a group that was created without a name, by whom clients name it. It precedes the group in the
+/// Opens the group conversation of the requester and these users, and starts it if necessary. Its members are equals and
+/// never change. Until all servers have version 0.4.0, it creates a private room, as [`CreateGroup`] does.
+#[request(175, Changes)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct OpenGroupConversation {
+    /// The members besides the requester: 2 to [`GROUP_MAX`].
+    pub people: Vec<UserRef>,
+}
+
+/// The members of a group conversation, or of a group that was created without a name, by whom clients name it. It precedes the group in the
 /// conversation list.
 #[update(97)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]

@@ -115,8 +115,11 @@ pub struct ActivityPage {
     pub items: Vec<ActivityItem>,
     /// Where to continue, if there may be older items.
     pub next: Option<Key>,
-    /// Whether the server had everything that the other servers have, and had indexed it.
+    /// Whether the server had everything that a majority of the servers has, and had indexed it.
     pub is_complete: bool,
+    /// The first messages of the threads among the items. Absent before 0.4.0.
+    #[serde(deserialize_with = "crate::types::trailing")]
+    pub roots: Vec<Line>,
 }
 
 /// An item with its text.

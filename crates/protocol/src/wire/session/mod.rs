@@ -27,7 +27,7 @@ pub use status::*;
 pub use validation::*;
 
 /// Minor version of the protocol between servers and clients; unknown kinds are skipped.
-pub const CLIENT_MINOR: u16 = 5;
+pub const CLIENT_MINOR: u16 = 6;
 /// From this minor version on a server knows [`Request::Feature`].
 pub const FEATURES_SINCE: u16 = 1;
 /// The first minor version in which a server accepts a room's id in place of its name. See
@@ -48,3 +48,5 @@ pub const AUTHORS_SINCE: u16 = 5;
 pub const ACTIVITY_SINCE: u16 = 5;
 /// The first minor version of clients that are sent the codes and arguments of English texts.
 pub const TEXT_CODES_SINCE: u16 = 5;
+/// The first minor version with group conversations.
+pub const CONVERSATIONS_SINCE: u16 = 6;

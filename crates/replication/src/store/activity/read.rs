@@ -57,6 +57,12 @@ pub struct Membership {
     pub seen: Vector,
 }
 
+impl Membership {
+    fn has_read(&self, key: Key) -> bool {
+        key <= self.read_upto || self.seen.covers(key.event())
+    }
+}
+
 /// What an [`ActivityQuery`] returns.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Detail {
@@ -82,7 +88,7 @@ pub enum Detail {
 pub struct FoundActivity {
     /// The items, newest first.
     pub items: Vec<FoundItem>,
-    /// For a page, the message or the newest reply of each item.
+    /// For a page, the message or the newest reply of each item, and then the first messages of its threads.
     pub lines: Vec<Line>,
     /// For a page, whether older messages are still being indexed.
     pub is_indexing: bool,
@@ -90,7 +96,8 @@ pub struct FoundActivity {
     pub next: Option<Key>,
     /// The saved messages, newest first in each conversation.
     pub saved: Vec<Identity>,
-    /// The messages that are marked as unread, each with its position and the number of messages from there on.
+    /// The messages that are marked as unread, each with its position and the number of messages from there on that
+    /// the read marker covers. That is 0 for a reply that is only in its thread.
     pub marked_unread: Vec<(Identity, Key, usize)>,
     /// For each conversation, the last key of each log among its newest messages.
     pub newest: Vec<(RoomId, Key)>,
@@ -123,6 +130,8 @@ pub(super) struct Reading<'a, V> {
     /// The user's records.
     pub(super) records: &'a BTreeMap<Identity, ActivityRecord>,
     cutoffs: BTreeMap<RoomId, u64>,
+    /// From which key each room or thread is marked as unread.
+    pub(super) marks: BTreeMap<(RoomId, Option<MessageRef>), Key>,
 }
 
 pub(in crate::store) fn answer<V: View>(
@@ -131,8 +140,16 @@ pub(in crate::store) fn answer<V: View>(
 ) -> Result<FoundActivity, V::Error> {
     let records = &BTreeMap::from_iter(view.activity_of(query.account, query.room, RECORDS_MAX)?);
     let annotations = AnnotationReader::new(view);
-    let mut reading = Reading { view, query, annotations, records, cutoffs: BTreeMap::new() };
+    let mut reading = Reading {
+        view,
+        query,
+        annotations,
+        records,
+        cutoffs: BTreeMap::new(),
+        marks: BTreeMap::new(),
+    };
     let mut found = FoundActivity::default();
+    reading.read_marks(&mut found)?;
     match &query.detail {
         Detail::Unread(limit) => {
             reading.unread(*limit, &mut found)?;
@@ -161,10 +178,7 @@ pub(in crate::store) fn answer<V: View>(
             }
         }
     }
-    for (message, key) in reading.flagged(|flag| matches!(flag, Flag::Unread(_, true)))? {
-        let later = Timeline::stored(message.room).after(view, just_before(key), COUNT_MAX)?;
-        found.marked_unread.push((message, key, later.len()));
-    }
+
     Ok(found)
 }
 
@@ -188,20 +202,47 @@ impl<V: View> Reading<'_, V> {
 
     /// Whether an entry is from before the first use of Activity, and was read then.
     pub(super) fn was_read_before(&self, room: RoomId, key: Key) -> bool {
-        let is_covered = |it: &Membership| key <= it.read_upto || it.seen.covers(key.event());
         (key < self.query.first_use || bug!(MarkerCoversMentions))
-            && self.query.memberships.get(&room).is_none_or(is_covered)
+            && self.query.memberships.get(&room).is_none_or(|it| it.has_read(key))
     }
 
     pub(super) fn is_seen(&self, message: &Identity) -> bool {
         self.records.get(message).is_some_and(ActivityRecord::is_seen)
     }
 
+    fn read_marks(&mut self, found: &mut FoundActivity) -> Result<(), V::Error> {
+        for (message, key) in self.flagged(|flag| matches!(flag, Flag::Unread(_, true)))? {
+            let details =
+                entry_at(self.view, key)?.map(|it| it.event.details()).unwrap_or_default();
+            let root = details.reply.filter(|_| details.attention.is_thread_only).map(|it| it.root);
+            self.marks.insert((message.room, root), key);
+            let later =
+                Timeline::stored(message.room).after(self.view, just_before(key), COUNT_MAX)?;
+            let membership = self.query.memberships.get(&message.room);
+            let read =
+                later.into_iter().filter(|key| membership.is_none_or(|it| it.has_read(*key)));
+            found.marked_unread.push((
+                message,
+                key,
+                if root.is_some() { 0 } else { read.count().max(1) },
+            ));
+        }
+        Ok(())
+    }
+
+    /// Whether a reply is an item by itself, so that its thread doesn't count it too.
+    fn is_unread_mention(&self, reply: &Identity) -> Result<bool, V::Error> {
+        let own = self.records.get(reply).and_then(|record| record.mention);
+        let mention = own.or(self.view.activity(EVERYONE, reply)?.and_then(|it| it.mention));
+        Ok(mention.is_some() && !self.is_seen(reply))
+    }
+
     /// All mentions and followed threads, newest first. A thread counts as unread here if it may be.
     fn candidates(&self) -> Result<Vec<FoundItem>, V::Error> {
         let (query, mut items) = (self.query, Vec::new());
         let mention = |message: &Identity, (key, kind): (Key, ActivityKind), is_seen: bool| {
-            let is_unread = !is_seen && !self.was_read_before(message.room, key);
+            let is_marked = self.marks.get(&(message.room, None)).is_some_and(|from| *from <= key);
+            let is_unread = is_marked || (!is_seen && !self.was_read_before(message.room, key));
             query.within.covers(key.event()).then(|| item(kind, *message, key, is_unread))
         };
         for (message, record) in self.records {
@@ -210,8 +251,13 @@ impl<V: View> Reading<'_, V> {
                 && query.memberships.contains_key(&message.room)
             {
                 let newest_replies = self.unread_logs(message.room, record);
-                let thread =
-                    item(ActivityKind::Thread, *message, *newest, !newest_replies.is_empty());
+                let is_marked = self.marks.contains_key(&(message.room, Some((*message).into())));
+                let thread = item(
+                    ActivityKind::Thread,
+                    *message,
+                    *newest,
+                    is_marked || !newest_replies.is_empty(),
+                );
                 items.push(FoundItem { newest_replies, ..thread });
             }
         }
@@ -238,7 +284,10 @@ impl<V: View> Reading<'_, V> {
         if item.kind != ActivityKind::Thread {
             return self.is_visible(&item.message);
         }
-        item.new_replies = self.unread_replies(&item.message, &item.newest_replies)?.len();
+        item.new_replies = 0;
+        for (_, reply) in self.unread_replies(&item.message, &item.newest_replies)? {
+            item.new_replies += usize::from(!self.is_unread_mention(&reply)?);
+        }
         item.is_unread = item.new_replies > 0;
         Ok(true)
     }
@@ -295,6 +344,10 @@ impl<V: View> Reading<'_, V> {
         };
         let candidates =
             if filter == ActivityFilter::Saved { self.saved()? } else { self.candidates()? };
+        let is_mention =
+            |item: &&FoundItem| item.kind != ActivityKind::Thread && filter == ActivityFilter::All;
+        let mentions = BTreeSet::from_iter(candidates.iter().filter(is_mention).map(|it| it.key));
+        let mut roots = Vec::new();
         for mut item in candidates.into_iter().filter(|item| item.key < before && passes(item)) {
             // A mention and its thread can have the same key, and must not be on different pages.
             if let Some(last) =
@@ -307,7 +360,12 @@ impl<V: View> Reading<'_, V> {
                 continue;
             }
             let entry = match item.kind {
-                ActivityKind::Thread => self.newest_reply(&item)?,
+                // The mention in its newest reply stands for it.
+                ActivityKind::Thread if !item.is_unread && mentions.contains(&item.key) => None,
+                ActivityKind::Thread => {
+                    roots.extend(self.root(&item.message)?);
+                    self.newest_reply(&item)?
+                }
                 _ => entry_at(self.view, item.key)?,
             };
             if let Some(entry) = entry {
@@ -315,6 +373,7 @@ impl<V: View> Reading<'_, V> {
                 found.items.push(item);
             }
         }
+        found.lines.extend(roots);
         Ok(())
     }
 }

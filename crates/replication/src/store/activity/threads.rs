@@ -4,12 +4,13 @@ use chatty_protocol::types::event::Identity;
 use chatty_protocol::types::id::{Log, RoomId};
 use chatty_protocol::types::time::Key;
 use chatty_protocol::wire::session::Line;
+use std::collections::BTreeMap;
 
 use super::ActivityRecord;
 use super::read::{COUNT_MAX, FoundItem, Reading};
 use crate::store::View;
 use crate::store::execute_query::entry_at;
-use crate::store::timeline::{Timeline, just_after};
+use crate::store::timeline::{Timeline, just_after, just_before};
 
 /// How many replies of one log are scanned for unread ones.
 const SCANNED_MAX: usize = 1024;
@@ -51,13 +52,23 @@ impl<V: View> Reading<'_, V> {
         Ok(self.is_visible(&message)?.then_some(entry))
     }
 
-    /// Up to [`COUNT_MAX`] unread replies from these logs.
+    /// Up to [`COUNT_MAX`] unread replies: those from these logs, and those that are marked as unread.
     pub(super) fn unread_replies(
         &mut self,
         root: &Identity,
         logs: &[(Log, Key)],
-    ) -> Result<Vec<Key>, V::Error> {
-        let (timeline, mut unread) = (Timeline::thread(root), Vec::new());
+    ) -> Result<BTreeMap<Key, Identity>, V::Error> {
+        let (timeline, mut unread) = (Timeline::thread(root), BTreeMap::new());
+        if let Some(from) = self.marks.get(&(root.room, Some((*root).into()))).copied() {
+            for key in timeline.after(self.view, just_before(from), COUNT_MAX)? {
+                let reply = self.reply_at(key)?.and_then(|entry| entry.identity());
+                unread.extend(
+                    reply
+                        .filter(|it| key == from || it.account != self.query.account)
+                        .map(|it| (key, it)),
+                );
+            }
+        }
         for (log, newest) in logs {
             let position = self.records.get(root).map_or(Key::MIN, |record| record.position(*log));
             let mut below = just_after(*newest);
@@ -74,7 +85,7 @@ impl<V: View> Reading<'_, V> {
                         && reply.account != self.query.account
                         && !self.is_seen(&reply)
                     {
-                        unread.push(*key);
+                        unread.insert(*key, reply);
                     }
                 }
                 if keys.len() < KEYS_STEP {
@@ -83,6 +94,12 @@ impl<V: View> Reading<'_, V> {
             }
         }
         Ok(unread)
+    }
+
+    /// A thread's first message, if it can be shown.
+    pub(super) fn root(&mut self, root: &Identity) -> Result<Option<Line>, V::Error> {
+        let Some(key) = self.view.keys(root)?.into_iter().next() else { return Ok(None) };
+        self.reply_at(key)?.map(|entry| self.annotations.current(entry)).transpose()
     }
 
     /// The reply that stands for a thread in Activity: the newest by someone else.
@@ -123,14 +140,17 @@ impl<V: View> Reading<'_, V> {
             self.view.activity(super::THREADS, &root)?.unwrap_or_default().newest_replies;
         let (is_following, newest_replies) =
             (record.follows(), self.unread_logs(root.room, &record));
-        let unread =
-            if is_following { self.unread_replies(&root, &newest_replies)? } else { Vec::new() };
+        let unread = if is_following {
+            self.unread_replies(&root, &newest_replies)?
+        } else {
+            BTreeMap::new()
+        };
         Ok(FoundThread {
             root,
             replies,
             latest,
             is_following,
-            first_unread: unread.into_iter().min(),
+            first_unread: unread.into_keys().next(),
             newest_replies,
         })
     }

@@ -36,10 +36,16 @@ const IDLE_LIMIT: Duration = Duration::from_secs(130);
 /// With this many connections open, only a trusted proxy's may be idle that long.
 const IDLE_CONNECTIONS_MAX: usize = 256;
 
+/// How long `/cluster.json` waits for the chat's name. A busy server must still list the others.
+const CHAT_NAME_WAIT: Duration = Duration::from_millis(200);
+
 /// The contents of `/cluster.json`.
 #[derive(Serialize)]
 struct Cluster<'a> {
     name: &'a str,
+    /// The chat's name, for the login screen.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    chat: Option<String>,
     pages: Vec<&'a str>,
     /// The origins that each lead to one of the servers that share a name.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
@@ -58,6 +64,7 @@ impl<'a> Cluster<'a> {
         let pages = pages.iter().map(String::as_str);
         Self {
             name,
+            chat: None,
             pages: pages.filter(|page| is_here || !is_loopback_origin(page)).collect(),
             direct: &[],
             guests,
@@ -235,10 +242,11 @@ impl WebGateway {
                     self.0.sessions.guest_policy(|it| it.web),
                     host,
                 );
-                json(
-                    serde_json::to_vec(&Cluster { direct: &site.direct_pages, ..cluster })
-                        .unwrap_or_default(),
-                )
+                let chat = self.0.inbox.request(|replica, _| replica.chat_name());
+                let chat =
+                    tokio::time::timeout(CHAT_NAME_WAIT, chat).await.ok().flatten().flatten();
+                let cluster = Cluster { chat, direct: &site.direct_pages, ..cluster };
+                json(serde_json::to_vec(&cluster).unwrap_or_default())
             }
             "/invitation.json" => {
                 // A server that is catching up may not know of a revocation yet.

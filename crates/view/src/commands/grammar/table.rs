@@ -58,7 +58,7 @@ commands! {
     row("Talk", "/msg NICK [TEXT]", "send a direct message", "/msg bob tea at five?",
         &[("m", "msg"), ("dm", "msg"), ("q", "msg"), ("query", "msg")]),
     /// A group is a private room with these people.
-    row("Talk", "/group NICK NICK…", "start a private group", "/group bob cid", &[]),
+    row("Talk", "/group NICK NICK…", "write to several people", "/group bob cid", &[]),
     row("Talk", "//text", "send text starting with a slash", "//join is a command", &[]),
     /// Also switches to it.
     row("Rooms", "/join ROOM [KEY]", "join or create a room", "/join tea", &[("j", "join"), ("open", "join")]),
@@ -125,7 +125,7 @@ commands! {
     /// argument, toggles it.
     row(MESSAGES, "/dnd [2h|on|off]", "pause your notifications", "/dnd 2h", &[]),
     /// Notifications are paused at these times, in this device's time zone.
-    row(MESSAGES, "/quiet-hours [22:00-7:00|off]", "pause them every day", "/quiet-hours 22:00-7:00", &[]),
+    row(MESSAGES, "/quiet-hours [weekend] [22-7|off]", "pause them every day", "/quiet-hours 22:00-7:00", &[]),
     /// With `name off`, only `@name` mentions you. With `urgent off`, urgent messages obey muting, do not disturb
     /// and quiet hours.
     row(MESSAGES, "/alerts [name|urgent on|off]", "show or change what notifies you", "/alerts name off", &[]),

@@ -78,6 +78,12 @@ impl View {
             }
             AttentionAction::DismissItem(id) => {
                 if let Some((room, change)) = panel.and_then(|it| Some(it.row(&id)?.dismissal())) {
+                    if panel
+                        .and_then(|it| it.row(&id))
+                        .is_some_and(|row| row.is_marked(&self.attention.items))
+                    {
+                        self.attention.items.flags.set(room, FlagChange::ClearUnread);
+                    }
                     self.attention.items.flags.set(room, change);
                     self.attention.items.flags.flush(&mut self.session);
                 }
@@ -144,6 +150,13 @@ impl View {
                     it.time_zone = zone.unwrap_or_else(|| it.time_zone.clone());
                 })?;
             }
+            AttentionAction::SetWeekendQuietHours(hours) => {
+                let zone = self.preferences.notifications.time_zone.clone();
+                self.change_notifications(|it| {
+                    it.weekend_quiet_hours = hours;
+                    it.time_zone = zone.unwrap_or_else(|| it.time_zone.clone());
+                })?;
+            }
             AttentionAction::SetRequiresAt(is_on) => {
                 self.change_notifications(|it| it.requires_at = is_on)?;
             }
@@ -160,6 +173,7 @@ impl View {
     fn set_flag(&mut self, conv: ConversationId, message: MessageRef, change: FlagChange) {
         self.attention.items.flags.set(self.session.identity(conv, message).room, change);
         self.attention.items.flags.flush(&mut self.session);
+        self.composer.save_later(&self.session);
     }
 
     fn change_notifications(
@@ -206,14 +220,27 @@ impl View {
                 "An imported message can't be marked as unread. Save it for later instead."
             ));
         }
-        let key = entry.key.filter(|_| !entry.attention.is_thread_only);
-        let key = key.ok_or_else(|| tr!("view-unread-thread-reply", "A reply that is only in its thread can't be marked as unread. Save it for later instead."))?;
+        let (Some(key), thread) = (entry.key, entry.only_in_thread()) else { return Ok(()) };
         let Some(conversation) = self.conversations.get_mut(&conv) else { return Ok(()) };
-        let later = conversation.timeline.newest_first().filter(|it| it.key >= Some(key));
-        let count = later.filter(|it| it.mid.is_some() && self.preferences.is_wanted(it)).count();
-        conversation.divider = Some(Divider::At(key));
-        self.navigation.hold_as_unread();
-        let marked = MarkedUnread::new(message, key, capped(count));
+        let count = if let Some(root) = thread {
+            self.set_flag(conv, root, FlagChange::Follow(root, true));
+            0
+        } else {
+            let is_counted = |it: &&RawEntry| it.mid.is_some() && self.preferences.is_wanted(it);
+            let later = conversation.timeline.newest_first().filter(|it| it.key >= Some(key));
+            // The conversation's own count has the rest.
+            let count =
+                later.filter(is_counted).count().saturating_sub(conversation.counts.unread.into());
+            conversation.divider = Some(Divider::At(key));
+            self.navigation.hold_as_unread();
+            capped(count.max(1))
+        };
+        if thread.is_some() {
+            // It would be read again at once.
+            self.messages.close_thread(conv, &mut self.conversations);
+        }
+        self.composer.save_later(&self.session);
+        let marked = MarkedUnread::new(message, key, count);
         self.attention.items.flags.mark_unread(room_of(conv, self.session.me()), marked);
         self.attention.items.flags.flush(&mut self.session);
         Ok(())
@@ -402,6 +429,13 @@ fn setting_action(
                 DoNotDisturb::Until(now_ms.saturating_add(duration_ms))
             }
         }),
+        AttentionCommand::QuietHours(ref hours) if let ("weekend", hours) = split(hours) => {
+            AttentionAction::SetWeekendQuietHours(match hours {
+                "off" => None,
+                "all" => Some((0, 0)),
+                hours => Some(parse_hours(hours).ok_or_else(|| incomplete("quiet-hours"))?),
+            })
+        }
         AttentionCommand::QuietHours(hours) => AttentionAction::SetQuietHours(match &*hours {
             "off" => None,
             hours => Some(parse_hours(hours).ok_or_else(|| incomplete("quiet-hours"))?),

@@ -15,7 +15,9 @@ impl View {
         let (items, panel) = (&self.attention.items, self.attention.panel.as_ref());
         self.session.has_activity().then(|| ActivityState {
             unread: items.total(),
-            panel: panel.map(|it| it.render(items, self.messages.deleted(), &self.preferences)),
+            panel: panel.map(|it| {
+                it.render(items, self.messages.deleted(), &self.preferences, &self.session)
+            }),
             notifications: self.preferences.notifications.render(&self.session),
         })
     }

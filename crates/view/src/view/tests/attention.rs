@@ -1,6 +1,8 @@
 //! Tests of views with Activity against real servers.
 
 mod activity;
+mod groups;
+mod names;
 mod notifications;
 mod threads;
 mod unread;
@@ -45,6 +47,8 @@ struct User {
     connections: Vec<(Conn, usize, SessionId)>,
     is_offline: bool,
     notifications: Vec<Notification>,
+    /// What the view has asked to store for its next run.
+    saved: Vec<u8>,
 }
 
 impl Team {
@@ -69,6 +73,19 @@ impl Team {
     }
 
     fn add(&mut self, nick: &str, token: Vec<u8>, has_activity: bool) -> usize {
+        self.start(nick, token, has_activity, Vec::new())
+    }
+
+    /// Ends a user's view while it is offline, and starts another from what it has stored.
+    fn restart(&mut self, user: usize) -> usize {
+        self.set_offline(user, true);
+        self.users[user].view.keep();
+        self.exchange();
+        let User { view, saved, .. } = &self.users[user];
+        self.start("", view.client().token().to_vec(), true, saved.clone())
+    }
+
+    fn start(&mut self, nick: &str, token: Vec<u8>, has_activity: bool, kept: Vec<u8>) -> usize {
         let server = |n| ServerAddr { name: kit::slot(n), addr: format!("s{n}:1") };
         let client = client::Config {
             servers: (1..=3).map(server).collect(),
@@ -78,10 +95,16 @@ impl Team {
             ..client::Config::default()
         };
         let seed = self.users.len() as u64 + 1;
-        let view = View::new(Config { client, seed, landing: "deck".into(), kept: Vec::new() });
-        let view = if has_activity { view.with_activity() } else { view };
+        let view = View::new(Config { client, seed, landing: "deck".into(), kept });
+        let view = if has_activity { view.with_activity().with_profiles() } else { view };
         let (connections, notifications) = (Vec::new(), Vec::new());
-        self.users.push(User { view, connections, is_offline: false, notifications });
+        self.users.push(User {
+            view,
+            connections,
+            is_offline: false,
+            notifications,
+            saved: Vec::new(),
+        });
         self.users.last_mut().unwrap().view.handle_timeout(self.servers.now.time);
         self.pass(1000);
         self.users.len() - 1
@@ -174,6 +197,7 @@ impl Team {
                     }
                 }
                 Output::Notify(notification) => user.notifications.push(notification),
+                Output::Keep(bytes) => user.saved = bytes,
                 _ => {}
             }
         }

@@ -11,9 +11,11 @@ pub use chatty_protocol::features::account::approval::{
 };
 
 use super::register::{check_device, device_text};
-use crate::chat::accounts::DeviceOrigin;
+use crate::chat::accounts::{DeviceOrigin, GUEST_DEVICE};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::registers::CONVERSATION;
+use crate::chat::rooms::logins::Generation;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, DeviceId, RoomId};
@@ -118,7 +120,7 @@ impl FeatureHandler for AwaitApproval {
 }
 
 impl FeatureHandler for FindApproval {
-    const ACCESS: Access<Self> = Access::new(Scopes::LOGIN, Needs::Secret, Audit::None);
+    const ACCESS: Access<Self> = Access::new(Scopes::FULL, Needs::Secret, Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -134,19 +136,23 @@ impl FeatureHandler for FindApproval {
 
 impl FeatureHandler for ApproveDevice {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::LOGIN, Needs::Secret, Audit::One(&[AuditAction::DeviceApproved]));
+        Access::new(Scopes::FULL, Needs::Secret, Audit::One(&[AuditAction::DeviceApproved]));
 
     fn cost(&self) -> u64 {
         cost::WRITE
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let login = context.require_login()?;
+        let login = context.login().unwrap_or(Generation::default().claims(GUEST_DEVICE));
         let (device, name) = waiting_device(context, &self.code)?;
         let mut origin = DeviceOrigin::inherited(context.rooms(), context.account(), login.device);
         origin.approvers.insert(login.device);
         // Older servers would ignore the approvers.
         context.require_login_features()?;
+        if context.rooms().generation(context.account()).is_none() {
+            // Servers before 0.4.0 would ignore that a guest's device is revoked.
+            context.node.check_feature(CONVERSATION).map_err(|error| (Why::Forbidden, error))?;
+        }
         context.add_device(login, device, name, origin)?;
         context.done();
         Ok(())

@@ -33,7 +33,10 @@ pub(crate) fn preferences_of(rooms: &Rooms, account: AccountId) -> NotificationP
 fn check_preferences(preferences: &NotificationPreferences) -> Result<(), Refusal> {
     let TimeZone { name, offsets, .. } = &preferences.time_zone;
     let is_invalid = |(start, end): (u16, u16)| start == end || start.max(end) >= DAY_MINUTES;
-    let reason = if preferences.quiet_hours.is_some_and(is_invalid) {
+    let is_weekend_invalid = |(start, end): (u16, u16)| start.max(end) >= DAY_MINUTES;
+    let reason = if preferences.quiet_hours.is_some_and(is_invalid)
+        || preferences.weekend_quiet_hours.is_some_and(is_weekend_invalid)
+    {
         text!("quiet-hours-invalid", "quiet hours need two different times from 00:00 to 23:59")
     } else if !name.bytes().all(|byte| byte.is_ascii_graphic()) {
         text!("time-zone-invalid", "a time zone needs a name like Europe/Paris")

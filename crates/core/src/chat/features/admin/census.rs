@@ -6,6 +6,7 @@ pub use chatty_protocol::features::admin::census::{
 
 use super::owner::cluster_role;
 use crate::chat::access::{DirectoryVisibility, directory_visibility, suspension};
+use crate::chat::features::room::group::generated_name;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::presence::Presence;
@@ -49,11 +50,16 @@ fn user_entry(context: &RequestContext<'_>, account: AccountId) -> Resident {
     }
 }
 
-fn room_entry(rooms: &Rooms, room: RoomId, name: &str) -> Place {
+fn room_entry(rooms: &Rooms, room: RoomId, name: &str, reader: AccountId) -> Place {
     let is_moderator = |account: &AccountId| rooms.rank(room, *account) > Rank::Member;
     let members = bounded(rooms.members(room).count());
     let moderators = bounded(rooms.members(room).filter(is_moderator).count());
-    Place { room, name: name.to_owned(), members, ops: moderators }
+    // A generated name consists of the members' nicknames.
+    let is_telling = generated_name(rooms, room).is_some_and(|it| name.starts_with(&it))
+        && directory_visibility(rooms, reader, room) == DirectoryVisibility::Nothing;
+    let name =
+        if is_telling { format!("group-{:08x}", room.bits() >> 96) } else { name.to_owned() };
+    Place { room, name, members, ops: moderators }
 }
 
 impl ListEntry for Resident {
@@ -115,10 +121,13 @@ impl FeatureHandler for GetCensus {
                 };
                 let behind = rooms
                     .rooms()
-                    .filter(|(room, _)| *room > after && is_visible(*room))
+                    .filter(|(room, _)| {
+                        *room > after && !room.is_conversation() && is_visible(*room)
+                    })
                     .take(LIST_ENTRIES_MAX);
-                let rooms: Vec<Place> =
-                    behind.map(|(room, name)| room_entry(rooms, room, name)).collect();
+                let rooms: Vec<Place> = behind
+                    .map(|(room, name)| room_entry(rooms, room, name, context.account()))
+                    .collect();
                 context.answer_list(rooms, |rooms, _| page_item(Vec::new(), rooms));
             }
         }

@@ -8,6 +8,7 @@ use super::images::photo_of;
 use super::update::resembles_label;
 use super::visibility::Viewer;
 use crate::chat::access::suspension;
+use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::profiles::ProfileField;
@@ -31,10 +32,10 @@ pub(crate) fn user_profile(chat: &Chat, now_ms: u64, account: AccountId) -> User
         return bare_profile(chat, account);
     }
     let name: String = rooms.profile_field(account, ProfileField::Name);
-    // An identity's tag tells it apart.
-    let is_name_ambiguous = !name.is_empty()
-        && !account.is_imported()
-        && (resembles_label(&name) || rooms.has_namesake(account, &name));
+    let is_like_another =
+        |name: &str| !name.is_empty() && (resembles_label(name) || rooms.has_namesake(user, name));
+    let is_name_ambiguous = is_like_another(&name)
+        || (name.is_empty() && account.is_imported() && is_like_another(&chat.nick_of(account)));
     let mut profile = bare_profile(chat, account);
     (profile.name, profile.is_name_ambiguous) = (name, is_name_ambiguous);
     if suspension(rooms, now_ms, account).is_some() {
@@ -45,6 +46,11 @@ pub(crate) fn user_profile(chat: &Chat, now_ms: u64, account: AccountId) -> User
     profile.time_zone = rooms.profile_field(account, ProfileField::TimeZone);
     profile.status = status.is_shown(now_ms).then_some(status);
     profile.photo = photo_of(rooms, account);
+    let preferences = preferences_of(rooms, account);
+    let from_ms =
+        if preferences.is_quiet(now_ms) { Some(0) } else { preferences.next_change_ms(now_ms) };
+    profile.pause_ms = from_ms
+        .map(|from| (from, preferences.next_change_ms(from.max(now_ms)).unwrap_or(u64::MAX)));
     profile.is_online = chat.presence.is_attached(account);
     profile
 }

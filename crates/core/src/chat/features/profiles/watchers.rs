@@ -45,7 +45,7 @@ struct Watched {
 }
 
 fn fingerprint(profile: &UserProfile) -> u64 {
-    digest(&to_bytes(profile)) as u64
+    digest(&to_bytes(&(profile, profile.pause_ms))) as u64
 }
 
 impl Watcher {

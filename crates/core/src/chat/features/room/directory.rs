@@ -7,7 +7,7 @@ pub use chatty_protocol::features::room::directory::{DirectoryMarks, ListAllRoom
 use crate::chat::access::{Permission, directory_visibility, is_public};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::imported_direct::is_direct;
+use crate::chat::rooms::imported_direct::is_group_direct;
 use crate::chat::rooms::rules::is_archived;
 use crate::wire::session::{Item, RoomInfo, RoomList};
 
@@ -71,7 +71,7 @@ fn visible_rooms(context: &mut RequestContext<'_>) -> Option<Vec<RoomInfo>> {
     let (rooms, by) = (context.rooms(), context.account());
     let watching = context.presence().room_counts(|room, account| rooms.is_member(room, account));
     let seen =
-        rooms.rooms().filter(|(room, _)| !is_direct(rooms, *room)).filter_map(|(room, _)| {
+        rooms.rooms().filter(|(room, _)| !is_group_direct(rooms, *room)).filter_map(|(room, _)| {
             let watching = watching.get(&room).map_or(0, BTreeSet::len);
             context.room_info(room, directory_visibility(rooms, by, room), watching)
         });

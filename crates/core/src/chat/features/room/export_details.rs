@@ -5,6 +5,7 @@ pub use chatty_protocol::features::room::export_details::{
 };
 use chatty_protocol::features::room::export_details::{ExportDetailsFields, ExportedUserFields};
 
+use super::policy::{RoomRules, Writers};
 use crate::chat::Chat;
 use crate::chat::access::{Permission, suspension};
 use crate::chat::features::account::favourites::is_favourite;
@@ -14,13 +15,21 @@ use crate::chat::features::room::group::group_members;
 use crate::chat::features::timeline::pins::pinned;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::registers::PINS;
+use crate::chat::registers::{BANS, PINS, QUIET};
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::bans::StoredBan;
 use crate::chat::rooms::imported_direct::is_direct;
+use crate::chat::rooms::members::is_quiet;
 use crate::chat::rooms::rules::is_archived;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::message::MessageRef;
 use crate::wire::session::Item;
+
+fn has_restricted_users(rooms: &Rooms, room: RoomId) -> bool {
+    let users = |kind| rooms.features(kind, room).map(|(user, ..)| AccountId::new(user));
+    users(BANS).any(|user| StoredBan::of(rooms, room, user).is_some())
+        || users(QUIET).any(|user| is_quiet(rooms, room, user))
+}
 
 /// Describes a room, with the personal state of `users`.
 pub(crate) fn export_details(
@@ -34,6 +43,10 @@ pub(crate) fn export_details(
         is_direct: group.is_some_and(|it| !it.others.is_empty()) || is_direct(rooms, room),
         is_archived: is_archived(rooms, room),
         is_default: default_rooms(rooms).is_some_and(|it| it.rooms.contains(&room)),
+        restrictions: (
+            RoomRules::of(rooms, room).writers != Writers::All,
+            has_restricted_users(rooms, room),
+        ),
         pins: pinned(rooms, room).map(MessageRef::from).collect(),
         favourite_of: users.filter(|user| is_favourite(rooms, *user, room)).collect(),
     }

@@ -107,13 +107,7 @@ impl FeatureHandler for CreateGroup {
         if let Some(account) =
             users.iter().find(|account| **account != me && !context.can_add(**account))
         {
-            let nick = context.nick_of(*account);
-            let reason = text!(
-                "group-user-unavailable",
-                "{nick} can't be added to a new group; ask them first, then invite them",
-                nick
-            );
-            return Err((Why::Forbidden, reason));
+            return Err(unavailable(context, *account));
         }
         let room = if bug!(GroupsMeet) { room } else { own };
         create(context, room, &name, self.name.is_none(), &users)?;
@@ -124,6 +118,15 @@ impl FeatureHandler for CreateGroup {
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         self.execute(context)
     }
+}
+
+pub(super) fn unavailable(context: &RequestContext<'_>, account: AccountId) -> Refusal {
+    let reason = text!(
+        "group-user-unavailable",
+        "{nick} can't be added to a new group; ask them first, then invite them",
+        nick = context.nick_of(account)
+    );
+    (Why::Forbidden, reason)
 }
 
 /// The first name derived from the members that is unused or already belongs to this group.
@@ -155,6 +158,16 @@ pub(crate) fn group_members(
     room: RoomId,
     account: AccountId,
 ) -> Option<GroupMembers> {
+    if room.is_conversation() {
+        let others = rooms
+            .get(registers::conversation_members(room))?
+            .into_iter()
+            .filter(|it| *it != account);
+        return Some(GroupMembers::new(
+            room,
+            others.map(|it| (it, rooms.display_name(it))).collect(),
+        ));
+    }
     let is_unnamed = match imported_direct::is_marked(rooms, room) {
         true => imported_direct::is_direct(rooms, room),
         false => generated_name(rooms, room)? == rooms.name(room)?,
@@ -173,7 +186,9 @@ pub(crate) fn group_members(
 
 /// Whether a room is listed with its members.
 pub(crate) fn is_named_by_members(rooms: &Rooms, room: RoomId) -> bool {
-    generated_name(rooms, room).is_some() || imported_direct::is_marked(rooms, room)
+    room.is_conversation()
+        || generated_name(rooms, room).is_some()
+        || imported_direct::is_marked(rooms, room)
 }
 
 /// The first name of a group that was created without one.

@@ -1,6 +1,7 @@
 //! Features for creating, finding, joining and configuring rooms.
 
 pub mod add;
+pub mod conversation;
 pub mod defaults;
 pub mod directory;
 pub mod entry;

@@ -92,6 +92,10 @@ impl FeatureHandler for Close {
 /// Updates the user's conversation list and the room's member list.
 pub(crate) fn joined(context: &mut CommitContext<'_, Join>) {
     context.changed_for(context.event.actor);
+    if context.event.room.is_conversation() {
+        // All its messages notify its members.
+        context.changed_for_devices_of(context.event.actor);
+    }
     context.changed_for_subscribers();
 }
 

@@ -28,9 +28,16 @@ impl MessagePlan {
     /// A read failed.
     pub fn new<V: View>(
         view: &V,
-        message: ImportedMessage,
+        mut message: ImportedMessage,
         is_repair: bool,
     ) -> Result<Self, V::Error> {
+        if let Some(account) = message.former_author {
+            let first = Identity { account, ..message.part_of.unwrap_or(message.identity) };
+            if look_up(view, &first)?.is_some() {
+                message.identity.account = account;
+                message.part_of = message.part_of.and(Some(first));
+            }
+        }
         let known = look_up(view, &message.identity)?;
         let mut plan = Self { message, known, is_late: false, late_file: None, repair: None };
         let has_file = plan.message.extras.file.is_some();

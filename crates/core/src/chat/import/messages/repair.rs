@@ -14,8 +14,8 @@ use crate::types::event::Event;
 use crate::types::id::{AccountId, EventId, Mid};
 use crate::types::message::Edit;
 
-/// Raise it when a release converts the same export to other texts. Version 0.2.0 had 0.
-const CONVERTER_VERSION: u64 = 1;
+/// Raise it when a release converts the same export to other texts. Version 0.2.0 had 0, and 0.3.0 had 1.
+const CONVERTER_VERSION: u64 = 2;
 
 /// A difference from the export that a repair leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

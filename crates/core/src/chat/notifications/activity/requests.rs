@@ -22,6 +22,7 @@ use crate::chat::sessions::request::search::may_read;
 use crate::node::Node;
 use crate::store::activity::{Detail, FoundActivity};
 use crate::store::is_retained;
+use crate::types::activity::ActivityKind;
 use crate::types::event::Body;
 use crate::types::flag::Flag;
 use crate::types::id::{Mid, RequestId, RoomId, SessionId};
@@ -76,7 +77,7 @@ pub(crate) fn list(context: &mut RequestContext<'_>, list: &ListActivity) {
         (list.before.unwrap_or(Key::MAX), (list.limit as usize).clamp(1, ITEMS_MAX));
     let step = Step::List {
         id: list.id,
-        was_complete: context.chat.is_complete(context.node, context.now),
+        was_complete: context.chat.has_all_replicated(context.node, context.now),
     };
     read(context, None, Detail::Page { filter: list.filter, before, limit }, step);
 }
@@ -182,12 +183,20 @@ fn respond_with_page(
     context: &mut RequestContext<'_>,
     id: u64,
     was_complete: bool,
-    found: FoundActivity,
+    mut found: FoundActivity,
 ) {
-    let is_complete =
-        was_complete && !found.is_indexing && context.chat.is_complete(context.node, context.now);
-    let mut page =
-        ActivityPageFields { id, items: Vec::new(), next: found.next, is_complete }.build();
+    let roots = found.lines.split_off(found.items.len());
+    let is_complete = was_complete
+        && !found.is_indexing
+        && context.chat.has_all_replicated(context.node, context.now);
+    let mut page = ActivityPageFields {
+        id,
+        items: Vec::new(),
+        next: found.next,
+        is_complete,
+        roots: Vec::new(),
+    }
+    .build();
     let (mut bytes, mut last_key) = (0, None);
     for (item, entry) in found.items.into_iter().zip(found.lines) {
         let Some(entry) = can_show(context, entry) else { continue };
@@ -202,6 +211,12 @@ fn respond_with_page(
         listed.is_unread = item.is_unread;
         listed.new_replies = u8::try_from(item.new_replies).unwrap_or(u8::MAX);
         page.items.push(listed);
+        let root = roots.iter().find(|root| root.identity() == Some(item.message));
+        let root = root
+            .filter(|_| item.kind == ActivityKind::Thread)
+            .and_then(|it| can_show(context, it.clone()));
+        bytes += root.as_ref().map_or(0, |root| root.event.cost());
+        page.roots.extend(root);
     }
     let entries = Vec::from_iter(page.items.iter().map(|item| item.line.clone()));
     context.chat.cover_with_token(context.node, context.id, &entries);
@@ -316,9 +331,14 @@ fn clear(
     within: &Vector,
 ) -> Result<(), Refusal> {
     let mut flags = all_read(found, Key::MAX, within);
+    let latest = Mid::at(context.node.latest_id_ms(context.now), 0);
+    // A mark keeps its items unread.
+    let has_items = |room| found.items.iter().any(|item| item.message.room == room);
+    let marks = unmark(found, mid.min(latest));
+    flags.extend(
+        marks.filter(|(message, _)| scope != MarkAllRead::Activity || has_items(message.room)),
+    );
     if scope != MarkAllRead::Activity {
-        let latest = Mid::at(context.node.latest_id_ms(context.now), 0);
-        flags.extend(unmark(found, mid.min(latest)));
         context.mark(&found.newest)?;
     }
     if write(context, flags)? && found.next.is_some() {

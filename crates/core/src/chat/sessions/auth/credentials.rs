@@ -153,7 +153,7 @@ impl RequestContext<'_> {
         }
         // A new password comes with a full login, which an app password must not gain without a code.
         if rooms.password(account).is_none() || rooms.has_second_factor(account) {
-            self.chat.check_scope(self.id, Scopes::LOGIN)?;
+            self.chat.check_scope(self.id, Scopes::FULL)?;
         }
         Ok(())
     }

@@ -25,13 +25,22 @@ impl Chat {
     /// pings promptly. Nothing may be missing except what this disk is about to write, and no log
     /// may be forked. For other sites, it is a minute instead of seconds.
     pub(crate) fn is_complete(&self, node: &Node, now: Now) -> bool {
+        node.unreachable().is_empty() && self.has_all_of_linked(node, now)
+    }
+
+    /// The same for what is replicated, for which a majority of the servers is enough.
+    pub(crate) fn has_all_replicated(&self, node: &Node, now: Now) -> bool {
+        node.has_quorum() && self.has_all_of_linked(node, now)
+    }
+
+    fn has_all_of_linked(&self, node: &Node, now: Now) -> bool {
         let is_up = |link: &LinkId| {
             let (state, _) = node.health.link(*link);
             state == LinkState::Up
                 && (node.round_trip(*link) < ROUND_TRIP_MAX || node.broadcast.is_remote(*link))
         };
         let since = node.broadcast.saving_since();
-        node.all_peers_announced()
+        node.links.keys().all(|link| node.broadcast.has_announced(*link))
             && node.links.keys().all(is_up)
             && node.broadcast.missing() == 0
             && !node.broadcast.has_forks()

@@ -14,7 +14,7 @@ use crate::chat::features::members::activity::{RoomEntered, UserChange, UserChan
 use crate::chat::features::members::lookup::{Privileges, User};
 use crate::chat::registers::{ACCOUNT, ASSIGNMENT, IMPORTED_ROOM, ROOM};
 use crate::chat::rooms::Rooms;
-use crate::chat::rooms::imported_direct::{is_direct, is_dormant};
+use crate::chat::rooms::imported_direct::{is_dormant, is_group_direct};
 use crate::chat::rooms::modes::privileges;
 use crate::chat::rooms::rules::FOUNDER;
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
@@ -47,8 +47,8 @@ pub(crate) enum Before {
     Setting(u128, Option<String>),
     /// It assigns an imported identity, and with it rooms.
     Assignment,
-    /// It is a new message in an imported direct conversation.
-    ImportedDirect,
+    /// It is a new message in a group conversation or an imported direct conversation.
+    GroupDirect,
 }
 
 /// The sessions that hear of a change to a user.
@@ -75,7 +75,7 @@ impl GatewayContext<'_> {
             Join::KIND | Leave::KIND => {
                 return Some(Before::Membership(rooms.is_member(event.room, event.actor)));
             }
-            Msg::KIND => return is_direct(rooms, event.room).then_some(Before::ImportedDirect),
+            Msg::KIND => return is_group_direct(rooms, event.room).then_some(Before::GroupDirect),
             RoomCreate::KIND => return Some(Before::Creation),
             Nick::KIND | Change::KIND => write_of(entry.log, event)?,
             _ => return None,
@@ -158,7 +158,7 @@ impl GatewayContext<'_> {
                     self.on_founder_written(room);
                 }
             }
-            Before::ImportedDirect => {
+            Before::GroupDirect => {
                 if is_own && is_dormant(&self.chat.rooms, room) {
                     // If this fails, the next message tries again.
                     let by = Author::without_session(AccountId::new(0));
@@ -273,6 +273,13 @@ impl GatewayContext<'_> {
         // The session that asked to leave has closed the room already.
         let ids = sessions_in(self.chat, room).chain(own_sessions(self.chat, account)).collect();
         self.announce_to(ids, account, UserChange::Left(room, reason.to_owned()));
+    }
+
+    /// Tells a user's own sessions that they have closed a group conversation. They remain a member.
+    pub(crate) fn announce_closed(&mut self, room: RoomId, account: AccountId) {
+        let own = BTreeSet::from_iter(own_sessions(self.chat, account));
+        own.iter().for_each(|id| _ = self.chat.leave_room(*id, room, None));
+        self.announce_to(own, account, UserChange::Left(room, String::new()));
     }
 
     fn announce_to(&mut self, ids: BTreeSet<SessionId>, account: AccountId, change: UserChange) {

@@ -1,18 +1,21 @@
 //! Writes annotations for the features that edit, delete and react to messages.
 
+use super::mentions::mentioned_users;
 use crate::bugs::bug;
 use crate::chat::access::Permission;
 use crate::chat::features::Refusal;
 use crate::chat::registers::ANNOTATION;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::write::Author;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
 use crate::types::annotation::{Annotation, AnnotationKind};
-use crate::types::event::Identity;
+use crate::types::event::{BODY_BYTES_MAX, Identity};
 use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::mentioned::MentionedUsers;
 use crate::types::time::Now;
+use crate::types::to_bytes;
 use crate::wire::session::Why;
 
 impl Chat {
@@ -85,7 +88,7 @@ impl RequestContext<'_> {
         message: Identity,
         kind: AnnotationKind,
     ) -> Result<(), Refusal> {
-        let (Self { chat, node, now, id, .. }, room) = (self, message.room);
+        let (Self { chat, node, now, id, lookup, .. }, room) = (self, message.room);
         chat.begin_using_annotations(node, *now, account)?;
         // It is delivered like a message, so it counts as one.
         let rate = node.config.limits.room_rate;
@@ -98,8 +101,18 @@ impl RequestContext<'_> {
             access.clear();
         }
         let peer = peer.filter(|_| !bug!(TombstoneWithoutPeer));
+        let mentioned = match (&kind, &*lookup) {
+            (AnnotationKind::Edit { text, .. }, MessageLookup::Found(before)) => {
+                mentioned_users(text, &chat.rooms, &before.details().mentioned)
+            }
+            _ => MentionedUsers::UNRECORDED,
+        };
         let annotation = Annotation { author: message.account, peer, access, kind };
-        let change = annotation.to_change(chat.nick_of(account), message.mid);
+        let mut change = annotation.to_change(chat.nick_of(account), message.mid);
+        let trailer = to_bytes(&mentioned);
+        if mentioned.is_recorded() && change.encode().len() + trailer.len() < BODY_BYTES_MAX {
+            change.value.extend(trailer);
+        }
         let key = node
             .append_change(*now, chat.sessions.seen(*id), (room, account, mid), &change)
             .map_err(|error| (Why::Invalid, error))?;

@@ -5,7 +5,7 @@
 
 use chatty_protocol::types::attention::AttentionFields;
 
-use super::mentions::{at_mentions, mentions};
+use super::mentions::{at_mentions, mentioned_users, mentions};
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::Refusal;
@@ -17,6 +17,7 @@ use crate::text;
 use crate::types::attention::{Attention, RoomMention};
 use crate::types::event::{BODY_BYTES_MAX, Besides, Body, Direct, MENTIONS_MAX, Msg};
 use crate::types::id::{AccountId, RoomId};
+use crate::types::mentioned::MentionedUsers;
 use crate::types::message::{Extras, MessageDetails};
 use crate::types::time::Now;
 use crate::types::translatable::Text;
@@ -125,7 +126,15 @@ impl Draft<'_> {
     ) -> Result<Vec<u8>, Refusal> {
         let mut details = MessageDetails::with_extras(chat.salts.next(), self.extras.clone());
         details.attention = attention;
-        let bytes = details.encode_after(self.body, besides);
+        if let Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) = self.body {
+            details.mentioned =
+                mentioned_users(details.caption(text), &chat.rooms, &MentionedUsers::UNRECORDED);
+        }
+        let mut bytes = details.encode_after(self.body, besides);
+        if bytes.len() > BODY_BYTES_MAX {
+            details.mentioned = MentionedUsers::UNRECORDED;
+            bytes = details.encode_after(self.body, besides);
+        }
         if details.attention.is_urgent() && bytes.len() > BODY_BYTES_MAX {
             let reason = text!(
                 "urgent-too-long",

@@ -8,6 +8,7 @@ use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::rooms::Rooms;
 use crate::types::event::MENTIONS_MAX;
 use crate::types::id::AccountId;
+use crate::types::mentioned::MentionedUsers;
 use crate::types::message_style::Manner;
 use crate::types::strings::invisible::is_invisible;
 use crate::types::text::{MentionMatcher, Span, spans};
@@ -102,14 +103,34 @@ fn explicit_mentions(
 
 /// The accounts that a text mentions with `@`, in its order. It stops at one more than [`MENTIONS_MAX`].
 pub(crate) fn at_mentions(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> {
-    let (mut found, mut left) = (Vec::new(), EXPLICIT_LOOKUPS_MAX);
+    named_after_at(text, who).into_iter().map(|(_, account)| account).collect()
+}
+
+/// Whom a text names with `@`. A name that its previous version had keeps its meaning.
+pub(crate) fn mentioned_users(
+    text: &str,
+    rooms: &Rooms,
+    before: &MentionedUsers,
+) -> MentionedUsers {
+    let found = named_after_at(text, |name| before.account(name).or_else(|| rooms.account(name)));
+    if !text.contains('@') || found.len() > MENTIONS_MAX {
+        return MentionedUsers::UNRECORDED;
+    }
+    MentionedUsers::new(
+        found.into_iter().map(|(name, account)| (name.to_owned(), account)).collect(),
+    )
+}
+
+fn named_after_at(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<(&str, AccountId)> {
+    let (mut found, mut left) = (Vec::<(&str, AccountId)>::new(), EXPLICIT_LOOKUPS_MAX);
     // `me@bob.org` is not a mention.
     let signs =
         text.match_indices('@').filter(|(at, _)| !text[..*at].ends_with(char::is_alphanumeric));
     for (at, _) in signs {
         let mut names =
             names_after_at(&text[at + 1..]).into_iter().take(left).inspect(|_| left -= 1);
-        found.extend(names.find_map(&who).filter(|account| !found.contains(account)));
+        let named = names.find_map(|name| Some((name, who(name)?)));
+        found.extend(named.filter(|(_, account)| found.iter().all(|(_, other)| other != account)));
         if left == 0 || found.len() > MENTIONS_MAX {
             break;
         }

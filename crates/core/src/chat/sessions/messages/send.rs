@@ -298,7 +298,7 @@ impl Chat {
         }
         let begins = matches!(body, Body::Direct(_)) && !self.rooms.has_direct(room);
         if begins {
-            self.check_conversation_limit(node, id, request, room)?;
+            self.check_conversation_limit(node, id, room).map_err(refused)?;
             self.sessions.charge_extra(now, id, NEW_CONVERSATION);
         }
         let room_rate = node.config.limits.room_rate;
@@ -351,15 +351,14 @@ impl Chat {
     /// Checks that this session can start a direct conversation. The total counts only persisted
     /// ones, so a few concurrent extras may pass. The per-account limit counts only those that the
     /// account started, so that others cannot use it up by writing to them.
-    fn check_conversation_limit(
+    pub(crate) fn check_conversation_limit(
         &self,
         node: &Node,
         id: SessionId,
-        request: RequestId,
         room: RoomId,
-    ) -> Result<(), RequestRejection> {
+    ) -> Result<(), Refusal> {
         let limits = &node.config.limits;
-        let full = |reason: Text| Err(refusal(request, Why::Full, reason));
+        let full = |reason: Text| Err((Why::Full, reason));
         let max = limits.conversations;
         if self.rooms.conversations() >= max {
             return full(text!(

@@ -42,6 +42,28 @@ pub(crate) struct PendingSearch {
     was_complete: bool,
 }
 
+/// The user with this full or first name, unless it is a nickname.
+fn shown_as(context: &RequestContext<'_>, name: &str) -> Result<Option<AccountId>, Refusal> {
+    const NAMED_MAX: usize = 5;
+    let rooms = context.rooms();
+    match rooms.with_name(name)[..] {
+        _ if rooms.account(name).is_some() => Ok(None),
+        [] => Ok(None),
+        [user] => Ok(Some(user)),
+        ref users => {
+            let nicks = Vec::from_iter(users.iter().take(NAMED_MAX).map(|it| context.nick_of(*it)))
+                .join(", ");
+            let reason = text!(
+                "name-ambiguous",
+                "several people are named {name}; use one of their nicknames: {nicks}",
+                name,
+                nicks
+            );
+            Err((Why::NoSuchPerson, reason))
+        }
+    }
+}
+
 /// Starts the read for a search.
 pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result<(), Refusal> {
     let pattern = Pattern::parse(&search.query);
@@ -62,6 +84,9 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         }
         // These are looked up below, in the rooms that are searched.
         Some(name) if name.ends_with(webhooks::NAME_SUFFIX) => {}
+        Some(name) if let Some(user) = shown_as(context, name)? => {
+            authors.extend(context.rooms().identities_of(user).chain([user]))
+        }
         Some(name) => match authors::find(context, name)? {
             None => return Ok(()),
             Some(Authors::Known(accounts)) => authors = accounts,
@@ -74,7 +99,10 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     let (account, now_ms) = (context.account(), context.clock_ms());
     let mut rooms: BTreeSet<RoomId> = match &search.within {
         Some(Target::Room(name)) => [context.authorize_named(name, Permission::Read)?].into(),
-        Some(Target::Nick(nick)) => [RoomId::direct(account, context.account_named(nick)?)].into(),
+        Some(Target::Nick(name)) => {
+            let other = shown_as(context, name)?.map_or_else(|| context.account_named(name), Ok)?;
+            [RoomId::direct(account, other)].into()
+        }
         Some(Target::Account(other)) => [RoomId::direct(account, *other)].into(),
         None => {
             if !context.pay_list(context.rooms().count()) {

@@ -40,7 +40,8 @@ impl Chat {
         name: &str,
         naming: Naming,
     ) -> Result<(), Refusal> {
-        if !self.is_free(room) {
+        // A group conversation counts towards the limits of conversations instead.
+        if !self.is_free(room) || room.is_conversation() {
             return Ok(());
         }
         self.rooms.check_unreserved(self.sessions.account(id), name, naming)?;
@@ -119,6 +120,16 @@ impl RequestContext<'_> {
     pub(crate) fn create_room(&mut self, room: RoomId, name: &str) -> Result<(), Refusal> {
         self.chat.check_can_create(self.node, self.now, self.id, room, name, Naming::Explicit)?;
         self.chat.create_room(self.node, self.now, self.id, room, name, self.mid)
+    }
+
+    /// Counts a group conversation that the requester starts.
+    pub(crate) fn charge_conversation(&mut self, room: RoomId) -> Result<(), Refusal> {
+        if self.is_free(room) {
+            self.chat.check_conversation_limit(self.node, self.id, room)?;
+            let account = self.account();
+            self.chat.sessions.rates.conversations_started.entry(account).or_default().insert(room);
+        }
+        Ok(())
     }
 
     /// For a retry: whether the original request created the room, whatever its current name.

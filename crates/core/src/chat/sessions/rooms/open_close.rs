@@ -5,7 +5,7 @@ use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::{Close, Open, Refusal};
 use crate::chat::rooms::Naming;
-use crate::chat::rooms::imported_direct::is_direct;
+use crate::chat::rooms::imported_direct::is_group_direct;
 use crate::chat::rooms::rules::is_archived;
 use crate::chat::sessions::OpenRoom;
 use crate::chat::sessions::delivery::pages::newest_entries;
@@ -69,11 +69,11 @@ impl Chat {
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let is_gateway = session.gateway.is_some();
         let is_exempt = |room: RoomId| {
-            is_gateway && (is_direct(&self.rooms, room) || is_archived(&self.rooms, room))
+            is_gateway && (is_group_direct(&self.rooms, room) || is_archived(&self.rooms, room))
         };
         let is_new = !session.rooms.contains_key(&room);
         // A gateway hears of a room when its user becomes a member, which they already are here.
-        let needs_announcing = is_new && is_gateway && is_direct(&self.rooms, room);
+        let needs_announcing = is_new && is_gateway && is_group_direct(&self.rooms, room);
         let counted = session.rooms.keys().filter(|open| !is_exempt(**open)).count();
         if is_new && !is_exempt(room) && counted >= ROOMS_OPEN_MAX {
             let reason = text!(
@@ -211,6 +211,11 @@ impl Chat {
         let is_kicked = self.sessions.uncommitted.kicking.contains_key(&(room, account));
         if is_kicked || !self.rooms.is_member(room, account) {
             return Ok(false);
+        }
+        if room.is_conversation() {
+            // Its members never change, so leaving only closes it until its next message.
+            GatewayContext::new(self, node, now).announce_closed(room, account);
+            return Ok(true);
         }
         super::resign::before_leave(self, node, now, id, room)?;
         if self.rooms.is_visitor(account) {

@@ -170,3 +170,31 @@ fn older_server_turns_activity_off() {
     front_end.pass(1000);
     assert_eq!(front_end.marked.len(), 1);
 }
+
+#[test]
+fn panel_is_complete_with_a_majority_and_says_when_it_is_offline() {
+    let mut team = Team::new();
+    team.move_to(BOB, 0);
+    team.servers.kill(2);
+    team.pass(10_000);
+    team.types(BOB, "/activity");
+    assert!(!team.panel(BOB).is_incomplete);
+    team.set_offline(BOB, true);
+    team.types(BOB, "/saved");
+    let status = team.panel(BOB).status;
+    assert!(
+        matches!(&status, crate::model::RequestStatus::Failed(reason) if reason.contains("offline")),
+        "{status:?}"
+    );
+}
+
+#[test]
+fn message_saved_offline_survives_a_restart() {
+    let mut team = Team::new();
+    team.types(ANN, "the recipe");
+    team.set_offline(ANN, true);
+    team.types(ANN, "/later recipe");
+    let ann = team.restart(ANN);
+    team.types(ann, "/saved");
+    assert_eq!(team.items(ann), ["Saved in deck: the recipe"]);
+}

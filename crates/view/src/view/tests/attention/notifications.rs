@@ -133,3 +133,52 @@ fn room_mention_needs_confirmation_above_twenty_members() {
     team.act(ANN, Action::Submit);
     assert_eq!(team.notified(BOB), ["@channel cake"]);
 }
+
+#[test]
+fn weekend_has_its_own_quiet_hours() {
+    let mut team = Team::new();
+    // It is Tuesday, 22:13 UTC.
+    let saturday_ms = (team.servers.now.wall_ms / 86_400_000 + 4) * 86_400_000;
+    team.attend(BOB, SetTimeZone("UTC".into(), vec![(0, 0)]));
+    team.types(BOB, "/quiet-hours 22-7");
+    team.types(BOB, "/quiet-hours weekend all");
+    assert_eq!(settings(&team, BOB).quiet_until_ms, Some(saturday_ms - 65 * 3_600_000));
+    team.servers.advance(Duration::from_hours(86));
+    team.set_offline(BOB, false);
+    assert_eq!(settings(&team, BOB).quiet_until_ms, Some(saturday_ms + 55 * 3_600_000));
+}
+
+#[test]
+fn sender_sees_a_pause_while_it_lasts() {
+    let mut team = Team::new();
+    team.types(ANN, "/msg bob tea");
+    let is_paused = |team: &Team| {
+        let profiles = team.users[ANN].view.people().profiles;
+        profiles.iter().find(|it| it.nick == "bob").unwrap().has_paused_notifications
+    };
+    let show = crate::model::PeopleAction::Show { accounts: Vec::new(), nicks: vec!["bob".into()] };
+    team.act(ANN, Action::People(show));
+    assert!(!is_paused(&team));
+    team.types(BOB, "/dnd 1m");
+    team.pass(3000);
+    assert!(is_paused(&team));
+    team.pass(60_000);
+    assert!(!is_paused(&team));
+}
+
+#[test]
+fn correction_of_a_refused_urgent_message_is_urgent() {
+    let mut team = Team::new();
+    team.attend(ANN, SetUrgent(true));
+    team.types(ANN, "@nobody the pump");
+    assert!(team.active(ANN).is_draft_urgent);
+    team.types(ANN, "@bob the pump");
+    assert!(team.users[BOB].notifications.last().unwrap().is_urgent);
+}
+
+#[test]
+fn quoted_channel_mention_notifies_nobody() {
+    let mut team = Team::new();
+    team.types(ANN, "> @channel tea\nwho wrote this?");
+    assert_eq!((team.badges(BOB), team.unread_items(BOB)), ((1, 0), 0));
+}

@@ -135,3 +135,31 @@ fn failed_reply_stays_in_its_thread_and_is_retried_there() {
     assert_eq!(texts(&team.thread(ANN).replies), ["late"]);
     assert_eq!(team.timeline(ANN), ["root"]);
 }
+
+#[test]
+fn mention_in_a_followed_thread_counts_and_is_listed_once() {
+    let mut team = with_thread();
+    team.types(BOB, "/join galley");
+    team.types(ANN, "@bob look");
+    team.types(BOB, "/activity");
+    assert_eq!((team.unread_items(BOB), team.items(BOB).len()), (1, 1));
+    team.types(ANN, "and this");
+    team.pass(3000);
+    assert_eq!(team.unread_items(BOB), 2);
+    assert_eq!(team.panel(BOB).items[0].subject.as_deref(), Some("root"));
+}
+
+#[test]
+fn reply_can_be_marked_as_unread() {
+    let mut team = with_thread();
+    team.sends(ANN, 1..=2);
+    team.types(BOB, "/thread root");
+    let read = |team: &mut Team| team.attend(BOB, Shown(ids(&team.thread(BOB).replies)));
+    read(&mut team);
+    assert_eq!(team.unread_items(BOB), 0);
+    team.attend(BOB, MarkUnread(team.entry(BOB, "m2").id));
+    assert_eq!((team.unread_items(BOB), team.badges(BOB).0), (1, 0));
+    team.types(BOB, "/thread root");
+    read(&mut team);
+    assert_eq!(team.unread_items(BOB), 0);
+}

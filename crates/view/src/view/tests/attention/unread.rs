@@ -122,3 +122,21 @@ fn direct_conversation_opens_at_its_first_unread_message() {
     team.types(BOB, "/msg ann");
     assert_eq!(team.focused(BOB).unwrap(), "m11");
 }
+
+#[test]
+fn marked_as_unread_restores_mentions_keeps_counting_and_survives_a_restart() {
+    let mut team = Team::new();
+    team.types(ANN, "first");
+    team.types(ANN, "@bob second");
+    team.act(BOB, Action::Open(deck()));
+    team.look_at(BOB, "@bob second");
+    assert_eq!(team.badges(BOB), (0, 0));
+    team.types(BOB, "/markunread first");
+    assert_eq!(team.badges(BOB), (2, 1));
+    let bob = team.restart(BOB);
+    team.pass(2000);
+    team.look_at(bob, "@bob second");
+    team.types(bob, "/join galley");
+    team.types(ANN, "third");
+    assert_eq!(team.badges(bob), (3, 1));
+}

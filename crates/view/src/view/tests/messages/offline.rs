@@ -409,7 +409,11 @@ fn unsent_message_is_edited_or_deleted_in_place_and_edited_normally_once_it_is_s
 
 #[test]
 fn sidebar_keeps_its_sections_offline_and_forgets_a_group_that_was_left() {
-    let (mut device, galley) = (Device::filled(&[]), RoomId::public("galley"));
+    let (mut device, galley) =
+        (Device::filled(&[]), RoomId::conversation(&[ME, COOK, MATE].into()));
+    let mut listing = listed("crew", 0, 0);
+    listing.room = galley;
+    device.app.receive_listing(listing);
     for update in [
         Favourites::new(vec![galley]).to_fact(),
         ArchiveStatus::new(galley, true).to_fact(),
@@ -420,7 +424,7 @@ fn sidebar_keeps_its_sections_offline_and_forgets_a_group_that_was_left() {
     device.app.pass(1000);
     assert!(device.stores("first-mate"));
     let listed =
-        Device::start(device.cache.clone(), Vec::new()).app.screen().conversations.remove(1);
+        Device::start(device.cache.clone(), Vec::new()).app.screen().conversations.pop().unwrap();
     assert!(listed.is_favourite && listed.is_archived && listed.group.is_some());
     let left = ConversationsUpdate { gone: vec![galley], ..ConversationsUpdate::default() };
     device.app.item(Item::Fact(left.to_fact()));

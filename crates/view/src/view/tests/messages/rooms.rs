@@ -188,26 +188,33 @@ fn directory_marks_rooms_and_an_archived_one_opens_without_joining() {
     assert_eq!((app.active().id, app.opens.last().unwrap().1), (room("hold"), Mode::Watch));
 }
 
+/// Lists a group conversation with the cook and the mate.
+fn list_group(app: &mut TestFrontEnd, unread: u8) -> RoomId {
+    let room = RoomId::conversation(&[ME, COOK, MATE].into());
+    report(app, &GroupMembers::new(room, vec![(COOK, "cook".into()), (MATE, "mate".into())]));
+    let mut listing = listed("crew", unread, 0);
+    listing.room = room;
+    app.receive_listing(listing);
+    room
+}
+
 #[test]
 fn new_message_to_the_same_people_opens_their_group() {
     let mut app = current(&[]);
-    report(
-        &mut app,
-        &GroupMembers::new(
-            RoomId::public("crew"),
-            vec![(COOK, "cook".into()), (MATE, "mate".into())],
-        ),
+    let group = list_group(&mut app, 0);
+    app.act(Action::Request(model::Request::OpenGroup(vec!["Mate".into(), "cook".into()])));
+    let requests =
+        app.requested::<chatty_protocol::features::room::group::OpenGroupConversation>().len();
+    assert_eq!(
+        (app.screen().conversations.iter().find(|it| it.is_active).map(|it| it.id), requests),
+        (Some(ConversationId::Room(group)), 0)
     );
-    app.receive_listing(listed("crew", 0, 0));
-    app.act(Action::Request(model::Request::CreateGroup(vec!["Mate".into(), "cook".into()])));
-    assert_eq!((app.active().group.unwrap().len(), app.requested::<CreateGroup>().len()), (2, 0));
 }
 
 #[test]
 fn group_has_the_badge_of_a_direct_message_while_it_notifies() {
-    let (mut app, crew) = (current(&[]), RoomId::public("crew"));
-    report(&mut app, &GroupMembers::new(crew, vec![(COOK, "cook".into())]));
-    app.receive_listing(listed("crew", 3, 0));
+    let mut app = current(&[]);
+    let crew = list_group(&mut app, 3);
     for (rooms, expected) in [(vec![crew], 3), (Vec::new(), 0)] {
         report(&mut app, &NotifyAllRooms::new(rooms));
         let summary = app.screen().conversations.into_iter().find(|it| it.name == "crew");

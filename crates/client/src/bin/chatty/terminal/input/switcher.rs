@@ -181,13 +181,16 @@ impl Switcher {
         };
         let letters = name.to_lowercase();
         let is_wanted = |entry: &&ConversationSummary| match entry.id {
+            ConversationId::Room(_) if entry.group.is_some() => mark != "#",
             ConversationId::Room(_) => mark != "@",
             ConversationId::Person(_) => mark != "#",
         };
         let mut found = Vec::new();
         for entry in self.list.iter().filter(is_wanted) {
             let known = entry.name.to_lowercase();
-            if let Some(fit) = match_quality(&known, &letters) {
+            let full_name = entry.full_name.as_deref().map(str::to_lowercase);
+            let names = full_name.iter().chain([&known]);
+            if let Some(fit) = names.filter_map(|name| match_quality(name, &letters)).min() {
                 found.push(((fit, entry.mentions == 0, entry.unread == 0, known), entry));
             }
         }
@@ -284,6 +287,17 @@ mod tests {
             entry(room(4), "mess-deck", 0, 0),
             entry(ConversationId::Person(AccountId::new(5)), "Radek", 0, 0),
         ]
+    }
+
+    #[test]
+    fn full_name_finds_a_direct_conversation() {
+        let mut list = list();
+        list[4].full_name = Some("Radosław Nowak".into());
+        let mut switcher = None;
+        on_key(&mut switcher, SwitcherKey::Open, &list);
+        on_key(&mut switcher, SwitcherKey::Paste("nowak".into()), &list);
+        let chosen = on_key(&mut switcher, SwitcherKey::Confirm, &list);
+        assert_eq!(chosen, Some(Action::Open(list[4].id)));
     }
 
     fn open(letters: &str) -> Option<Switcher> {

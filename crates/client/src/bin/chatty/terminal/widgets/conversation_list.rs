@@ -84,7 +84,7 @@ struct Rows {
 impl Rows {
     fn of(list: &[ConversationSummary]) -> Self {
         let rooms = list.partition_point(|entry| {
-            matches!(entry.id, ConversationId::Room(_)) && !entry.is_imported
+            matches!(entry.id, ConversationId::Room(_)) && entry.group.is_none()
         });
         let blank = (rooms > 0 && rooms < list.len()).then_some(rooms);
         Self { count: list.len() + usize::from(blank.is_some()), blank }

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::ProviderIdentity;
 use super::accounts::Resolution;
+use super::{ProviderIdentity, hash};
 use crate::chat::features::CommitContext;
 use crate::chat::registers::{PROVIDER_LINK, TypedKey};
 use crate::chat::rooms::Rooms;
@@ -17,7 +17,7 @@ use crate::chat::rooms::logins::Lapse;
 use crate::chat::sessions::request::write::Author;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::node::setting_table::SSO_DAYS;
+use crate::node::setting_table::{SSO_CLIENT_ID, SSO_CLIENT_SECRET, SSO_DAYS, SSO_ISSUER};
 use crate::types::id::AccountId;
 use crate::types::time::Now;
 use crate::wire::session::ServerState;
@@ -41,8 +41,26 @@ pub(crate) fn renew_by_ms(rooms: &Rooms, account: AccountId) -> Option<u64> {
     rooms.is_provider_managed(account).then(due_ms)
 }
 
+fn client_settings(rooms: &Rooms) -> u128 {
+    hash(&[SSO_ISSUER, SSO_CLIENT_ID, SSO_CLIENT_SECRET].map(|it| rooms.cluster_setting(it)))
+}
+
+/// Whether the last login, at any server, failed because of the current client settings.
+pub(crate) fn is_client_rejected(rooms: &Rooms) -> bool {
+    rooms.get(registers::provider_rejection()).flatten() == Some(client_settings(rooms))
+}
+
+/// Records what a real login has shown. Some providers reject a probe's made-up code before they look at the secret.
+pub(crate) fn on_login_tried(chat: &mut Chat, node: &mut Node, now: Now, is_rejected: bool) {
+    if is_rejected != is_client_rejected(&chat.rooms) {
+        let value = is_rejected.then(|| client_settings(&chat.rooms));
+        write(chat, node, now, AccountId::new(0), registers::provider_rejection(), &value);
+    }
+}
+
 /// Acts on the result of a request to the provider.
 pub(crate) fn on_checked(chat: &mut Chat, node: &mut Node, now: Now, is_reachable: bool) {
+    let is_reachable = is_reachable && !is_client_rejected(&chat.rooms);
     let now_ms = node.clock.client_time_ms(now);
     let outage_since_ms = &mut chat.logins.outage_since_ms;
     *outage_since_ms = outage_since_ms.or(Some(now_ms)).filter(|_| !is_reachable);

@@ -243,7 +243,7 @@ fn records_are_erased_after_a_year_whatever_their_change_id() {
 
 #[test]
 fn recording_waits_until_every_server_is_upgraded() {
-    let (mut cluster, olga) = Cluster::with_version(SERVER_MINOR - 1);
+    let (mut cluster, olga) = Cluster::with_version(4);
     let bob = cluster.guest(1, "bob");
     cluster.succeeds(&olga, &suspend(&bob, Term::ForGood));
     cluster.servers.close_links();

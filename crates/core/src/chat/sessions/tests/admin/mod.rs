@@ -5,6 +5,7 @@ mod administrators;
 mod audit;
 pub(crate) mod census;
 mod cluster;
+mod group_conversations;
 pub(crate) mod cluster_roles;
 pub(crate) mod free_name;
 mod identities;

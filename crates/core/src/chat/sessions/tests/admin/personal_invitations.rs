@@ -17,7 +17,6 @@ use crate::kit::with;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RequestId, RoomId};
 use crate::types::secret::Secret;
-use crate::wire::frame::SERVER_MINOR;
 use crate::wire::session::Request;
 
 const SOURCE: &str = "slack";
@@ -238,7 +237,7 @@ fn profile_is_added_later_fills_only_unset_fields_and_is_erased_with_its_identit
 
 #[test]
 fn older_servers_get_identities_without_profiles_or_invitations() {
-    let (mut cluster, olga) = Cluster::with_version(SERVER_MINOR - 1);
+    let (mut cluster, olga) = Cluster::with_version(4);
     cluster.import_person(&ann_lee());
     assert!(cluster.converged().identity(ann()).is_some() && !cluster.is_stored(EMAIL));
     assert!(cluster.submit(&olga, &cluster.invite_everyone()).starts_with("Forbidden"));

@@ -320,6 +320,7 @@ fn pages_list_each_item_once() {
     for _ in 0..3 {
         let root = team.send(ann, "root");
         team.reply(ann, root, "@bob");
+        team.reply(ann, root, "more");
     }
     let (mut before, mut sizes) = (None, Vec::new());
     while before.is_some() || sizes.is_empty() {
@@ -327,13 +328,14 @@ fn pages_list_each_item_once() {
         sizes.push(page.items.len());
         before = page.next;
     }
-    assert_eq!(sizes, [4, 2]);
+    assert_eq!(sizes, [3, 3]);
 }
 
 #[test]
 fn saved_and_marked_messages_reach_the_other_devices_and_all_can_be_marked_read() {
     let (mut team, [ann, bob, _]) = Team::watched();
     let [one, two, _] = ["one", "two @bob", "three"].map(|text| team.send(ann, text));
+    team.call(bob, &MarkAllRead::Everything);
     for change in [
         FlagChange::Save(one.into(), true),
         FlagChange::MarkUnread(one.into()),
@@ -371,6 +373,7 @@ fn blocked_users_are_left_out() {
     let (mut team, [ann, bob, _]) = Team::watched();
     let root = team.send(bob, "root");
     team.reply(ann, root, "@bob");
+    team.reply(ann, root, "more");
     assert_eq!(team.state(bob).unread.len(), 2);
     team.call(bob, &ChangeSetting { what: Setting::Ignored(ann.account), to: Switch::On });
     assert_eq!(team.state(bob), RoomActivity::empty(tea()));

@@ -55,7 +55,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
         ),
         (20, BTreeSet::from(changes)),
         (40, BTreeSet::from([7, 10, 15, 140])),
-        (80, BTreeSet::from([13, 22, 41, 152, 163])),
+        (80, BTreeSet::from([13, 22, 41, 152, 163, 175])),
         (100, BTreeSet::from([98, 115])),
     ];
     assert_eq!(costs, BTreeMap::from(expected));
@@ -114,7 +114,7 @@ fn every_text_field_has_a_length_limit() {
             "name",
             BTreeSet::from([
                 8, 10, 12, 23, 26, 27, 32, 42, 64, 66, 77, 80, 83, 96, 101, 102, 105, 106, 107,
-                108, 109, 114, 130, 131, 136, 137, 140, 161,
+                108, 109, 114, 130, 131, 136, 137, 140, 161, 175,
             ]),
         ),
         ("name, key", BTreeSet::from([82, 84])),

@@ -58,6 +58,7 @@ use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
 use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::profiles;
 use crate::chat::features::room::add::{AddMember, FindMentionedOutsiders};
+use crate::chat::features::room::conversation::OpenGroupConversation;
 use crate::chat::features::room::defaults::SetDefaultRoom;
 use crate::chat::features::room::directory::ListAllRooms;
 use crate::chat::features::room::entry::{InviteUser, JoinRoom, ListInvitedRooms};
@@ -198,6 +199,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &TransferRoom { room, to: whom() }),
         numbered_request(n, &AdmitUser { room, whom: UserRef::Account(eve.account) }),
         numbered_request(n, &CreateGroup { name: Some(name()), people: vec![whom()] }),
+        numbered_request(n, &OpenGroupConversation::new(vec![whom()])),
         numbered_request(n, &RegisterAccount { name: ann(), password: password(), device: name() }),
         numbered_request(n, &Login { name: ann(), password: password(), device: name() }),
         numbered_request(n, &ChangePassword { old: password(), new: password() }),

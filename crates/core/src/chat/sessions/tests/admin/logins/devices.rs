@@ -20,7 +20,7 @@ pub(super) fn revocation(user: &User) -> RevokeDevice {
 
 #[test]
 fn approval_spans_servers_and_expires() {
-    let (mut cluster, guest) = Cluster::new();
+    let (mut cluster, _) = Cluster::new();
     let ann = cluster.with_factor("ann");
     let [request, late] = [1, 2].map(|n| AwaitApproval::new([n; 32], "tablet".into()));
     let approval = ApproveDevice::new(request.code());
@@ -28,7 +28,6 @@ fn approval_spans_servers_and_expires() {
     refused(cluster.enter(1, &request), "not been approved");
     cluster.succeeds(&ann, &FindApproval::new(request.code().to_lowercase().replace('-', "")));
     assert_eq!(cluster.update::<WaitingDevice>().name, "tablet");
-    assert!(cluster.submit(&guest, &approval).contains("register first"));
     cluster.succeeds(&ann, &approval);
     cluster.servers.kill(1);
     refused(cluster.enter(2, &late), "not been approved");
@@ -73,4 +72,16 @@ fn app_password_replaces_the_code_until_it_is_revoked() {
     cluster.succeeds(&ann, &revocation(&irc));
     assert!(cluster.was_disconnected(&irc));
     refused(cluster.enter(2, &as_user("ann")), "wrong name or password");
+}
+
+#[test]
+fn guest_adds_a_device_which_ends_with_their_first_password() {
+    let (mut cluster, _) = Cluster::new();
+    let ann = cluster.guest(1, "ann");
+    let phone = approved(&mut cluster, &ann, 1);
+    let phone = cluster.resume(2, &phone).unwrap();
+    let tablet = approved(&mut cluster, &phone, 2);
+    assert_eq!([phone.account, tablet.account], [ann.account; 2]);
+    cluster.succeeds(&phone, &registration("ann"));
+    assert!([&ann, &tablet].into_iter().all(|it| cluster.resume(0, it).is_err()));
 }

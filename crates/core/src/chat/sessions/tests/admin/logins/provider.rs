@@ -264,3 +264,21 @@ fn link_ends_the_derived_account_and_a_later_owners_password() {
     rooms.owner = Some(tablet.account);
     assert_eq!(rooms.password(tablet.account), None);
 }
+
+#[test]
+fn rejected_client_is_an_outage_on_all_servers_until_a_login_succeeds() {
+    let (mut cluster, _) = with_provider();
+    let ann = cluster.sign_on(1, "ann").unwrap();
+    cluster.probe(0, true);
+    cluster.on_server(2, |it, now| it.provider_login_tried(now, true));
+    cluster.skip(WEEK);
+    (0..3).for_each(|server| cluster.probe(server, true));
+    assert!(cluster.on_server(0, |it, _| it.is_provider_client_rejected()));
+    cluster.resume(0, &ann).unwrap();
+    cluster.on_server(1, |it, now| it.provider_login_tried(now, false));
+    assert!(!cluster.on_server(0, |it, _| it.is_provider_client_rejected()));
+    cluster.probe(0, true);
+    cluster.skip(WEEK);
+    cluster.probe(0, true);
+    refused(cluster.resume(0, &ann), "has expired");
+}

@@ -1,0 +1,88 @@
+//! Group conversations: direct messages between three or more users.
+//!
+//! One is stored as a private room, so that IRC and released clients can use it. Its ID says what it is, and comes from
+//! its members. It has no founder and no moderators, so nobody has the permissions that could change it.
+
+use std::collections::BTreeSet;
+
+pub use chatty_protocol::features::room::group::OpenGroupConversation;
+
+use super::group::{CreateGroup, GROUP_MAX, name_of, unavailable};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::registers::{self, CONVERSATION};
+use crate::text;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::strings::name::check_direction;
+use crate::wire::session::Why;
+
+/// How much of its members' nicknames its name has, in characters.
+const NICKS_CHARS_MAX: usize = 40;
+
+impl FeatureHandler for OpenGroupConversation {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        as_room(self).cost()
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        self.people.iter().filter_map(TextField::user).collect()
+    }
+
+    /// Runs again after its writes, and completes what a crash has interrupted.
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if context.node.check_feature(CONVERSATION).is_err() {
+            return as_room(self).execute(context);
+        }
+        let me = context.account();
+        let others = self.people.iter().map(|whom| context.resolve_user(whom));
+        let members: BTreeSet<AccountId> = others.chain([Ok(me)]).collect::<Result<_, _>>()?;
+        if !(3..=GROUP_MAX + 1).contains(&members.len()) {
+            let reason = text!(
+                "conversation-size",
+                "a group conversation needs you and 2 to {max} other users",
+                max = GROUP_MAX
+            );
+            return Err((Why::Invalid, reason));
+        }
+        let room = RoomId::conversation(&members);
+        let rooms = context.rooms();
+        let is_missing = |it: &AccountId| rooms.membership(room, *it).is_none();
+        let missing = Vec::from_iter(members.iter().copied().filter(is_missing));
+        if let Some(name) = rooms.name(room).filter(|_| missing.is_empty()) {
+            context.open(name.to_owned());
+            return Ok(());
+        }
+        let is_available =
+            |it: AccountId| it == me || (context.can_add(it) && !rooms.is_visitor(it));
+        if let Some(account) = missing.iter().find(|it| !is_available(**it)) {
+            return Err(unavailable(context, *account));
+        }
+        context.charge_conversation(room)?;
+        // This comes first, because it keeps out the servers that would give the room a founder.
+        context.change(registers::conversation_members(room), &members)?;
+        context.create_room(room, &name(context, room, &members))?;
+        missing.into_iter().try_for_each(|account| context.write_join(room, account))?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.execute(context)
+    }
+}
+
+fn as_room(request: &OpenGroupConversation) -> CreateGroup {
+    CreateGroup { name: None, people: request.people.clone() }
+}
+
+/// The name for clients that need one. Outsiders can't derive its number, so they can't try whether it is taken.
+fn name(context: &RequestContext<'_>, room: RoomId, members: &BTreeSet<AccountId>) -> String {
+    let nicks = BTreeSet::from_iter(members.iter().map(|it| context.nick_of(*it)));
+    let start = String::from_iter(name_of(&Vec::from_iter(nicks), 1).chars().take(NICKS_CHARS_MAX));
+    let secret = context.token_key().sign("chatty 1 names of conversations", &room.to_bytes());
+    let number = secret % 10_u128.pow(10);
+    let name = format!("{start}-{number}");
+    if check_direction(&name).is_ok() { name } else { format!("group-{number}") }
+}

@@ -1,0 +1,254 @@
+//! Names after `@`: turns the full names that a user types into nicknames, and keeps a mention on its user after a rename.
+
+use std::borrow::Cow;
+
+use chatty_protocol::types::attention::RoomMention;
+use chatty_protocol::types::id::AccountId;
+use chatty_protocol::types::mentioned::MentionedUsers;
+use chatty_protocol::types::strings::name::fold;
+
+use super::View;
+use crate::attention::mentions::retain_highlights;
+use crate::conversations::timeline::RawEntry;
+use crate::model::{Author, ConversationId, TimelineEntry};
+use crate::tr;
+
+/// How many users a question lists.
+const CHOICES_MAX: usize = 5;
+
+/// A user who can be named.
+struct Candidate<'a> {
+    nick: &'a str,
+    name: &'a str,
+    is_member: bool,
+    has_namesake: bool,
+}
+
+/// What follows an `@`.
+enum Meaning<'a> {
+    /// This many bytes stand for a nickname.
+    Nick(usize, &'a str),
+    /// This many bytes may stand for any of these users.
+    Unclear(usize, Vec<&'a Candidate<'a>>),
+}
+
+/// Replaces what follows each `@` that can start a mention. `replace` returns how many bytes, and by what.
+fn replace_names<'a>(
+    text: &str,
+    mut replace: impl FnMut(&str) -> Option<(usize, &'a str)>,
+) -> String {
+    let (mut result, mut rest) = (String::new(), text);
+    while let Some(at) = rest.find(['@', '`']) {
+        result.push_str(&rest[..at]);
+        rest = &rest[at..];
+        let (length, name) = if let Some(after) = rest.strip_prefix('@') {
+            let word = result.rsplit(char::is_whitespace).next().unwrap_or_default();
+            let is_inside = word.ends_with(char::is_alphanumeric) || word.contains("://");
+            result.push('@');
+            rest = after;
+            if is_inside { None } else { replace(after) }.unwrap_or_default()
+        } else {
+            let inner = rest.trim_start_matches('`');
+            let fence = &rest[..rest.len() - inner.len()];
+            let length = fence.len() + inner.find(fence).map_or(0, |end| end + fence.len());
+            result.push_str(&rest[..length]);
+            (length, "")
+        };
+        result.push_str(name);
+        rest = &rest[length..];
+    }
+    result + rest
+}
+
+/// The length of a name at the start of a text, if it is there as whole words, in any case.
+fn length_of(name: &str, text: &str) -> Option<usize> {
+    let end = text.char_indices().nth(name.chars().count()).map_or(text.len(), |(at, _)| at);
+    let mut after = text[end..].chars();
+    let goes_on = match after.next() {
+        Some('-' | '_' | '.' | '~') => after.next().is_some_and(char::is_alphanumeric),
+        next => next.is_some_and(char::is_alphanumeric),
+    };
+    (!name.is_empty() && !goes_on && text[..end].to_lowercase() == name.to_lowercase())
+        .then_some(end)
+}
+
+/// `knows_all` says whether the users include all members, without which no first name is known to be unique.
+fn meaning<'a>(text: &str, users: &'a [Candidate<'a>], knows_all: bool) -> Option<Meaning<'a>> {
+    // These win over any name that is no longer.
+    let reserved =
+        users.iter().map(|user| user.nick).chain(RoomMention::NAMES.iter().map(|(name, _)| *name));
+    let reserved = reserved.filter_map(|name| length_of(name, text)).max();
+    let matches = users.iter().filter_map(|user| {
+        let first = user.name.split(' ').next().filter(|_| user.is_member);
+        let length = length_of(user.name, text).or_else(|| length_of(first?, text))?;
+        (Some(length) > reserved).then_some(((length, user.is_member), user))
+    });
+    let best @ (length, is_member) = matches.clone().map(|(rank, _)| rank).max()?;
+    let found = Vec::from_iter(matches.filter(|(rank, _)| *rank == best).map(|(_, user)| user));
+    Some(match found[..] {
+        [user]
+            if (knows_all && is_member)
+                || (length_of(user.name, text) == Some(length) && !user.has_namesake) =>
+        {
+            Meaning::Nick(length, user.nick)
+        }
+        _ => Meaning::Unclear(length, found),
+    })
+}
+
+impl View {
+    /// A text with nicknames in place of the names that can mean only one user, and a question about the first that
+    /// can't. Front ends without profiles show only nicknames, so their texts stay as they are.
+    pub(super) fn with_nicks(&self, conv: ConversationId, text: &str) -> (String, Option<String>) {
+        let Some(conversation) = self.conversations.get(&conv).filter(|_| text.contains('@'))
+        else {
+            return (text.to_owned(), None);
+        };
+        let members = &conversation.members;
+        let is_member = |account| {
+            conv == ConversationId::Person(account)
+                || members.people.iter().any(|it| it.account == account)
+        };
+        let mut profiles = Vec::from_iter(self.people.known());
+        profiles.sort_by_key(|it| it.account);
+        profiles.dedup_by_key(|it| it.account);
+        let is_loaded = |account| profiles.binary_search_by_key(&account, |it| it.account).is_ok();
+        let knows_all = members.people.len() >= members.total as usize
+            && members.people.iter().all(|it| is_loaded(it.account));
+        let unloaded = members.people.iter().filter(|it| !is_loaded(it.account));
+        let unloaded = unloaded.map(|it| Candidate {
+            nick: &it.nick,
+            name: "",
+            is_member: true,
+            has_namesake: false,
+        });
+        let loaded = profiles.iter().map(|it| Candidate {
+            nick: &it.nick,
+            name: &it.name,
+            is_member: is_member(it.account),
+            has_namesake: it.is_name_ambiguous,
+        });
+        let (users, mut question) = (Vec::from_iter(loaded.chain(unloaded)), None);
+        let text = replace_names(text, |after| match meaning(after, &users, knows_all)? {
+            Meaning::Nick(length, nick) => Some((length, nick)),
+            Meaning::Unclear(length, users) => {
+                let choices =
+                    users.iter().take(CHOICES_MAX).map(|it| format!("@{} ({})", it.nick, it.name));
+                question.get_or_insert(tr!(
+                    "view-name-unclear",
+                    "@{name} notifies nobody, because it may mean several people. Write one of these instead: {choices}.",
+                    name = &after[..length],
+                    choices = Vec::from_iter(choices).join(", ")
+                ));
+                None
+            }
+        });
+        (text, question)
+    }
+
+    fn current_nick(&self, conv: ConversationId, account: AccountId) -> Option<&str> {
+        if account == self.session.me() {
+            return Some(self.session.my_name());
+        }
+        let mut members = self.conversations.get(&conv)?.members.people.iter();
+        let member = members.find(|it| it.account == account).map(|it| it.nick.as_str());
+        let profile =
+            || self.people.known().find(|it| it.account == account).map(|it| it.nick.as_str());
+        member.or_else(profile).filter(|nick| !nick.is_empty())
+    }
+
+    /// An entry whose mentions have their users' current nicknames, as far as those are known.
+    pub(super) fn with_current_nicks<'a>(
+        &self,
+        conv: ConversationId,
+        mut entry: Cow<'a, RawEntry>,
+    ) -> Cow<'a, RawEntry> {
+        let users = entry.mentioned.iter().map(|(typed, account)| {
+            let current = self.current_nick(conv, account).filter(|nick| fold(nick) != fold(typed));
+            (typed.to_owned(), current, account)
+        });
+        let users = Vec::from_iter(users);
+        if users.iter().any(|(_, current, _)| current.is_some()) {
+            let text = replace_names(&entry.text, |after| {
+                users
+                    .iter()
+                    .find_map(|(typed, current, _)| Some((length_of(typed, after)?, (*current)?)))
+            });
+            let renamed = users
+                .into_iter()
+                .map(|(typed, current, it)| (current.map_or(typed, str::to_owned), it));
+            let entry = entry.to_mut();
+            entry.set_text(&crate::conversations::entry_text::as_typed(entry.kind, &text));
+            entry.mentioned = MentionedUsers::new(renamed.collect());
+        }
+        entry
+    }
+
+    /// Adds whom an entry names. The user's nickname is highlighted only if it meant them.
+    pub(super) fn add_mentioned(&self, entry: &RawEntry, shown: &mut TimelineEntry) {
+        if !entry.mentioned.is_recorded() {
+            return;
+        }
+        let (me, my_name) = (self.session.me(), self.session.my_name());
+        let users =
+            entry.mentioned.iter().map(|(nick, account)| Author::new(account, nick, account == me));
+        shown.mentioned = Some(users.collect());
+        if entry.mentioned.account(my_name) != Some(me) {
+            let stays =
+                |word: &str| word.strip_prefix('@').is_none_or(|name| fold(name) != fold(my_name));
+            shown.rich_text.iter_mut().for_each(|rich| _ = retain_highlights(rich, &stays));
+            shown.mentions_me &= retain_highlights(&mut shown.text, &stays) || entry.mentions_me;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The text with nicknames, and `?` after each `@` that is unclear.
+    fn resolve(text: &str, knows_all: bool) -> String {
+        let user = |nick, name, is_member| Candidate {
+            nick,
+            name,
+            is_member,
+            has_namesake: name == "Bo Ek",
+        };
+        let users = [
+            user("clara-weiß", "Clara Weiß", true),
+            user("alee", "Ann Lee", true),
+            user("apark", "Ann Park", true),
+            user("dan", "Dan Roe", true),
+            user("max", "Dan Max", true),
+            user("bo1", "Bo Ek", true),
+            user("bo2", "Bo Ek", false),
+            user("eve1", "Eve Stone", false),
+        ];
+        replace_names(text, |after| match meaning(after, &users, knows_all)? {
+            Meaning::Nick(length, nick) => Some((length, nick)),
+            Meaning::Unclear(..) => Some((0, "?")),
+        })
+    }
+
+    #[test]
+    fn unique_full_or_first_name_becomes_a_nickname() {
+        for (typed, sent) in [
+            ("@Clara Weiß, @clara!", "@clara-weiß, @clara-weiß!"),
+            ("(@ann lee) @Ann Parker", "(@alee) @?Ann Parker"),
+            ("@Dan Roe @Dan Max", "@dan @Dan Max"),
+            ("@Bo Ek @Eve Stone @Eve", "@bo1 @eve1 @Eve"),
+            ("`@Clara` ```\n@Clara\n``` ` @Clara", "`@Clara` ```\n@Clara\n``` ` @clara-weiß"),
+            (
+                "a@Clara https://x.example/@Clara @Claras @Clara-W @",
+                "a@Clara https://x.example/@Clara @Claras @Clara-W @",
+            ),
+        ] {
+            assert_eq!(resolve(typed, true), sent);
+        }
+    }
+
+    #[test]
+    fn only_an_unambiguous_full_name_counts_while_members_are_unknown() {
+        assert_eq!(resolve("@Clara Weiß @Clara @Bo Ek", false), "@clara-weiß @?Clara @?Bo Ek");
+    }
+}

@@ -1,0 +1,86 @@
+//! Full names in mentions and searches, and mentions after a rename.
+
+use super::*;
+use crate::model::{PeopleAction, PeopleChange, RequestStatus};
+
+/// Adds a member of `deck` who has a full name.
+fn named(team: &mut Team, nick: &str, name: &str) -> usize {
+    let user = team.add(nick, Vec::new(), true);
+    let change =
+        PeopleChange::UpdateProfile { name: Some(name.into()), title: None, time_zone: None };
+    team.act(user, Action::People(PeopleAction::Change(change)));
+    team.types(user, "/join galley");
+    user
+}
+
+#[test]
+fn unique_full_or_first_name_becomes_a_mention() {
+    let mut team = Team::new();
+    let clara = named(&mut team, "cw", "Clara Weiß");
+    named(&mut team, "rob", "Bob Stone");
+    for (typed, sent) in [
+        ("@Clara Weiß, tea?", "@cw, tea?"),
+        ("ask @clara", "ask @cw"),
+        ("@Bob Stone or @bob", "@rob or @bob"),
+        ("`@Clara` me@Clara @Clarabelle", "@Clara me@Clara @Clarabelle"),
+    ] {
+        team.types(ANN, typed);
+        assert_eq!(team.last_text(ANN), sent);
+    }
+    assert_eq!(team.notified(clara), ["@cw, tea?", "ask @cw"]);
+}
+
+#[test]
+fn shared_first_name_is_asked_about() {
+    let mut team = Team::new();
+    named(&mut team, "cw", "Clara Weiß");
+    named(&mut team, "co", "Clara Ortiz");
+    team.types(ANN, "@Clara tea?");
+    let question = team.last_text(ANN);
+    assert!(
+        question.contains("@cw (Clara Weiß)") && question.contains("@co (Clara Ortiz)"),
+        "{question}"
+    );
+    assert!(team.timeline(ANN).is_empty());
+    team.types(ANN, "@Clara Ortiz tea?");
+    assert_eq!(team.timeline(ANN), ["@co tea?"]);
+}
+
+#[test]
+fn search_finds_an_author_by_their_name() {
+    let mut team = Team::new();
+    let clara = named(&mut team, "cw", "Clara Weiß");
+    team.types(clara, "tea is ready");
+    team.types(BOB, "tea is cold");
+    for query in ["tea from:Clara", "tea from:\"Clara Weiß\""] {
+        team.act(BOB, Action::Search(query.into()));
+        let hits = team.snapshot(BOB).search.unwrap().hits;
+        assert_eq!(Vec::from_iter(hits.iter().map(|hit| &*hit.author.nick)), ["cw"], "{query}");
+    }
+    named(&mut team, "co", "Clara Ortiz");
+    team.act(BOB, Action::Search("from:Clara".into()));
+    let status = team.snapshot(BOB).search.unwrap().status;
+    assert!(
+        matches!(&status, RequestStatus::Failed(reason) if reason.contains("co, cw")),
+        "{status:?}"
+    );
+}
+
+#[test]
+fn mention_stays_with_its_user_when_the_nickname_changes_hands() {
+    let mut team = Team::new();
+    let bob = team.users[BOB].view.client().account();
+    team.types(ANN, "@bob tea");
+    team.types(ANN, "cake");
+    team.types(ANN, "/edit @bob cake");
+    team.types(BOB, "/nick robert");
+    team.pass(5000);
+    let other = team.add("cid", Vec::new(), true);
+    team.types(other, "/nick bob");
+    assert_eq!(team.snapshot(other).me, "bob");
+    for text in ["@robert tea", "@robert cake"] {
+        let entry = team.entry(other, text);
+        assert_eq!(Some(entry.mentioned.unwrap()[0].account), bob);
+        assert!(!entry.mentions_me);
+    }
+}

@@ -1,0 +1,29 @@
+//! Group conversations in the clients that know only rooms.
+
+use chatty_tests::{Release, Terminal, TestCluster};
+
+#[test]
+fn irc_and_released_clients_read_and_write() {
+    let cluster = TestCluster::up_with_irc(3);
+    let Some(released) = Release::Fourth.programs(cluster.folder()) else { return };
+    let bob = cluster.user("bob").on("s2").with_programs(&released);
+    let old_terminal = Terminal::run(&bob.command(&[]));
+    old_terminal.wait_for_text("lobby");
+    let mut cid = cluster.irc("s3", "cid");
+    cid.send("PRIVMSG NickServ :REGISTER correct-horse");
+    cid.sync();
+    let ann = Terminal::start(&cluster.user("ann").on("s1"));
+    ann.wait_for_text("lobby");
+    cluster.wait_converged();
+
+    ann.send("/group bob cid");
+    ann.send("lunch?");
+    let question = cid.read_until("the question", |line| line.text() == "lunch?").pop().unwrap();
+    let channel = &question.params[0];
+    cid.send(&format!("PRIVMSG {channel} :at noon"));
+    bob.wait_for_history(&channel[1..], &["lunch?", "at noon"]);
+    old_terminal.wait_for_text("ann-bob");
+    bob.send(&channel[1..], "in the galley");
+    cid.read_until("the answer", |line| line.text() == "in the galley");
+    ann.wait_for_text("in the galley");
+}
