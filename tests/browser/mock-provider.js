@@ -17,7 +17,7 @@ import { text } from "node:stream/consumers";
 const [key, cert] = ["provider.key", "provider.pem"].map((name) => `${process.argv[2]}/${name}`);
 const options =
   "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=provider " +
-  "-addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE";
+  "-addext subjectAltName=IP:127.0.0.1";
 execFileSync("openssl", [...options.split(" "), "-keyout", key, "-out", cert], { stdio: "pipe" });
 const server = createServer({ key: readFileSync(key), cert: readFileSync(cert) }).listen(0, "127.0.0.1");
 await once(server, "listening");
@@ -25,23 +25,25 @@ await once(server, "listening");
 // The slash is Authentik's, and Authelia needs such a secret to be URL-encoded.
 const issuer = `https://127.0.0.1:${server.address().port}/application/o/chat/`;
 const secret = "s3cret+with:odd/characters%";
-const keys = [0, 1].map(() => generateKeyPairSync("ec", { namedCurve: "P-256" }));
+const keys = ["P-256", "P-256", "P-521"].map((namedCurve) => generateKeyPairSync("ec", { namedCurve }));
 /** The authorization requests whose codes are unused. */
 const logins = new Map();
 let quirks = {};
 
 function id_token(nonce) {
-  const { alg = "ES256", signing_key = 0 } = quirks;
   const iat = Math.floor(Date.now() / 1000);
-  const claims = { iss: issuer, aud: "chatty", sub: "1", iat, exp: iat + 300, nonce, ...quirks.token };
+  return jwt({ iss: issuer, aud: "chatty", sub: "1", iat, exp: iat + 300, nonce, ...quirks.token });
+}
+
+function jwt(claims) {
+  const { alg = "ES256", signing_key = 0 } = quirks;
+  const key = { key: keys[signing_key].privateKey, dsaEncoding: "ieee-p1363" };
   const signed = [{ alg }, claims]
     .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
     .join(".");
   const signatures = {
-    ES256: sign("sha256", Buffer.from(signed), {
-      key: keys[signing_key].privateKey,
-      dsaEncoding: "ieee-p1363",
-    }),
+    ES256: sign("sha256", Buffer.from(signed), key),
+    ES512: sign("sha512", Buffer.from(signed), key),
     HS256: createHmac("sha256", secret).update(signed).digest(),
     none: Buffer.alloc(0),
   };
@@ -62,9 +64,17 @@ const ENDPOINTS = {
     ...quirks.discovery,
   }),
   keys: () => quirks.keys ?? { keys: [keys[quirks.published_key ?? 0].publicKey.export({ format: "jwk" })] },
-  token(credentials, { code, code_verifier, redirect_uri }) {
-    if (Buffer.from(credentials, "base64").toString() !== `chatty:${encodeURIComponent(secret)}`)
-      return { error: "invalid_client" };
+  "moved-keys": () => ({ location: "keys" }),
+  authorize(_credentials, _body, { scope, redirect_uri }) {
+    const is_refused = scope.split(" ").includes(quirks.refused_scope);
+    return { location: `${redirect_uri}?error=${is_refused ? "invalid_scope" : "login_required"}` };
+  },
+  token(credentials, { code, code_verifier, redirect_uri, client_secret }) {
+    if (quirks.checks_code_first && !logins.has(code)) return { error: "invalid_grant" };
+    const is_known = quirks.secret_in_body
+      ? client_secret === secret
+      : Buffer.from(credentials, "base64").toString() === `chatty:${encodeURIComponent(secret)}`;
+    if (!is_known || quirks.secret_expired) return { error: "invalid_client" };
     const login = logins.get(code);
     const challenge = createHash("sha256").update(code_verifier).digest("base64url");
     if (!logins.delete(code) || login.code_challenge !== challenge || login.redirect_uri !== redirect_uri)
@@ -80,12 +90,16 @@ const ENDPOINTS = {
 };
 
 server.on("request", async (request, response) => {
-  const name = request.url.slice(new URL(issuer).pathname.length);
+  const [name, query] = request.url.slice(new URL(issuer).pathname.length).split("?");
   const body = ENDPOINTS[name]?.(
     request.headers.authorization?.split(" ")[1] ?? "",
     parse(await text(request)),
+    parse(query),
   );
   if (!body || name === quirks.failing) response.writeHead(body ? 502 : 404).end();
+  else if (body.location) response.writeHead(302, body).end();
+  else if (name === "userinfo" && quirks.signs_userinfo)
+    response.writeHead(200, { "content-type": "application/jwt" }).end(jwt(body));
   else
     response
       .writeHead(body.error ? 400 : 200, { "content-type": "application/json" })
@@ -97,7 +111,9 @@ for await (const line of createInterface({ input: process.stdin })) {
   quirks = JSON.parse(line);
   const [code, login] = [randomUUID(), parse(quirks.url?.split("?")[1])];
   logins.set(code, login);
-  const result = login.prompt === "none" ? { error: "login_required" } : { code };
+  const is_refused = login.scope?.split(" ").includes(quirks.refused_scope);
+  const error = is_refused ? "invalid_scope" : login.prompt === "none" && "login_required";
+  const result = error ? { error } : { code };
   console.log(JSON.stringify(stringify({ state: login.state, ...result, ...quirks.response })));
 }
 process.exit();

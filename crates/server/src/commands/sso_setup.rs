@@ -55,7 +55,7 @@ pub(super) struct SetupOptions {
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
     /// Admit the members of this group. Can be repeated.
-    #[arg(long, value_parser = group_name)]
+    #[arg(long)]
     group: Vec<String>,
     /// Admit users with a verified email address at this domain. Can be repeated.
     #[arg(long, value_parser = public_name)]
@@ -72,7 +72,7 @@ pub(super) struct SetupOptions {
     /// The provider's name on the login button [default: SSO].
     #[arg(long)]
     name: Option<String>,
-    /// A PEM file with the root certificate of the provider's private certificate authority.
+    /// A PEM file with the root certificate of the provider's private certificate authority, or its self-signed one.
     #[arg(long, value_name = "FILE")]
     ca_file: Option<PathBuf>,
     /// Save the settings even if the check fails or the issuer changes.
@@ -99,7 +99,10 @@ impl SetupOptions {
             (SSO_CA, read_file(self.ca_file, read_certificates)?),
         ];
         values.retain(|(_, value)| value.is_some());
-        let list = |items: Vec<String>| (!items.is_empty()).then(|| items.join(","));
+        let list = |items: Vec<String>| {
+            let escaped = Vec::from_iter(items.iter().map(|it| it.replace(',', "\\,")));
+            (!escaped.is_empty()).then(|| escaped.join(","))
+        };
         let admission = [
             (SSO_GROUPS, list(self.group)),
             (SSO_DOMAINS, list(self.domain)),
@@ -114,12 +117,6 @@ impl SetupOptions {
         let secret = read_file(self.secret_file, read_secret)?;
         Ok(SsoSetup { changes: changes.collect(), secret, is_forced: self.force })
     }
-}
-
-fn group_name(text: &str) -> Result<String, &'static str> {
-    (!text.contains(','))
-        .then(|| text.to_owned())
-        .ok_or("a name can't contain a comma; repeat --group for each group")
 }
 
 /// Reads an option's file, and names it in an error.

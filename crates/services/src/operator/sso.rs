@@ -20,7 +20,10 @@ pub(super) async fn execute(
         Reply::Progress(format!("Redirect addresses to register at the provider:{redirects}"));
     note.send(caller).await.map_err(|error| error.to_string())?;
     let old = sso.values();
-    let Some(setup) = setup else { return sso.check(&old).await.map_err(|error| error.message) };
+    let Some(setup) = setup else {
+        let report = sso.check(&old).await.map_err(|error| error.message)?;
+        return sso.check_last_login().await.map(|()| report).map_err(|error| error.message);
+    };
 
     let mut new = old.clone();
     for SettingChange { key, value } in setup.changes {

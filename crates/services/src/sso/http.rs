@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::body::Incoming;
-use hyper::header::{ACCEPT, HOST, HeaderValue, USER_AGENT};
+use hyper::header::{ACCEPT, AUTHORIZATION, HOST, HeaderValue, LOCATION, USER_AGENT};
 use hyper::{Request, Response, StatusCode};
 use openidconnect::url::{Position, Url};
-use openidconnect::{AsyncHttpClient, HttpRequest, HttpResponse};
+use openidconnect::{AccessToken, AsyncHttpClient, HttpRequest, HttpResponse};
 use serde::de::DeserializeOwned;
 use tokio::net::lookup_host;
 
@@ -20,6 +20,7 @@ use crate::system::http_client::{Tls, connect, exchange};
 
 const REQUEST_LIMIT: Duration = Duration::from_secs(8);
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
+const REDIRECTS_MAX: usize = 3;
 
 type TransportError = Box<dyn Error + Send + Sync>;
 
@@ -37,20 +38,58 @@ pub(super) fn secure_url(text: &str) -> Result<Url, SsoError> {
 }
 
 impl HttpClient {
-    /// Fetches a JSON document. `advice` says what to do if something else is there.
+    /// Fetches a JSON document, also after redirects. `advice` says what to do if something else is there.
     pub(super) async fn get<T: DeserializeOwned>(
         &self,
         url: &str,
         advice: &str,
     ) -> Result<T, SsoError> {
         let unusable = |problem: String| Unavailable.error(format!("{url} {problem}; {advice}"));
-        let request = Request::get(url).header(ACCEPT, "application/json").body(Vec::new());
-        let response = self.send(request.map_err(|_| unusable("is not a URL".into()))?).await?;
+        let mut at = secure_url(url)?;
+        let mut response = self.fetch(&at, None).await?;
+        for _ in 0..REDIRECTS_MAX {
+            let is_as_secure = |next: &Url| next.scheme() == "https" || at.scheme() == "http";
+            let Some(next) = location(&at, &response).filter(is_as_secure) else { break };
+            response = self.fetch(&next, None).await?;
+            at = next;
+        }
         if response.status() != StatusCode::OK {
             return Err(unusable(format!("responds with {}", response.status())));
         }
         serde_json::from_slice(response.body())
             .map_err(|error| unusable(format!("is not the expected document ({error})")))
+    }
+
+    pub(super) async fn get_as_bearer(
+        &self,
+        url: &str,
+        token: &AccessToken,
+    ) -> Result<Vec<u8>, SsoError> {
+        let response = self.fetch(&secure_url(url)?, Some(token)).await?;
+        match response.status() {
+            StatusCode::OK => Ok(response.into_body()),
+            status => Err(Unavailable.error(format!("{url} responds with {status}"))),
+        }
+    }
+
+    /// Where a page sends browsers, if it responds with a redirect.
+    pub(super) async fn redirect_of(&self, url: &str) -> Option<Url> {
+        let url = secure_url(url).ok()?;
+        location(&url, &self.fetch(&url, None).await.ok()?)
+    }
+
+    async fn fetch(
+        &self,
+        url: &Url,
+        token: Option<&AccessToken>,
+    ) -> Result<HttpResponse, SsoError> {
+        let mut request =
+            Request::get(url.as_str()).header(ACCEPT, "application/json, application/jwt");
+        if let Some(token) = token {
+            request = request.header(AUTHORIZATION, format!("Bearer {}", token.secret()));
+        }
+        let invalid = |error| Unavailable.error(format!("{url} can't be requested: {error}"));
+        self.send(request.body(Vec::new()).map_err(invalid)?).await
     }
 
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, SsoError> {
@@ -83,10 +122,18 @@ impl HttpClient {
             return Ok(exchange(stream, request, read).await??);
         }
         let stream = self.0.handshake(host, stream).await.map_err(|error| {
-            format!("{error}; if it uses a private certificate authority, add that with `chatty-server sso setup --ca-file`")
+            match self.0.has_extra_roots() {
+                true => format!("{error}; its certificate must be the one in `--ca-file`, or be signed by that and name {host}"),
+                false => format!("{error}; if it uses a private certificate authority or a self-signed certificate, add that with `chatty-server sso setup --ca-file`"),
+            }
         })?;
         Ok(exchange(stream, request, read).await??)
     }
+}
+
+fn location(url: &Url, response: &HttpResponse) -> Option<Url> {
+    let target = response.headers().get(LOCATION).filter(|_| response.status().is_redirection())?;
+    url.join(target.to_str().ok()?).ok()
 }
 
 async fn read(response: Response<Incoming>) -> std::io::Result<HttpResponse> {

@@ -11,6 +11,7 @@ mod pending_login;
 pub(crate) mod probe;
 mod provider;
 mod settings;
+mod signing_key;
 mod throttle;
 
 use std::net::IpAddr;
@@ -70,6 +71,8 @@ pub(crate) struct StartedLogin {
 pub(crate) struct FinishedLogin {
     proof: Secret,
     name: String,
+    /// Their user name at the provider, to suggest at the next login.
+    hint: String,
 }
 
 fn redirect_to(origin: &str) -> Result<RedirectUrl, SsoError> {
@@ -112,7 +115,8 @@ impl SingleSignOn {
 
     /// Tries settings against the provider, and describes them.
     pub(crate) async fn check(&self, values: &SettingValues) -> Result<String, SsoError> {
-        let provider = Provider::discover(Arc::new(SsoSettings::read(values, &self.key)?)).await?;
+        let mut provider =
+            Provider::discover(Arc::new(SsoSettings::read(values, &self.key)?)).await?;
         provider.check_client(self.redirects()).await?;
         let SsoSettings { issuer, admission, .. } = &*provider.settings;
         Ok(format!(
@@ -122,6 +126,17 @@ impl SingleSignOn {
             admission.describe(),
             admission.admin_group.as_deref().unwrap_or("none"),
         ))
+    }
+
+    /// Fails while the last login, at any server, has shown that the provider rejects the stored settings.
+    pub(crate) async fn check_last_login(&self) -> Result<(), SsoError> {
+        match self.inbox.request(|replica, _| replica.is_provider_client_rejected()).await {
+            Some(true) => Err(ErrorKind::Misconfigured.error(
+                "the last login failed because of this client's settings, and the server's log has the reason; \
+                 if the secret has expired, run `chatty-server sso setup --secret-file -` with a new one",
+            )),
+            _ => Ok(()),
+        }
     }
 
     async fn recent_probe(&self) -> Option<Probe> {
@@ -155,11 +170,12 @@ impl SingleSignOn {
         &self,
         origin: &str,
         is_silent: bool,
+        hint: Option<String>,
     ) -> Result<StartedLogin, SsoError> {
         let provider = self.provider().await?;
         let login = PendingLogin::new(&provider.settings.issuer, redirect_to(origin)?);
         Ok(StartedLogin {
-            url: provider.login_url(&login, is_silent),
+            url: provider.login_url(&login, is_silent, hint),
             login: login.seal(&self.key),
         })
     }
@@ -174,13 +190,18 @@ impl SingleSignOn {
         let provider = self.provider().await?;
         let SsoSettings { issuer, admission, .. } = &*provider.settings;
         let login = PendingLogin::open(login, &self.key, issuer, SystemTime::now())?;
-        let code = login.code_in(response)?;
         if !self.throttle().try_attempt(from, Instant::now()) {
             return Err(ErrorKind::Busy.error("too many logins have failed; try again in a minute"));
         }
-        let claims = provider.authenticate(&login, code).await;
+        // A browser can make up the response's error, so only the provider's own answer counts as an outage.
+        let claims = async { provider.authenticate(&login, login.code_in(response)?).await }.await;
+        if claims.as_ref().err().is_none_or(|error| error.kind == ErrorKind::Misconfigured) {
+            let is_rejected = claims.is_err();
+            self.inbox.submit(move |replica, now| replica.provider_login_tried(now, is_rejected));
+            self.demand.notify_waiters();
+        }
         let claims =
-            claims.inspect_err(|error| tracing::info!(%from, "single sign-on failed: {error}"))?;
+            claims.inspect_err(|error| tracing::warn!(%from, "single sign-on failed: {error}"))?;
         self.throttle().refund(from);
 
         let mut identity = claims.identity(issuer);
@@ -195,10 +216,11 @@ impl SingleSignOn {
         let name =
             if identity.full_name.is_empty() { &identity.user_name } else { &identity.full_name }
                 .clone();
+        let hint = identity.user_name.clone();
         let proof =
             self.inbox.request(move |replica, now| replica.provider_proof(now, &identity)).await;
         let proof = proof.ok_or_else(|| ErrorKind::Unavailable.error("the server is stopping"))?;
-        Ok(FinishedLogin { proof, name })
+        Ok(FinishedLogin { proof, name, hint })
     }
 
     fn throttle(&self) -> MutexGuard<'_, Throttle> {

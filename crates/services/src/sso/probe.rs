@@ -31,6 +31,7 @@ pub(super) struct Probe {
 #[derive(Clone)]
 struct ClientCheck {
     error: Option<SsoError>,
+    refuses_groups_scope: bool,
     repeat_at: Instant,
 }
 
@@ -71,20 +72,29 @@ async fn repeat(
     let is_on = values.get(SSO_ISSUER).is_some();
     let mut client: Option<ClientCheck> = None;
     loop {
-        let provider = async { Provider::discover(settings.clone()?).await.map(Arc::new) }.await;
+        let mut provider = async { Provider::discover(settings.clone()?).await }.await;
         client = client.filter(|it| provider.is_ok() && Instant::now() < it.repeat_at);
-        if let (Ok(provider), None) = (&provider, &client) {
-            let error = provider.check_client(sso.redirects()).await.err();
-            let interval = if error.is_some() { CLIENT_RETRY } else { CLIENT_INTERVAL };
-            client = Some(ClientCheck { error, repeat_at: Instant::now() + interval });
+        match (&mut provider, &client) {
+            (Ok(provider), None) => {
+                let error = provider.check_client(sso.redirects()).await.err();
+                let interval = if error.is_some() { CLIENT_RETRY } else { CLIENT_INTERVAL };
+                let (refuses_groups_scope, repeat_at) =
+                    (provider.refuses_groups_scope, Instant::now() + interval);
+                client = Some(ClientCheck { error, refuses_groups_scope, repeat_at });
+            }
+            (Ok(provider), Some(client)) => {
+                provider.refuses_groups_scope = client.refuses_groups_scope
+            }
+            (Err(_), _) => {}
         }
+        let rejection = sso.check_last_login().await.err();
         let probe = Probe {
             values: values.clone(),
             finished: Instant::now(),
-            provider,
+            provider: provider.map(Arc::new),
             client: client.clone(),
         };
-        let error = probe.error().filter(|_| is_on);
+        let error = probe.error().or(rejection.as_ref()).filter(|_| is_on);
         match (is_failing.send_replace(error.is_some()), error) {
             (false, Some(error)) => tracing::warn!("single sign-on is failing: {error}"),
             (true, None) if is_on => tracing::info!("single sign-on works again"),

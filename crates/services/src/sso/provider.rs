@@ -3,16 +3,18 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use openidconnect::core::{
     CoreAuthPrompt, CoreAuthenticationFlow, CoreClient, CoreClientAuthMethod,
-    CoreErrorResponseType, CoreGenderClaim, CoreIdTokenVerifier, CoreJsonWebKeySet,
-    CoreJweContentEncryptionAlgorithm, CoreJwsSigningAlgorithm, CoreProviderMetadata,
-    CoreRequestTokenError, CoreTokenResponse,
+    CoreErrorResponseType, CoreGenderClaim, CoreJweContentEncryptionAlgorithm,
+    CoreJwsSigningAlgorithm, CoreProviderMetadata, CoreRequestTokenError, CoreTokenResponse,
 };
 use openidconnect::{
-    AdditionalClaims, AuthType, AuthorizationCode, CsrfToken, EndpointMaybeSet, EndpointNotSet,
-    EndpointSet, OAuth2TokenResponse as _, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl,
-    RequestTokenError, Scope, TokenResponse as _, UserInfoClaims,
+    AccessToken, AdditionalClaims, AuthType, AuthorizationCode, CsrfToken, EndpointMaybeSet,
+    EndpointNotSet, EndpointSet, IdTokenVerifier, JsonWebKeySet, LoginHint,
+    OAuth2TokenResponse as _, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, RequestTokenError,
+    Scope, TokenResponse as _,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -23,6 +25,7 @@ use super::error::{SsoError, with_causes};
 use super::http::secure_url;
 use super::pending_login::PendingLogin;
 use super::settings::SsoSettings;
+use super::signing_key::SigningKey;
 
 type Client = CoreClient<
     EndpointSet,
@@ -52,6 +55,8 @@ impl AdditionalClaims for OtherClaims {}
 pub(super) struct Provider {
     pub(super) settings: Arc<SsoSettings>,
     metadata: CoreProviderMetadata,
+    /// Keycloak lists the scopes of all its clients, and refuses a login with one that this client lacks.
+    pub(super) refuses_groups_scope: bool,
 }
 
 impl Provider {
@@ -71,15 +76,15 @@ impl Provider {
             )));
         }
         secure_url(metadata.authorization_endpoint().as_str())?;
-        let provider = Self { settings, metadata };
+        let provider = Self { settings, metadata, refuses_groups_scope: false };
         provider.signing_keys().await?;
         Ok(provider)
     }
 
     /// They are fetched for each login, so a rotation takes effect at once.
-    async fn signing_keys(&self) -> Result<CoreJsonWebKeySet, SsoError> {
+    async fn signing_keys(&self) -> Result<JsonWebKeySet<SigningKey>, SsoError> {
         let advice = "choose a signing key at the provider";
-        let keys: CoreJsonWebKeySet =
+        let keys: JsonWebKeySet<SigningKey> =
             self.settings.http.get(self.metadata.jwks_uri().as_str(), advice).await?;
         if keys.keys().is_empty() {
             return Err(Misconfigured.error(format!("the provider publishes no keys; {advice}")));
@@ -87,14 +92,13 @@ impl Provider {
         Ok(keys)
     }
 
-    fn client(&self, keys: CoreJsonWebKeySet) -> Client {
+    fn client(&self) -> Client {
         let SsoSettings { client_id, client_secret, .. } = &*self.settings;
-        let methods = self.metadata.token_endpoint_auth_methods_supported();
-        let has_basic =
-            methods.is_none_or(|it| it.contains(&CoreClientAuthMethod::ClientSecretBasic));
-        let metadata = self.metadata.clone().set_jwks(keys);
-        CoreClient::from_provider_metadata(metadata, client_id.clone(), client_secret.clone())
-            .set_auth_type(if has_basic { AuthType::BasicAuth } else { AuthType::RequestBody })
+        CoreClient::from_provider_metadata(
+            self.metadata.clone(),
+            client_id.clone(),
+            client_secret.clone(),
+        )
     }
 
     /// The scopes besides `openid`. Some providers need `groups`, and others refuse a scope that they don't list.
@@ -102,7 +106,9 @@ impl Provider {
         let listed = self.metadata.scopes_supported();
         let lists = |scope: &str| listed.map(|all| all.iter().any(|it| it.as_str() == scope));
         let standard = ["profile", "email"].into_iter().filter(|it| lists(it) != Some(false));
-        let needs_groups = self.settings.admission.uses_groups() && lists("groups") == Some(true);
+        let needs_groups = self.settings.admission.uses_groups()
+            && lists("groups") == Some(true)
+            && !self.refuses_groups_scope;
         let mut scopes = self.settings.extra_scopes.clone();
         scopes.extend(standard.chain(needs_groups.then_some("groups")).map(str::to_owned));
         scopes.sort();
@@ -111,9 +117,14 @@ impl Provider {
     }
 
     /// Where the user logs in. A silent login comes straight back, with an error if it needs the user.
-    pub(super) fn login_url(&self, login: &PendingLogin, is_silent: bool) -> String {
+    pub(super) fn login_url(
+        &self,
+        login: &PendingLogin,
+        is_silent: bool,
+        hint: Option<String>,
+    ) -> String {
         let (state, nonce) = (login.state.clone(), login.nonce.clone());
-        let client = self.client(CoreJsonWebKeySet::default());
+        let client = self.client();
         let mut request = client
             .authorize_url(CoreAuthenticationFlow::AuthorizationCode, || state, || nonce)
             .set_redirect_uri(Cow::Borrowed(&login.redirect))
@@ -122,15 +133,49 @@ impl Provider {
         if is_silent {
             request = request.add_prompt(CoreAuthPrompt::None);
         }
+        if let Some(hint) = hint.filter(|it| !it.is_empty()) {
+            request = request.set_login_hint(LoginHint::new(hint));
+        }
         request.url().0.into()
+    }
+
+    /// The ways of sending the secret. A client may be limited to one of those that the provider lists.
+    fn auth_methods(&self) -> Vec<AuthType> {
+        let listed = self.metadata.token_endpoint_auth_methods_supported();
+        let lists = |method| listed.is_none_or(|all| all.contains(&method));
+        match [CoreClientAuthMethod::ClientSecretBasic, CoreClientAuthMethod::ClientSecretPost]
+            .map(lists)
+        {
+            [true, true] => vec![AuthType::BasicAuth, AuthType::RequestBody],
+            [true, false] => vec![AuthType::BasicAuth],
+            [false, _] => vec![AuthType::RequestBody],
+        }
     }
 
     async fn redeem(
         &self,
         login: &PendingLogin,
+        code: &AuthorizationCode,
+    ) -> Result<CoreTokenResponse, SsoError> {
+        let mut rejection = None;
+        for method in self.auth_methods() {
+            match self.redeem_with(method, login, code.clone()).await {
+                Ok(tokens) => return Ok(tokens),
+                Err(error) if error.kind == Misconfigured => rejection = Some(error),
+                // The rejected attempt may have used up the code.
+                Err(error) => return Err(rejection.unwrap_or(error)),
+            }
+        }
+        Err(rejection.unwrap_or_else(|| Misconfigured.error("the provider takes no client secret")))
+    }
+
+    async fn redeem_with(
+        &self,
+        method: AuthType,
+        login: &PendingLogin,
         code: AuthorizationCode,
     ) -> Result<CoreTokenResponse, SsoError> {
-        let client = self.client(CoreJsonWebKeySet::default());
+        let client = self.client().set_auth_type(method);
         let request = client
             .exchange_code(code)
             .map_err(|_| Misconfigured.error("the provider has no token endpoint"))?
@@ -141,19 +186,43 @@ impl Provider {
 
     /// Redeems a made-up code. A working provider that knows the client objects only to the code. Some also reject the
     /// client for an address that isn't registered, so each address is tried.
-    pub(super) async fn check_client(&self, redirects: Vec<RedirectUrl>) -> Result<(), SsoError> {
+    pub(super) async fn check_client(
+        &mut self,
+        redirects: Vec<RedirectUrl>,
+    ) -> Result<(), SsoError> {
         let mut failure =
             Misconfigured.error("no server has a web address; set up the web app first");
         for redirect in redirects {
             let login = PendingLogin::new(&self.settings.issuer, redirect);
-            let code = AuthorizationCode::new(CsrfToken::new_random().into_secret());
-            match self.redeem(&login, code).await {
-                Err(error) if error.kind == Misconfigured => failure = error,
-                Err(error) if error.kind != CodeRejected => return Err(error),
-                _ => return Ok(()),
+            for method in self.auth_methods() {
+                let code = AuthorizationCode::new(CsrfToken::new_random().into_secret());
+                match self.redeem_with(method, &login, code).await {
+                    Err(error) if error.kind == Misconfigured => failure = error,
+                    Err(error) if error.kind != CodeRejected => return Err(error),
+                    _ => return self.check_scopes(&login).await,
+                }
             }
         }
         Err(failure)
+    }
+
+    /// Starts a silent login, to learn whether the client may use its scopes.
+    async fn check_scopes(&mut self, login: &PendingLogin) -> Result<(), SsoError> {
+        loop {
+            let back = self.settings.http.redirect_of(&self.login_url(login, true, None)).await;
+            let is_refusal = |(key, value): (Cow<'_, str>, Cow<'_, str>)| {
+                key == "error" && value == "invalid_scope"
+            };
+            if !back.is_some_and(|url| url.query_pairs().any(is_refusal)) {
+                return Ok(());
+            }
+            if std::mem::replace(&mut self.refuses_groups_scope, true) {
+                return Err(Misconfigured.error(format!(
+                    "the provider refuses the scopes `openid {}`; allow them for this client, or change `sso.scopes`",
+                    self.scopes().join(" ")
+                )));
+            }
+        }
     }
 
     /// Redeems a code, and verifies who logged in. The provider's tokens are then dropped.
@@ -164,16 +233,16 @@ impl Provider {
     ) -> Result<Claims, SsoError> {
         let invalid =
             |reason: &str| InvalidToken.error(format!("the ID token is not valid: {reason}"));
-        let tokens = self.redeem(login, code).await?;
+        let tokens = self.redeem(login, &code).await?;
         let token =
             tokens.id_token().ok_or_else(|| invalid("it is missing; allow the scope openid"))?;
         let token = token.to_string().parse::<IdToken>().map_err(|it| invalid(&it.to_string()))?;
         let (keys, client_id) = (self.signing_keys().await?, &self.settings.client_id);
         // A verifier without the client secret accepts only signatures by the published keys.
-        let verifier = CoreIdTokenVerifier::new_public_client(
+        let verifier = IdTokenVerifier::new_public_client(
             client_id.clone(),
             self.metadata.issuer().clone(),
-            keys.clone(),
+            keys,
         )
         .allow_any_alg()
         .set_other_audience_verifier_fn(|_| true);
@@ -186,18 +255,31 @@ impl Provider {
             return Err(invalid("its subject is empty"));
         }
 
-        let (client, mut sources) = (self.client(keys), vec![json!(claims)]);
-        if let Ok(request) =
-            client.user_info(tokens.access_token().clone(), Some(claims.subject().clone()))
-        {
-            let info: UserInfoClaims<OtherClaims, CoreGenderClaim> =
-                request.request_async(&self.settings.http).await.map_err(|error| {
-                    InvalidToken
-                        .error(format!("the UserInfo request failed: {}", with_causes(&error)))
-                })?;
-            sources.push(json!(info));
+        let info =
+            self.user_info(tokens.access_token(), claims.subject()).await.map_err(|reason| {
+                InvalidToken.error(format!("the UserInfo request failed: {reason}"))
+            })?;
+        Ok(Claims([json!(claims)].into_iter().chain(info).collect()))
+    }
+
+    /// The response comes straight from the provider, over TLS. A signature adds nothing to that, so any is accepted.
+    async fn user_info(&self, token: &AccessToken, subject: &str) -> Result<Option<Value>, String> {
+        let Some(url) = self.metadata.userinfo_endpoint() else { return Ok(None) };
+        let body = self.settings.http.get_as_bearer(url, token).await.map_err(|it| it.message)?;
+        let signed = || match Vec::from_iter(body.split(|byte| *byte == b'.'))[..] {
+            [_, payload, _] => serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).ok()?).ok(),
+            _ => None,
+        };
+        let info: Option<Value> = serde_json::from_slice(&body).ok().or_else(signed);
+        let mut info =
+            info.ok_or("its response is not JSON; turn off its encryption at the provider")?;
+        if info["sub"] != subject {
+            return Err("Invalid subject: it differs from the ID token's".into());
         }
-        Ok(Claims(sources))
+        if info["email_verified"] == "true" {
+            info["email_verified"] = true.into();
+        }
+        Ok(Some(info))
     }
 }
 

@@ -27,15 +27,20 @@ pub(super) struct SsoSettings {
     pub(super) http: HttpClient,
 }
 
+/// Splits at commas, except those after a backslash, which are part of an item.
+fn split_list(text: &str) -> Vec<String> {
+    const INNER_COMMA: &str = "\0";
+    let text = text.replace("\\,", INNER_COMMA);
+    let items = text.split(',').map(str::trim).filter(|it| !it.is_empty());
+    items.map(|it| it.replace(INNER_COMMA, ",")).collect()
+}
+
 impl SsoSettings {
     pub(super) fn read(values: &SettingValues, key: &TokenKey) -> Result<Self, SsoError> {
         let incomplete = |problem: &str, options: &str| {
             Misconfigured.error(format!("{problem}; run `chatty-server sso setup` with {options}"))
         };
-        let list = |setting: Setting| -> Vec<String> {
-            let items = values.get_or_default(setting).split(',').map(str::trim);
-            items.filter(|it| !it.is_empty()).map(str::to_owned).collect()
-        };
+        let list = |setting: Setting| split_list(values.get_or_default(setting));
         let (Some(issuer), Some(client_id)) = (values.get(SSO_ISSUER), values.get(SSO_CLIENT_ID))
         else {
             return Err(incomplete("single sign-on is not set up", "--issuer and --client-id"));

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use chatty_tests::{Browser, TestCluster, files_below, http_request};
+use chatty_tests::{Browser, LONG, TestCluster, eventually, files_below, http_request};
 use serde_json::{Value, json};
 
 use super::{Provider, operate, wait_until_reachable_is};
@@ -158,6 +158,58 @@ fn quirks_of_known_providers_are_handled() {
         |key: u8| json!({"token": {"groups": ["staff"]}, "published_key": 1, "signing_key": key});
     assert_admitted(&sso.log_in(signed_with(1)));
     assert_refused(&sso.log_in(signed_with(0)), "sso-invalid-token", "Signature");
+}
+
+#[test]
+fn what_setup_accepts_logs_in() {
+    let Some(mut sso) = Fixture::start(1) else { return };
+    let moved_keys = format!("{}moved-keys", sso.provider.issuer);
+    let groups = json!({"groups": ["cn=staff,ou=groups"]});
+    for (number, mut quirks) in [
+        json!({"refused_scope": "groups"}),
+        json!({"alg": "ES512", "signing_key": 2, "published_key": 2}),
+        json!({"secret_in_body": true}),
+        json!({"discovery": {"jwks_uri": moved_keys}}),
+        json!({"signs_userinfo": true, "userinfo": groups, "token": {}}),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        quirks.as_object_mut().unwrap().entry("token").or_insert(groups.clone());
+        sso.provider.command(&quirks);
+        sso.set_up(&format!("--group cn=staff,ou=groups --name Round{number}"));
+        assert_admitted(&sso.log_in(quirks));
+    }
+    let part = sso.log_in(json!({"token": {"groups": ["ou=groups"]}}));
+    assert_refused(&part, "sso-not-admitted", "ou=groups");
+    sso.provider.command(&json!({"refused_scope": "email"}));
+    assert!(operate(&sso.cluster, "sso check").unwrap_err().contains("refuses the scopes"));
+}
+
+#[test]
+fn expired_secret_is_an_outage_on_all_servers_until_a_login_succeeds() {
+    let Some(mut sso) = Fixture::start(2) else { return };
+    sso.set_up("--everyone");
+    let check_on_s2 = |cluster: &TestCluster| {
+        let output = cluster.server("s2").command(&["sso", "check"]).output().unwrap();
+        (output.status.success(), String::from_utf8(output.stderr).unwrap())
+    };
+    // A browser can make this up.
+    let made_up = sso.log_in(json!({"response": {"error": "invalid_client"}}));
+    assert_refused(&made_up, "sso-refused", "invalid_client");
+    operate(&sso.cluster, "sso check").unwrap();
+
+    let expired = sso.log_in(json!({"checks_code_first": true, "secret_expired": true}));
+    assert_refused(&expired, "sso-misconfigured", "rejects this client");
+    eventually("s2 knows of the outage", LONG, || match check_on_s2(&sso.cluster) {
+        (false, error) if error.contains("the last login failed") => Ok(()),
+        (_, error) => Err(error),
+    });
+    assert_admitted(&sso.log_in(json!({})));
+    eventually("the outage is over", LONG, || match check_on_s2(&sso.cluster) {
+        (true, _) => Ok(()),
+        (false, error) => Err(error),
+    });
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Chromium with npm's `oidc-provider`.
+//! Chromium with npm's `oidc-provider`, and with LemonLDAP::NG.
 
 use chatty_tests::{Browser, FakeClock, LONG, Page, Server, TestCluster, eventually, repository};
 use serde_json::json;
@@ -166,4 +166,34 @@ fn chat_outlasts_an_outage_and_a_disabled_user_then_loses_access() {
     assert_delivered(&phone, &ann, "back again");
     bob.reload();
     bob.wait_for_text(EXPIRED);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    fn lemonldap_logs_in_with_a_name_and_groups() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(2);
+        let owner = cluster.owner("olga");
+        let folder = cluster.folder().join("lemonldap").display().to_string();
+        let mut arguments = vec![(cluster.base_port() + 5).to_string(), folder];
+        arguments
+            .extend(cluster.names().iter().map(|it| cluster.web_address(it) + "/sso/callback"));
+        let provider = Provider::start(&cluster, "lemonldap.js", &arguments);
+        operate(&cluster, &provider.setup_command("--admin-group timelords --name Acme")).unwrap();
+        wait_until_reachable_is(&cluster, true);
+
+        let page = browser.open("dwho", &cluster.web_address("s2"));
+        page.click(BUTTON);
+        for field in ["user", "password"] {
+            page.click_selector(&format!("input[name={field}]"));
+            page.type_text("dwho");
+        }
+        page.press("Enter");
+        page.click("Create a new account");
+        page.wait_for_selector("role=button[name=/Administration/]");
+        let profile = json!(owner.ok(&["profile", "dwho"])).to_string();
+        assert!(profile.contains("Doctor Who"), "{profile}");
+    }
 }

@@ -24,6 +24,7 @@ struct Start {
     return_to: String,
     #[serde(default)]
     silent: bool,
+    login_hint: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -51,10 +52,10 @@ pub(super) async fn respond(
             Ok(redirect)
         }
         (&Method::POST, "/sso/start") => {
-            let Start { return_to, silent } = read_json(request).await?;
+            let Start { return_to, silent, login_hint } = read_json(request).await?;
             let origin = return_to.trim_end_matches('/');
             Ok(to_response(if origins.contains(origin, host) {
-                sso.start(origin, silent).await
+                sso.start(origin, silent, login_hint).await
             } else {
                 Err(ErrorKind::ForeignAddress
                     .error("the return address does not belong to this cluster"))
