@@ -5,6 +5,7 @@
 //! crate knows nothing about servers.
 
 pub mod images;
+mod markdown;
 mod mattermost;
 mod read;
 pub mod record;

@@ -133,6 +133,9 @@ pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportErr
             Some(_) => request_if_supported(config, ExportQuery::Details { room: room.id })?,
             None => ExportDetails::default(),
         };
+        if let Some(warning) = room.name.as_ref().and_then(|name| details.warning(name)) {
+            spinner.suspend(|| print_err(warning));
+        }
         writer.room(&room, &step.members, details)?;
         let mut next = Some(Key::MIN);
         while let Some(after) = next {

@@ -1,6 +1,7 @@
 //! `chatty-server import` into a running cluster.
 
 mod again;
+mod samples;
 
 use std::fs;
 use std::path::{Path, PathBuf};

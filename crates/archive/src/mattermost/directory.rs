@@ -134,6 +134,7 @@ impl Directory {
                 joined(channel, ["header", "purpose"], " · ")
             },
             archived: time(channel, "deleted_at").is_some(),
+            default: url_name == "town-square",
             ..Room::default()
         };
         self.teams.entry(team.clone()).or_default();
@@ -182,8 +183,9 @@ impl Directory {
     }
 
     /// chatty has no teams, so a channel stays public only if the other teams could have read it, and
-    /// gets its team's name if another team has a channel with the same name.
-    fn merge_teams(&mut self, catalog: &mut Catalog) {
+    /// gets its team's name if another team has a channel with the same name. Returns the channels that it made private.
+    fn merge_teams(&mut self) -> BTreeSet<String> {
+        let mut closed = BTreeSet::new();
         let everyone = BTreeSet::from_iter(self.teams.values().flat_map(|team| &team.members));
         let is_closed = |team: &Team| !team.is_open && team.members.len() < everyone.len();
         let mut teams_by_name: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
@@ -196,16 +198,17 @@ impl Directory {
             }
             if room.kind == RoomKind::Public && self.teams.get(team).is_some_and(is_closed) {
                 room.kind = RoomKind::Private;
-                let note = "public channel made private, because its team is closed to some users";
-                catalog.notes.add(note, || room.name.clone());
+                closed.insert(room.id.clone());
             }
         }
+        closed
     }
 
-    /// Fills the catalog, and returns what texts can refer to.
-    pub(super) fn finish(mut self, catalog: &mut Catalog) -> Names {
-        self.merge_teams(catalog);
-        let public = self.channels.iter().filter(|it| it.room.kind == RoomKind::Public);
+    /// Fills the catalog, and returns what texts can refer to, and the channels of closed teams.
+    pub(super) fn finish(mut self, catalog: &mut Catalog) -> (Names, BTreeSet<String>) {
+        let closed = self.merge_teams();
+        let is_public = |room: &Room| room.kind == RoomKind::Public || closed.contains(&room.id);
+        let public = self.channels.iter().filter(|it| is_public(&it.room));
         let names = Names {
             users: self.users.keys().cloned().collect(),
             channels: public.map(|it| (it.room.id.clone(), it.room.name.clone())).collect(),
@@ -226,6 +229,6 @@ impl Directory {
         }
         self.conversations.into_values().for_each(|room| catalog.add_room(room));
         catalog.emoji = self.emoji;
-        names
+        (names, closed)
     }
 }

@@ -1,11 +1,9 @@
 //! Converts what Mattermost adds to Markdown: `@user`, `~channel` and `:emoji:`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
-
-use pulldown_cmark::{Event, Parser, Tag};
 
 use super::identity::channel_id;
+use crate::markdown::code_ranges;
 use crate::slack::emoji;
 
 /// The longest name of a user or a channel, in bytes.
@@ -30,7 +28,7 @@ const ALIASES: [(&str, &str); 5] = [
 /// What texts can refer to.
 pub(super) struct Names {
     pub(super) users: BTreeSet<String>,
-    /// The names of public rooms, by ID.
+    /// The names of the channels that are public in their teams, by ID.
     pub(super) channels: BTreeMap<String, String>,
     /// The custom ones.
     pub(super) emoji: BTreeSet<String>,
@@ -111,12 +109,6 @@ impl Names {
 
 fn split_tone(name: &str) -> Option<(&str, u8)> {
     SKIN_TONES.into_iter().find_map(|(ending, tone)| Some((name.strip_suffix(ending)?, tone)))
-}
-
-fn code_ranges(text: &str) -> impl Iterator<Item = Range<usize>> {
-    Parser::new(text).into_offset_iter().filter_map(|(event, range)| {
-        matches!(event, Event::Code(_) | Event::Start(Tag::CodeBlock(_))).then_some(range)
-    })
 }
 
 /// The names that may follow a text's first character, longest first. Punctuation at the end can

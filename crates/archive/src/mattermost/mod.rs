@@ -10,6 +10,7 @@ mod identity;
 mod markup;
 mod post;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use serde_json::Value;
@@ -17,6 +18,7 @@ use serde_json::Value;
 use crate::read::json::{self, Layout};
 use crate::read::source::Source;
 use crate::read::{CATALOG_MAX, Catalog, Error, Parsed, Reader};
+use crate::record::Message;
 use crate::slack::text;
 use directory::Directory;
 use identity::{PostIds, Survey};
@@ -36,6 +38,8 @@ pub(crate) struct BulkExport {
     file: String,
     names: Names,
     ids: PostIds,
+    /// The public channels of teams that some users can't join.
+    closed: BTreeSet<String>,
 }
 
 impl BulkExport {
@@ -85,9 +89,9 @@ impl BulkExport {
         if !has_version {
             return Err(source.invalid(NO_VERSION));
         }
-        let names = directory.finish(catalog);
+        let (names, closed) = directory.finish(catalog);
         survey.name_source(source_name, catalog).map_err(|problem| source.invalid(problem))?;
-        Ok(Self { file, names, ids: survey.into_ids() })
+        Ok(Self { file, names, ids: survey.into_ids(), closed })
     }
 }
 
@@ -116,6 +120,14 @@ impl Reader for BulkExport {
 
     fn is_bot(&self, id: &str) -> bool {
         id.starts_with(post::WEBHOOK_PREFIX)
+    }
+
+    fn former_author<'a>(&self, message: &'a Message) -> Option<&'a str> {
+        post::webhook_creator(message)
+    }
+
+    fn is_in_closed_team(&self, room: &str) -> bool {
+        self.closed.contains(room)
     }
 }
 

@@ -8,12 +8,13 @@ use super::directory::usernames;
 use super::identity::{channel_id, direct_id};
 use super::markup::Names;
 use super::{BulkExport, file_path, name, time};
+use crate::markdown::simplify;
 use crate::read::Parsed;
 use crate::read::json::Malformed;
 use crate::read::normalize::nick;
 use crate::read::source::Source;
 use crate::record::{File, Message, Reaction, Record, Timestamp};
-use crate::slack::{list, payload_text, text};
+use crate::slack::{first_text, list, payload_text, text};
 
 /// Starts the ID of a webhook's author. No username has a space.
 pub(super) const WEBHOOK_PREFIX: &str = "webhook ";
@@ -80,8 +81,11 @@ impl<'a> Thread<'a> {
             notes.push("message dated 1970; create_at must be in milliseconds, not seconds");
         }
         let mut mentions = Vec::new();
-        let body =
-            export.names.convert(&body(post, notes), &name(self.root, "team"), &mut mentions);
+        let body = export.names.convert(
+            &simplify(&body(post, notes)),
+            &name(self.root, "team"),
+            &mut mentions,
+        );
         if !list(post, "flagged_by").is_empty() {
             notes.push("message not added to the saved messages of those who had saved it");
         }
@@ -138,7 +142,15 @@ fn check(post: &Value) -> Result<(), Malformed> {
 /// A webhook posts as the user who created it, but is shown under this name.
 fn webhook_name(props: &Value) -> Option<String> {
     let is_webhook = props["from_webhook"] == "true" || props["from_webhook"] == true;
-    props["override_username"].as_str().filter(|name| is_webhook && !name.is_empty()).map(nick)
+    let name = first_text(props, &["override_username", "webhook_display_name"]);
+    is_webhook.then(|| nick(if name.is_empty() { "webhook" } else { name }))
+}
+
+/// The user who created the webhook of a message. Version 0.3.0 took them for its author.
+pub(super) fn webhook_creator(message: &Message) -> Option<&str> {
+    let (_, user) =
+        message.id.split_once('-').filter(|_| message.author.starts_with(WEBHOOK_PREFIX))?;
+    user.split(['/', '#']).next()
 }
 
 /// A post's text, followed by what an integration attached to it.

@@ -8,6 +8,8 @@ use serde_json::Value;
 
 /// The maximum size of a record. A room with 100,000 members fits.
 pub(crate) const RECORD_BYTES_MAX: usize = 8 << 20;
+/// The most that a parsed record may take in memory. An object takes a hundred times the bytes of `{"a":0}`.
+const PARSED_BYTES_MAX: usize = 64 << 20;
 const BUFFER_BYTES: usize = 64 << 10;
 
 /// How a file separates its records.
@@ -136,6 +138,9 @@ pub(crate) fn parse<T: DeserializeOwned>(record: &[u8]) -> Result<T, Malformed> 
     if record.len() > RECORD_BYTES_MAX {
         return Err(("larger than 8 MiB", String::new()));
     }
+    if parsed_bytes(record) > PARSED_BYTES_MAX {
+        return Err(("has too many parts to read", String::new()));
+    }
     let text = str::from_utf8(record).map_err(|_| ("not UTF-8", String::new()))?;
     serde_json::from_str(text)
         .or_else(|_| {
@@ -143,6 +148,22 @@ pub(crate) fn parse<T: DeserializeOwned>(record: &[u8]) -> Result<T, Malformed> 
             serde_json::from_value(without_nulls(value))
         })
         .map_err(|error| ("malformed", error.to_string()))
+}
+
+/// About how much memory a record takes as a [`Value`], besides its texts.
+fn parsed_bytes(record: &[u8]) -> usize {
+    let mut nesting = Nesting::default();
+    let cost = |byte: &u8| {
+        nesting.is_separator(*byte);
+        match byte {
+            _ if nesting.is_in_string => 0,
+            b'{' => 640,
+            b'[' => 128,
+            b',' => 64,
+            _ => 0,
+        }
+    };
+    record.iter().map(cost).sum()
 }
 
 /// Converters often write `null` for a key that has no value.
@@ -169,4 +190,16 @@ fn without_lone_surrogates(json: &str) -> String {
         rest = &escape[length..];
     }
     repaired + rest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn record_is_bounded_by_its_parsed_size() {
+        let objects = format!("[{}0]", r#"{"a":0},"#.repeat(900_000));
+        assert_eq!(parse::<Value>(objects.as_bytes()).unwrap_err().0, "has too many parts to read");
+        assert!(parse::<Value>(Value::from(&objects[..6_000_000]).to_string().as_bytes()).is_ok());
+    }
 }

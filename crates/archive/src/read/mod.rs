@@ -181,6 +181,16 @@ impl Archive {
         Messages { archive: self, next: 0, window: Vec::new().into_iter().flatten() }
     }
 
+    /// The ID of the author whom an earlier release gave a message, if that may be another.
+    pub fn former_author<'a>(&self, message: &'a Message) -> Option<&'a str> {
+        self.input.reader.former_author(message)
+    }
+
+    /// Whether a room was public in its Mattermost team, and is private because some users can't join that team.
+    pub fn is_in_closed_team(&self, room: &str) -> bool {
+        self.input.reader.is_in_closed_team(room)
+    }
+
     /// Whether any message names this one in [`Message::reply_to`] or [`Message::thread`].
     pub fn is_replied_to(&self, room: &str, id: &str) -> bool {
         self.index.is_replied_to(room, id)

@@ -2,7 +2,7 @@
 
 use super::json::{self, Layout, Malformed};
 use super::source::Source;
-use crate::record::{RECORDS_FILE, Record};
+use crate::record::{Message, RECORDS_FILE, Record};
 
 /// What a reader made of one record.
 #[derive(Default)]
@@ -26,6 +26,16 @@ pub(crate) trait Reader: Send + Sync {
 
     /// Whether an author whom the export doesn't describe is a program.
     fn is_bot(&self, _id: &str) -> bool {
+        false
+    }
+
+    /// The ID of the author whom an earlier release gave a message, if that may be another.
+    fn former_author<'a>(&self, _message: &'a Message) -> Option<&'a str> {
+        None
+    }
+
+    /// Whether a room is private only because some users can't join its team.
+    fn is_in_closed_team(&self, _room: &str) -> bool {
         false
     }
 }

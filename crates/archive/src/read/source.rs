@@ -43,6 +43,8 @@ pub(crate) struct Source {
     files: BTreeMap<String, Entry>,
     /// What is not in `files`.
     unlisted: Tally,
+    /// Whether some names are not UTF-8, as in a ZIP file that Windows has made.
+    pub(crate) has_legacy_names: bool,
 }
 
 impl Source {
@@ -53,6 +55,7 @@ impl Source {
             zip: None,
             files: BTreeMap::new(),
             unlisted: Tally::default(),
+            has_legacy_names: false,
         };
         let metadata = fs::metadata(path).map_err(Error::io(path))?;
         if metadata.is_dir() {
@@ -96,6 +99,7 @@ impl Source {
         for entry in fs::read_dir(folder).map_err(Error::io(folder))? {
             let entry = entry.map_err(Error::io(folder))?;
             let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
+            self.has_legacy_names |= entry.file_name().to_str().is_none();
             let kind = entry.file_type().map_err(Error::io(folder))?;
             if kind.is_file() {
                 let size = entry.metadata().map_err(Error::io(entry.path()))?.len();
@@ -121,6 +125,7 @@ impl Source {
         for index in 0..zip.len() {
             let entry = zip.by_index_raw(index).map_err(damaged)?;
             expanded = expanded.saturating_add(entry.size());
+            self.has_legacy_names |= str::from_utf8(entry.name_raw()).is_err();
             if entry.is_file() {
                 self.add(&entry.name().map_err(damaged)?, Location::Zip(index), entry.size())?;
             }

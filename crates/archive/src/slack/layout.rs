@@ -5,7 +5,9 @@ use serde_json::Value;
 
 use super::files::file_line;
 use super::mrkdwn::{Converter, link, quote};
+use super::rich_text::has_unclear_styles;
 use super::{first_text, is_within, letters, list, text};
+use crate::markdown::simplify;
 
 pub(super) const UNKNOWN_ELEMENT: &str = "block or element without text left out";
 const CONTROL: &str = "app's button, menu or input field left out";
@@ -69,6 +71,7 @@ impl Converter<'_> {
         let is_typed = blocks.iter().all(|block| {
             text(block, "type") == "rich_text" && self.is_repeated_in(block, &mut typed)
         });
+        let is_typed = is_typed && !blocks.iter().any(has_unclear_styles);
         let mut body = if is_typed { self.main_text(message) } else { String::new() };
         if body.trim().is_empty() {
             body = self.field(message, "blocks");
@@ -97,8 +100,10 @@ impl Converter<'_> {
     }
 
     fn attachment(&mut self, attachment: &Value) -> String {
-        let is_shared = attachment["is_share"] == true;
-        if !is_shared && !first_text(attachment, &["from_url", "original_url"]).is_empty() {
+        let is_shared = attachment["is_share"] == true || attachment["is_msg_unfurl"] == true;
+        let is_preview = attachment["is_app_unfurl"] == true
+            || !first_text(attachment, &["from_url", "original_url", "app_unfurl_url"]).is_empty();
+        if is_preview && !is_shared {
             return self.leave_out("link preview left out");
         }
         let title = self.field(attachment, "title");
@@ -166,7 +171,7 @@ impl Converter<'_> {
         }
         match text(element, "type") {
             "header" => marked(&self.field(element, "text"), "**"),
-            "markdown" => text(element, "text").to_owned(),
+            "markdown" => simplify(text(element, "text")),
             "plain_text" | "raw_text" if element["text"].is_string() => {
                 self.plain(text(element, "text"))
             }

@@ -105,6 +105,7 @@ impl<'a> Converter<'a> {
         let length = text[1..].find(['<', '>']).filter(|at| text[1 + at..].starts_with('>'))?;
         let inside = &text[1..=length];
         let (target, label) = inside.split_once('|').unwrap_or((inside, ""));
+        let target = if label.is_empty() { target } else { target.trim_end() };
         let (target, label) = (unescape(target), unescape(label));
         let or = |otherwise: &str| if label.is_empty() { otherwise } else { &label }.to_owned();
         let converted = match target.split_at_checked(1)? {
@@ -136,16 +137,7 @@ impl<'a> Converter<'a> {
         let piece = |piece: &str| {
             let piece =
                 if piece.contains("://") { piece.to_owned() } else { self.with_emoji(piece) };
-            let word = piece.trim_end();
-            let is_mark = |c: char| matches!(c, '*' | '_' | '~');
-            let inner = word.trim_matches(|c: char| !c.is_alphanumeric() && !is_mark(c));
-            let is_marked = (inner.starts_with(is_mark) || inner.ends_with(is_mark))
-                && !word.chars().all(is_mark);
-            if is_marked && !word.contains('`') {
-                format!("`{word}`{}", &piece[word.len()..])
-            } else {
-                piece
-            }
+            if looks_marked(piece.trim_end()) { as_code(&piece) } else { piece }
         };
         unescape(text).split_inclusive(char::is_whitespace).map(piece).collect()
     }
@@ -213,6 +205,36 @@ impl<'a> Converter<'a> {
         let known = self.names.channels.get(id).map(String::as_str);
         format!("#{}", known.unwrap_or(if label.is_empty() { "private-channel" } else { label }))
     }
+}
+
+const fn is_mark(c: char) -> bool {
+    matches!(c, '*' | '_' | '~')
+}
+
+fn looks_marked(word: &str) -> bool {
+    let inner = word.trim_matches(|c: char| !c.is_alphanumeric() && !is_mark(c));
+    (inner.starts_with(is_mark) || inner.ends_with(is_mark))
+        && !word.chars().all(is_mark)
+        && !word.contains('`')
+}
+
+/// A word as code, with the space after it.
+fn as_code(piece: &str) -> String {
+    let word = piece.trim_end();
+    format!("`{word}`{}", &piece[word.len()..])
+}
+
+/// A text without styles. Words that look marked become code if they could pair up.
+pub(super) fn unstyled(text: &str) -> String {
+    let marks = text
+        .split_whitespace()
+        .filter(|word| looks_marked(word))
+        .flat_map(|word| word.matches(is_mark));
+    if marks.count() < 2 {
+        return text.to_owned();
+    }
+    let piece = |it: &str| if looks_marked(it.trim_end()) { as_code(it) } else { it.to_owned() };
+    text.split_inclusive(char::is_whitespace).map(piece).collect()
 }
 
 /// Finds the `*` and `~` that mark bold and strikethrough, which Markdown writes twice.

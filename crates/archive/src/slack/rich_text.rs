@@ -3,13 +3,44 @@
 use serde_json::Value;
 
 use super::layout::{UNKNOWN_ELEMENT, join, marked};
-use super::mrkdwn::{Converter, link};
+use super::mrkdwn::{Converter, link, unstyled};
 use super::{emoji, first_text, letters, list, text};
 
 /// Lists that nest more deeply are indented like this level.
 const INDENT_MAX: u64 = 8;
 const STYLES: [(&str, &str); 4] =
     [("code", "`"), ("italic", "_"), ("bold", "**"), ("strike", "~~")];
+
+/// It is invisible, and no letter.
+const WORD_JOINER: char = '\u{2060}';
+
+fn styles_of(span: &Value) -> impl Iterator<Item = &'static str> {
+    STYLES.into_iter().filter(|(style, _)| span["style"][style] == true).map(|(_, mark)| mark)
+}
+
+/// Whether a span has a style that starts or ends inside a word.
+fn is_inside_word(spans: &[Value], at: usize) -> bool {
+    let words = |at: usize| {
+        spans.get(at).filter(|it| it["type"] == "text").map_or("", |it| text(it, "text"))
+    };
+    let touch = |left, right| {
+        words(left).ends_with(char::is_alphanumeric)
+            && words(right).starts_with(char::is_alphanumeric)
+    };
+    styles_of(&spans[at]).next().is_some() && (touch(at.wrapping_sub(1), at) || touch(at, at + 1))
+}
+
+/// Whether rich text has styles, or lacks them, where the message's `text` would be read otherwise.
+pub(super) fn has_unclear_styles(element: &Value) -> bool {
+    let spans =
+        if element["type"] == "rich_text_preformatted" { &[] } else { list(element, "elements") };
+    spans.iter().enumerate().any(|(at, span)| {
+        let is_unstyled = span["type"] == "text" && styles_of(span).next().is_none();
+        is_inside_word(spans, at)
+            || (is_unstyled && unstyled(text(span, "text")) != text(span, "text"))
+            || has_unclear_styles(span)
+    })
+}
 
 impl Converter<'_> {
     /// Whether the rest of a message's `text` has everything in this rich text, as it does when a
@@ -71,11 +102,26 @@ impl Converter<'_> {
 
     /// The elements of a paragraph.
     pub(super) fn spans(&mut self, paragraph: &Value) -> String {
-        let styled = |span: &Value| {
-            let styles = STYLES.into_iter().filter(|(style, _)| span["style"][style] == true);
-            styles.fold(self.span(span), |text, (_, mark)| marked(&text, mark))
+        let all = list(paragraph, "elements");
+        let styled = |(at, span): (usize, &Value)| {
+            let is_inside = is_inside_word(all, at);
+            let shown = match styles_of(span).next() {
+                None if text(span, "type") == "text" => return unstyled(text(span, "text")),
+                _ => self.span(span),
+            };
+            // Underscores mark nothing inside a word, and stars between Latin letters are arithmetic.
+            let marks =
+                styles_of(span).map(|mark| if is_inside && mark == "_" { "*" } else { mark });
+            let marked = marks.fold(shown, |text, mark| marked(&text, mark));
+            let is_latin =
+                is_inside && text(span, "text").contains(|c: char| c.is_ascii_alphanumeric());
+            if is_latin && !marked.starts_with('`') {
+                format!("{WORD_JOINER}{marked}{WORD_JOINER}")
+            } else {
+                marked
+            }
         };
-        list(paragraph, "elements").iter().map(styled).collect()
+        all.iter().enumerate().map(styled).collect()
     }
 
     fn span(&mut self, span: &Value) -> String {

@@ -51,6 +51,10 @@ pub(crate) struct ImportArgs {
     /// A name for the Mattermost server, if you import from several. Use the same one for its later exports.
     #[arg(long, value_name = "NAME")]
     source: Option<String>,
+    /// What the public channels of a Mattermost team become if some users can't join that team [default: what an
+    /// earlier import made them, or else private].
+    #[arg(long, value_name = "KIND")]
+    closed_teams: Option<ClosedTeams>,
     /// Print the summary without changing anything.
     #[arg(long)]
     dry_run: bool,
@@ -62,6 +66,12 @@ pub(crate) struct ImportArgs {
     max_expanded: Option<u64>,
     #[command(flatten)]
     downloads: DownloadArgs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum ClosedTeams {
+    Public,
+    Private,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -166,6 +176,7 @@ fn import(
         is_dry_run: args.dry_run,
         summary: Summary::new(archive.catalog(), args.dry_run, args.repair),
         is_repair: args.repair,
+        closed_teams: args.closed_teams,
         source: &archive.catalog().source,
         rooms: RoomLimits::default(),
     };
@@ -185,6 +196,7 @@ struct ImportRun<'a> {
     is_dry_run: bool,
     summary: Summary<'a>,
     is_repair: bool,
+    closed_teams: Option<ClosedTeams>,
     /// The name from which the IDs of users and rooms are derived.
     source: &'a str,
     rooms: RoomLimits<'a>,
@@ -246,9 +258,34 @@ impl<'a> ImportRun<'a> {
         (new.topic, new.owner) = (room.topic.clone(), room.owner.clone());
         let members = room.members.iter().filter_map(|id| catalog.users.get(id));
         new.members = members.map(users::without_profile).collect();
-        let Response::Room { outcome, capacity } = self.server.call(&Request::Room(new))? else {
-            return Err(unexpected());
+        let is_closed = self.archive.is_in_closed_team(&room.id);
+        if is_closed && self.closed_teams == Some(ClosedTeams::Public) {
+            new.kind = ImportedRoomKind::Public;
+        }
+        let mut response = self.server.call(&Request::Room(new.clone()))?;
+        // An earlier import has made it public, and that decision stays.
+        let is_skipped =
+            |it: &Response| matches!(it, Response::Room { outcome: RoomOutcome::Skipped(_), .. });
+        if is_closed && self.closed_teams.is_none() && is_skipped(&response) {
+            new.kind = ImportedRoomKind::Public;
+            response = self.server.call(&Request::Room(new.clone()))?;
+        }
+        let Response::Room { outcome, capacity } = response else { return Err(unexpected()) };
+        let note = match (is_closed, new.kind, &outcome) {
+            (true, ImportedRoomKind::Private, RoomOutcome::Created(_)) => Some(
+                "public channel made private, because its team is closed to some users; see --closed-teams",
+            ),
+            (true, ImportedRoomKind::Public, RoomOutcome::Exists(_))
+                if self.closed_teams.is_none() =>
+            {
+                Some("channel stays public, although its team is now closed to some users")
+            }
+            _ => None,
         };
+        note.into_iter().for_each(|note| self.summary.notes.add(note, || room.name.clone()));
+        if is_closed && new.kind == ImportedRoomKind::Public {
+            self.summary.kept_public.insert(&room.id);
+        }
         if let RoomOutcome::Skipped(reason) = &outcome {
             self.rooms.skipped.insert(&room.id, reason.clone());
         }

@@ -67,6 +67,8 @@ impl<'a> Converter<'a> {
         message.urgent_for =
             recipients.take(MENTIONS_MAX).map(|it| (account(&it.id), it.name.clone())).collect();
 
+        message.former_author =
+            self.archive.former_author(record).map(|id| AccountId::imported(source, id));
         message.part_of = record.part_of.as_ref().map(identity);
 
         let reactions = record.reactions.iter().take(EMOJI_PER_MESSAGE_MAX).flat_map(|reaction| {

@@ -14,6 +14,7 @@ use chatty_services::import::protocol::{Request, Response};
 use super::attachments::CheckedFile;
 use super::connection::{Connection, unexpected};
 use super::convert::{Converted, Converter};
+use super::links::Links;
 use super::state::Pins;
 use super::summary::Summary;
 use super::threads::Threads;
@@ -60,6 +61,7 @@ impl<'a, 'run> MessageSender<'a, 'run> {
         let archive = self.archive;
         let mut converter = Converter::new(archive, source);
         let mut threads = Threads::new(archive, source);
+        let mut links = Links::find(archive)?;
         let (mut batch, mut bytes) = (Vec::new(), 0);
         for record in archive.messages() {
             let record = record.map_err(|error| io::Error::other(error.to_string()))?;
@@ -85,6 +87,8 @@ impl<'a, 'run> MessageSender<'a, 'run> {
                 self.summary.notes.add("file left out: it is missing or damaged", example);
             }
             threads.link(self.server, &record, &mut converted)?;
+            links.observe(&record, converted.message.identity);
+            links.rewrite(&mut converted.message.text);
             bytes += converted.message.event_count() * EVENT_BYTES + record.text.len();
             bytes += converted.file.as_ref().map_or(0, |_| BATCH_BYTES / FILES_PER_GROUP);
             batch.push(converted);

@@ -18,6 +18,7 @@ mod command;
 mod connection;
 mod convert;
 mod download;
+mod links;
 mod messages;
 mod state;
 mod threads;

@@ -17,6 +17,8 @@ pub(super) struct Summary<'a> {
     is_repair: bool,
     pub(super) new_users: u64,
     pub(super) rooms: Vec<(&'a record::Room, RoomOutcome)>,
+    /// The IDs of the rooms of closed teams that are imported as public.
+    pub(super) kept_public: std::collections::HashSet<&'a str>,
     imported: u64,
     present: u64,
     /// Those of the present messages whose text or reactions were corrected.
@@ -54,6 +56,7 @@ impl<'a> Summary<'a> {
             over_retention,
             skipped,
             notes,
+            kept_public: std::collections::HashSet::new(),
         }
     }
 
@@ -92,6 +95,10 @@ impl<'a> Summary<'a> {
         (self.catalog.messages + self.catalog.skipped.total()).saturating_sub(self.catalog.entries)
     }
 
+    fn kind_of(&self, room: &chatty_archive::record::Room) -> RoomKind {
+        if self.kept_public.contains(room.id.as_str()) { RoomKind::Public } else { room.kind }
+    }
+
     /// The form that `--json` prints.
     pub(super) fn to_json(&self) -> Value {
         let list = |tallies: [&Tally; 2]| {
@@ -107,7 +114,7 @@ impl<'a> Summary<'a> {
                 RoomOutcome::Skipped(cause) => ("skipped", None, Some(cause)),
             };
             json!({
-                "id": room.id, "kind": room.kind, "original_name": room.name,
+                "id": room.id, "kind": self.kind_of(room), "original_name": room.name,
                 "status": status, "name": name, "reason": reason,
             })
         });
@@ -143,7 +150,8 @@ impl<'a> Summary<'a> {
                 RoomOutcome::Created(name)
                     if room.kind != RoomKind::Direct && *name != room.name =>
                 {
-                    let kind = if room.kind == RoomKind::Public { "public" } else { "private" };
+                    let kind =
+                        if self.kind_of(room) == RoomKind::Public { "public" } else { "private" };
                     writeln!(f, "  The {kind} room {original} gets the name {name}.")?;
                 }
                 RoomOutcome::Skipped(reason) => writeln!(f, "  {original} is skipped: {reason}.")?,

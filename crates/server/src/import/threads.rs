@@ -41,6 +41,17 @@ impl<'a> Threads<'a> {
         converted: &mut Converted,
     ) -> io::Result<()> {
         let message = &mut converted.message;
+        // Its replies and its pin must name the author under whom it is stored.
+        if let Some(former) = message.former_author {
+            let stored = self.find_stored(
+                server,
+                hash(&record.room, record.part_of.as_ref().unwrap_or(&record.id)),
+            )?;
+            if stored.is_some_and(|it| it.author == former) {
+                message.identity.account = former;
+                message.part_of.iter_mut().for_each(|first| first.account = former);
+            }
+        }
         if let Some(root) = record.thread.as_ref().or(record.reply_to.as_ref()) {
             let key = hash(&record.room, root);
             let thread = self.find(server, key)?.unwrap_or_else(|| {
@@ -75,13 +86,21 @@ impl<'a> Threads<'a> {
         if let Some(reply) = self.parents.get(&key) {
             return Ok(Some(*reply));
         }
+        Ok(self.find_stored(server, key)?.map(|parent| Reply::to(parent, None)))
+    }
+
+    fn find_stored(
+        &mut self,
+        server: &mut Connection<'_>,
+        key: u128,
+    ) -> io::Result<Option<MessageRef>> {
         if self.stored.is_none() {
             self.stored = Some(self.load(server)?);
         }
         let (stored, bits) =
             (self.stored.as_deref().unwrap_or_default(), hash_bits(Mid::at(0, key)));
         let found = stored.get(stored.partition_point(|it| hash_bits(it.mid) < bits));
-        Ok(found.filter(|it| hash_bits(it.mid) == bits).map(|parent| Reply::to(*parent, None)))
+        Ok(found.filter(|it| hash_bits(it.mid) == bits).copied())
     }
 
     fn load(&self, server: &mut Connection<'_>) -> io::Result<Vec<MessageRef>> {

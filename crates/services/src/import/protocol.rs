@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
 /// Raise it when a request or a response changes.
-pub const VERSION: u32 = 2;
+pub const VERSION: u32 = 3;
 /// The maximum size of a request or a response. The largest is a room with all its members.
 const FRAME_BYTES_MAX: usize = 32 * 1024 * 1024;
 

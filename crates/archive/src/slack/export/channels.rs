@@ -23,6 +23,8 @@ const LISTS: [(&str, RoomKind); 4] = [
 pub(super) struct Channels {
     /// The ID of each folder's conversation. `None` if it could be any of several.
     folders: BTreeMap<String, Option<String>>,
+    /// Whether some names in the export are not UTF-8.
+    has_legacy_names: bool,
     /// The IDs of each conversation's pinned messages and files.
     pub(super) pins: BTreeMap<String, BTreeSet<String>>,
 }
@@ -35,7 +37,8 @@ impl Channels {
         days: &[String],
         catalog: &mut Catalog,
     ) -> Result<(Self, Vec<Room>), Error> {
-        let (mut channels, mut rooms) = (Self::default(), Vec::new());
+        let (mut channels, mut rooms) =
+            (Self { has_legacy_names: source.has_legacy_names, ..Self::default() }, Vec::new());
         let mut claims: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for (file, kind) in LISTS {
             for workspace in workspaces {
@@ -85,6 +88,9 @@ impl Channels {
         match self.folders.get(folder_of(day)) {
             Some(room) => room.as_deref().ok_or("several channels have its folder's name"),
             None if day.split('/').any(is_comments) => Err("comment on a canvas or a list"),
+            None if self.has_legacy_names && !folder_of(day).is_ascii() => Err(
+                "its folder's name is in an old Windows encoding; pass the original ZIP file from Slack",
+            ),
             None => Err("its folder is not that of a listed channel"),
         }
     }
@@ -110,6 +116,7 @@ fn room(id: &str, channel: &Value, listed_as: RoomKind) -> Room {
         owner: channel["creator"].as_str().filter(|id| !id.is_empty()).map(str::to_owned),
         members: strings(channel, "members"),
         archived: channel["is_archived"] == true && kind != RoomKind::Direct,
+        default: channel["is_general"] == true,
         ..Default::default()
     }
 }

@@ -47,6 +47,9 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
             Some(_) => if_supported(chat.export_details(room.id).await)?,
             None => ExportDetails::default(),
         };
+        if let Some(warning) = room.name.as_ref().and_then(|name| details.warning(name)) {
+            export.spinner.suspend(|| printer::print_error(&one_line(&warning)));
+        }
         export.writer.room(&room, &step.members, details).map_err(write_failed(folder))?;
         export.messages(room.id, &step.members).await?;
         step = chat.export_step(Some(room.id)).await?;

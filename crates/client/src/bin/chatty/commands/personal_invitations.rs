@@ -32,6 +32,9 @@ pub struct Options {
     /// Days until new links expire.
     #[arg(long, value_name = "N", default_value_t = 14, value_parser = clap::value_parser!(u32).range(1..=366))]
     days: u32,
+    /// Start the CSV with a byte order mark, which Excel needs to show accents.
+    #[arg(long)]
+    excel: bool,
     /// Revoke their links instead. Inviting them again creates new ones.
     #[arg(long, conflicts_with = "days")]
     revoke: bool,
@@ -76,7 +79,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
         return Err(Trouble::Say(format!("{name} is {reason}; use `chatty identity assign`")));
     }
     let left_out = identities.extract_if(.., |identity| obstacle(identity).is_some()).count();
-    invite(context, chat, &identities, options.days).await?;
+    invite(context, chat, &identities, options).await?;
     if left_out > 0 {
         note(&format!("Left out as assigned, deactivated or a bot: {left_out}."));
     }
@@ -107,17 +110,18 @@ async fn invite(
     context: &CommandContext,
     chat: &Chat,
     identities: &[ImportedIdentity],
-    days: u32,
+    options: &Options,
 ) -> Result<(), Trouble> {
     let ids = Vec::from_iter(identities.iter().map(|identity| identity.id));
-    let created = chat.invite_identities(&ids, in_days(chat, days).await?).await?;
+    let created = chat.invite_identities(&ids, in_days(chat, options.days).await?).await?;
     let base_url = |scheme| created.base_urls.iter().find(|url| url.starts_with(scheme)).cloned();
     let terminal_url = base_url("chatty://").unwrap_or_else(|| context.cluster.url());
     let web_url = base_url("http").unwrap_or_else(|| terminal_url.clone());
     let by_identity: HashMap<_, _> =
         created.invitations.iter().map(|it| (it.identity, it)).collect();
     if !context.args.json {
-        print(&csv::row(&COLUMNS))?;
+        let mark = if options.excel { "\u{feff}" } else { "" };
+        print(&format!("{mark}{}", csv::row(&COLUMNS)))?;
     }
     for identity in identities {
         let (name, nickname) = (name_of(identity), &*identity.profile.name);
