@@ -62,3 +62,57 @@ export async function find_and_message_people({ ann, bob, cid }) {
   await cid.open("Ann, Bob");
   await cid.read("Lunch?");
 }
+
+export async function mention_and_rename({ ann, bob, cid }) {
+  await ann.composer.pressSequentially("**Tea**, @Cid Mo");
+  await ann.find("[role=option]", cid.name);
+  await ann.check("mention");
+  await ann.composer.pressSequentially("reau?");
+  await ann.click("Send");
+  await cid.find(".log .message", "Tea, @Cid Moreau?");
+
+  const rename = async (name, nickname) => {
+    await cid.from_home(/profile and settings$/, "Edit profile");
+    await cid.fill("Full name", name);
+    await cid.fill("Nickname", nickname);
+    await cid.submit("Save");
+    await bob.read(`Tea, @${name}?`);
+  };
+  await rename("Cid Varga", "cid-varga");
+  await rename(cid.name, "cm");
+}
+
+export async function talk_in_a_group_and_its_threads({ ann, bob, cid }) {
+  await cid.open("Ann, Bob");
+  await (await cid.read("Lunch?")).press("Enter");
+  await cid.click("Reply in thread");
+  await cid.find(".panel-header", "Ann, Bob");
+  await cid.page.locator(".panel textarea").fill("@Bob knows a place");
+  await cid.page.locator(".panel").getByRole("button", { name: "Send", exact: true }).click();
+  await bob.find(".message-alert button", cid.name);
+  await ann.from_home(/^Activity/);
+  await (await ann.find(".open-item", /Lunch\?.*knows a place/)).click();
+  await ann.find(".panel .message", "@Bob Okafor knows a place");
+  await ann.check("thread");
+  await ann.home();
+  for (const user of [ann, cid]) await user.open("general");
+}
+
+export async function add_a_phone({ bob, new_user }) {
+  await bob.from_home(/profile and settings$/, "My account", "Approve a device");
+  await bob.role("img", "QR code of this chat's address").waitFor();
+  await bob.check("approve");
+  const phone = await new_user(bob.name);
+  const origin = await bob.page.evaluate(() => localStorage["chatty.servers"].split(" ").at(-1));
+  await phone.visit(`${origin}/?login=approval`);
+  const code = await (await phone.find(".approval-code", /\w{4}/)).innerText();
+  await phone.check("approval-code");
+  await bob.fill("Code", code);
+  await bob.click("Continue", "Approve");
+  await phone.find(".app");
+  await phone.open("Ann, Cid");
+  await phone.read("Lunch?");
+  await phone.page.close();
+  while (await bob.page.locator("dialog[open]").count()) await bob.page.keyboard.press("Escape");
+  await bob.open("general");
+}

@@ -118,8 +118,9 @@ export async function use_favourites_pins_and_files({ ann, bob }) {
 export async function archive_a_room({ ann, bob, cid }) {
   await bob.open("regatta");
   await bob.click("About regatta");
-  await (await bob.find("summary", "Room settings")).click();
   await bob.check("room-menu");
+  await bob.click("Room settings");
+  await bob.check("room-settings");
   await bob.click("Archive room…");
   await bob.submit("Archive room");
   await cid.home();

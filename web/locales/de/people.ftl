@@ -1,4 +1,5 @@
 people-tag-bot = Bot
+people-you = (du)
 people-tag-imported = importiert
 people-deleted-user = Gelöschtes Konto
 people-title = Personen
@@ -13,6 +14,8 @@ people-picker-full = Du kannst bis zu { $max } Personen auf einmal auswählen.
 people-new-message = Neue Nachricht
 people-new-message-to = An
 people-new-message-start = Unterhaltung starten
+people-notes-to-self = Eine Notiz an dich schreiben
+people-new-message-separate = Das beginnt eine neue Unterhaltung. Die bisherigen Nachrichten bleiben in der alten.
 people-search-incomplete = Das Verzeichnis ist gerade nicht verfügbar. Möglicherweise fehlen Personen.
 people-search-too-many = Es gibt weitere Personen. Suche nach ihrem Namen.
 people-members = Mitglieder

@@ -11,7 +11,7 @@ second-factor-must-stay = this chat requires two-factor authentication; you can 
 second-factor-changed = this account's two-factor authentication was changed; log in again
 own-second-factor-first = set up two-factor authentication for your own account first
 credentials-not-here = this server has not received your last password change; try again later
-chat-setting-require-second-factor = Require a second factor
+chat-setting-require-second-factor = Require two-factor authentication
 chat-setting-require-second-factor-description = Whether everyone who has a password also needs a code from an authenticator app.
 
 ## Single sign-on

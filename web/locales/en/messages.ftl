@@ -52,6 +52,9 @@ timeline-mark-read = Mark as read
 message-actions = Message actions
 message-add-reaction = Add reaction
 message-reply = Reply
+message-link-destination = message in this chat
+message-quote = Quote and reply
+message-reply-in-thread = Reply in thread
 message-edit = Edit
 message-more = More actions
 message-react-with = React with { $emoji }
@@ -130,6 +133,7 @@ thread-last-on = Last on { $when }
 ## The composer
 
 composer-editing = Editing message
+composer-paused = { $name } has paused notifications.
 composer-escape-hint = Esc to cancel
 composer-cancel-edit = Cancel editing
 composer-replying-to = Replying to { $name }

@@ -2,6 +2,7 @@
 
 # Tags beside the name of an author who is not a user
 people-tag-bot = bot
+people-you = (you)
 people-tag-imported = imported
 people-deleted-user = Deleted user
 
@@ -21,6 +22,8 @@ people-new-message = New message
 # The label of the recipients
 people-new-message-to = To
 people-new-message-start = Start conversation
+people-notes-to-self = Write a note to yourself
+people-new-message-separate = This starts a new conversation. The earlier messages stay in the old one.
 people-search-incomplete = The directory isn't available right now, so some people may be missing.
 people-search-too-many = There are more people. Search by name to find them.
 

@@ -47,6 +47,9 @@ timeline-mark-read = Marcar como leído
 message-actions = Acciones del mensaje
 message-add-reaction = Añadir reacción
 message-reply = Responder
+message-link-destination = mensaje de este chat
+message-quote = Citar y responder
+message-reply-in-thread = Responder en el hilo
 message-edit = Editar
 message-more = Más acciones
 message-react-with = Reaccionar con { $emoji }
@@ -112,6 +115,7 @@ thread-last-at = Última: { $when }
 thread-last-on = Última: { $when }
 
 composer-editing = Editando mensaje
+composer-paused = { $name } ha pausado las notificaciones.
 composer-escape-hint = Esc para cancelar
 composer-cancel-edit = Cancelar edición
 composer-replying-to = Respondiendo a { $name }

@@ -1,4 +1,5 @@
 people-tag-bot = bot
+people-you = (tú)
 people-tag-imported = importado
 people-deleted-user = Usuario eliminado
 
@@ -14,6 +15,8 @@ people-picker-full = Puedes elegir hasta { $max } personas a la vez.
 people-new-message = Nuevo mensaje
 people-new-message-to = Para
 people-new-message-start = Iniciar conversación
+people-notes-to-self = Escribirte una nota
+people-new-message-separate = Se inicia una conversación nueva. Los mensajes anteriores se quedan en la antigua.
 people-search-incomplete = El directorio no está disponible ahora, así que pueden faltar personas.
 people-search-too-many = Hay más personas. Búscalas por su nombre.
 

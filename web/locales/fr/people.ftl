@@ -1,4 +1,5 @@
 people-tag-bot = bot
+people-you = (vous)
 people-tag-imported = importé
 people-deleted-user = Compte supprimé
 people-title = Personnes
@@ -13,6 +14,8 @@ people-picker-full = Vous pouvez choisir jusqu’à { $max } personnes à la foi
 people-new-message = Nouveau message
 people-new-message-to = À
 people-new-message-start = Lancer la conversation
+people-notes-to-self = S’écrire une note
+people-new-message-separate = Une nouvelle conversation commence. Les messages précédents restent dans l’ancienne.
 people-search-incomplete = L’annuaire est indisponible pour le moment. Il manque peut-être des personnes.
 people-search-too-many = Il y a d’autres personnes. Recherchez-les par leur nom.
 people-members = Membres

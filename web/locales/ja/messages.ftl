@@ -35,6 +35,9 @@ timeline-mark-read = 既読にする
 message-actions = メッセージの操作
 message-add-reaction = リアクションを追加
 message-reply = 返信
+message-link-destination = このチャットのメッセージ
+message-quote = 引用して返信
+message-reply-in-thread = スレッドで返信
 message-edit = 編集
 message-more = その他の操作
 message-react-with = { $emoji } でリアクション
@@ -92,6 +95,7 @@ thread-last-at = 最終返信 { $when }
 thread-last-on = 最終返信 { $when }
 
 composer-editing = メッセージを編集中
+composer-paused = { $name }は通知を一時停止しています。
 composer-escape-hint = Escでキャンセル
 composer-cancel-edit = 編集をキャンセル
 composer-replying-to = { $name }さんに返信中

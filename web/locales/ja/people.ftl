@@ -1,4 +1,5 @@
 people-tag-bot = ボット
+people-you = （自分）
 people-tag-imported = インポート
 people-deleted-user = 削除されたユーザー
 
@@ -14,6 +15,8 @@ people-picker-full = 一度に選択できるのは{ $max }人までです。
 people-new-message = 新規メッセージ
 people-new-message-to = 宛先
 people-new-message-start = 会話を開始
+people-notes-to-self = 自分にメモを書く
+people-new-message-separate = 新しい会話が始まります。これまでのメッセージは元の会話に残ります。
 people-search-incomplete = 現在ユーザー一覧を取得できないため、一部のユーザーが表示されない場合があります。
 people-search-too-many = 他にもユーザーがいます。名前で検索してください。
 

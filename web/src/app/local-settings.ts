@@ -81,12 +81,19 @@ export const localSettings = {
   set passwordSnoozedAt(ms: number) {
     write("password_snoozed_at", String(ms));
   },
-  /** When this browser last tried to renew a single sign-on login without a prompt, in unix milliseconds. */
-  get renewalTriedAt() {
-    return Number(read("renewal_tried_at"));
+  /** When the user last put off renewing a single sign-on login, in unix milliseconds. */
+  get renewalSnoozedAt() {
+    return Number(read("renewal_snoozed_at"));
   },
-  set renewalTriedAt(ms: number) {
-    write("renewal_tried_at", String(ms));
+  set renewalSnoozedAt(ms: number) {
+    write("renewal_snoozed_at", String(ms));
+  },
+  /** The user's name at the single sign-on provider. */
+  get loginHint() {
+    return read("login_hint");
+  },
+  set loginHint(hint: string) {
+    write("login_hint", hint);
   },
   /** The servers' web addresses, for logins that have no session yet. */
   get servers() {

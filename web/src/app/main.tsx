@@ -42,6 +42,10 @@ const LIST_MS = 30_000;
 /** Set if the single sign-on provider has just sent the user back. */
 const providerReturn = takeReturn();
 
+/** Whether the user has scanned the QR code of a device that can approve this one. */
+const wasScanned = location.search === "?login=approval";
+if (wasScanned) history.replaceState(null, "", location.pathname + location.hash);
+
 let currentSession: Session | undefined;
 /** Whether the login or invitation screen is shown. */
 let isAtLogin = false;
@@ -51,6 +55,7 @@ let currentStep: LoginStep | null = null;
 let provider: ProviderInfo | null = null;
 /** Whether guests need an invitation. Until the server has responded, they may try to join. */
 let isInviteOnly = false;
+let chatName: string | undefined;
 /** Resolves when the login screen has waited long enough for that response. */
 let guestPolicyWait: Promise<void> | undefined;
 /** The reset link whose screen is shown. */
@@ -158,6 +163,7 @@ async function finishAtProvider(trip: ProviderReturn): Promise<void> {
   const { purpose } = trip;
   showScreen(() => <p class="waiting">{t("login-connecting")}</p>);
   const confirmation = await fetchConfirmation(trip);
+  localSettings.loginHint = confirmation.hint ?? "";
   if (purpose === "link") {
     const session = await begin({ name: localSettings.name });
     await outcomeOf(session);
@@ -168,22 +174,18 @@ async function finishAtProvider(trip: ProviderReturn): Promise<void> {
   }
   const account = purpose === "login" ? "existing" : "current";
   const options: SignIn = { login: { provider_log_in: { proof: confirmation.proof, account } } };
-  if (purpose === "silent") show(await begin(options));
-  else
-    await logIn(options).catch((error: unknown) => {
-      if (refusalOf(error) !== "no_account" || purpose !== "login") throw error;
-      showStep({ kind: "first_login", confirmation });
-    });
+  await logIn(options).catch((error: unknown) => {
+    if (refusalOf(error) !== "no_account" || purpose !== "login") throw error;
+    showStep({ kind: "first_login", confirmation });
+  });
 }
 
 function onProviderFailure(error: unknown): void {
-  if (providerReturn?.purpose === "silent") open().catch(fail);
-  else
-    showStep({
-      kind: "failed",
-      reason: reasonOf(error),
-      details: error instanceof ProviderError ? error.details : "",
-    });
+  showStep({
+    kind: "failed",
+    reason: reasonOf(error),
+    details: error instanceof ProviderError ? error.details : "",
+  });
 }
 
 /** Shows the chat to a user who has just joined or logged in. */
@@ -247,6 +249,7 @@ async function leave(session: Session): Promise<void> {
   localSettings.name = "";
   localSettings.pendingFullName = "";
   localSettings.passwordSnoozedAt = 0;
+  localSettings.loginHint = "";
   // This also clears the route.
   showScreen(() => null);
   location.reload();
@@ -256,8 +259,8 @@ async function showLogin(reason = ""): Promise<void> {
   isAtLogin = true;
   currentStep = null;
   loadProvider();
-  await (guestPolicyWait ??= loadGuestPolicy(() => {
-    isInviteOnly = true;
+  await (guestPolicyWait ??= loadGuestPolicy((policy) => {
+    ({ isInviteOnly, chatName } = policy);
     redraw();
   }));
   drawLogin(reason);
@@ -280,7 +283,7 @@ function drawLogin(reason: string): void {
     isInvitation(link) ? (
       <InvitationScreen key={hash} {...{ link, provider, isInviteOnly }} {...form} />
     ) : (
-      <LoginScreen key={hash} {...{ link, provider, isInviteOnly }} {...form} />
+      <LoginScreen key={hash} {...{ link, provider, isInviteOnly, chatName }} {...form} />
     ),
   );
 }
@@ -317,8 +320,6 @@ function fail(error: unknown): void {
 }
 
 guardComposition();
-// Again, in case storage was full. Otherwise the app would go straight back.
-if (providerReturn?.purpose === "silent") localSettings.renewalTriedAt = Date.now();
 // The service worker then finds the wasm module in the HTTP cache, instead of competing with its download.
 register_service_worker(load_machine());
 void startLanguage((isChosen) => {
@@ -330,6 +331,7 @@ void startLanguage((isChosen) => {
   if (resetLink) showReset(resetLink);
   else if (providerReturn) finishAtProvider(providerReturn).catch(onProviderFailure);
   else if (localSettings.name) open().catch(fail);
+  else if (wasScanned) showStep({ kind: "approval" });
   else void showLogin(localSettings.logoutReason);
 });
 // Connect while the user types their name or password.

@@ -56,8 +56,8 @@ export const openingOf = ({ link, conversation }: ChatNotification): Action =>
 /** Notifies the user, at most once per `MIN_INTERVAL_MS` unless it is urgent. A click on the notification calls `go`. */
 export function notify(message: ChatNotification, go: (action: Action) => void): void {
   const { conversation, is_urgent: isUrgent } = message;
-  const isLooking = document.visibilityState === "visible" && document.hasFocus();
-  const shouldNotify = isNotifyingEnabled() && (isUrgent || !isLooking);
+  // The session reports no message that the user is looking at.
+  const shouldNotify = isNotifyingEnabled();
   const now = performance.now();
   if ((!shouldNotify && !localSettings.hasSound) || (!isUrgent && now - last < MIN_INTERVAL_MS)) return;
   last = now;

@@ -5,12 +5,16 @@ import { type NotificationTarget, take_target } from "../service-worker/notifica
 import type { Action, ChatNotification, Snapshot } from "../types";
 import type { ChatSession } from "./chat-session";
 import { threadEntries } from "./messages/message-actions";
-import { clearNotifications, notify, shouldOfferNotifications } from "./notifications";
+import { clearNotifications, isNotifyingEnabled, notify, shouldOfferNotifications } from "./notifications";
 import { withFullNames } from "./people/notification-names";
 import { syncPush } from "./push";
 import { isInstalled } from "./util/home-screen";
 import { localTimeZone, offsetsOf } from "./util/time-zone";
 import { totalMentions } from "./util/unread-counts";
+import { deepEqual } from "./util/deep-equal";
+
+/** How long the app shows a message's arrival, where the system doesn't. */
+const ALERT_MS = 6000;
 
 /**
  * `go` closes any dialog and performs an action. Returns whether to offer enabling notifications, and the latest urgent
@@ -20,6 +24,11 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
   const { push, active, activity } = snapshot;
   const [hasReason, setReason] = useState(false);
   const [urgent, setUrgent] = useState<ChatNotification | null>(null);
+  const [latest, setLatest] = useState<ChatNotification | null>(null);
+  useEffect(() => {
+    const timer = latest ? setTimeout(() => setLatest(null), ALERT_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [latest]);
   const latestGo = useRef(go);
   latestGo.current = go;
 
@@ -41,6 +50,7 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
       withFullNames(message, (named) => {
         notify(named, (action) => latestGo.current(action));
         if (named.is_urgent) setUrgent(named);
+        else if (!isNotifyingEnabled()) setLatest(named);
       });
       setReason(true);
     });
@@ -85,5 +95,11 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
     if (isWanted) setReason(true);
   }, [isWanted]);
 
-  return { hasOffer: hasReason && shouldOfferNotifications(), urgent, hideUrgent: () => setUrgent(null) };
+  const alert = latest && !deepEqual(latest.conversation, active?.id) ? latest : null;
+  return {
+    hasOffer: hasReason && shouldOfferNotifications(),
+    alert,
+    urgent,
+    hideUrgent: () => setUrgent(null),
+  };
 }

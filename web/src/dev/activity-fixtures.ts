@@ -14,7 +14,7 @@ export const activityItem = (
 ): ActivityItem => ({
   ...{ id: String(message.id), kind, title: `${TITLES[kind]} in ${name}`, conversation: room(name), name },
   ...{ link: message.link ?? "", author: message.author ?? author(""), time_ms: message.time_ms },
-  ...{ excerpt: message.text, is_unread: kind !== "saved", new_replies: 0 },
+  ...{ excerpt: message.text, is_unread: kind !== "saved", new_replies: 0, subject: null },
 });
 
 /** Shows the first `count` of these items. */

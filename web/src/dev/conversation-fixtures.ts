@@ -36,6 +36,7 @@ export const author = (nick: string): Author => ({
 export const profile = (nick: string): Profile => ({
   ...{ account: `account-${nick}`, nick, name: "", title: "", time_zone: "", status: null, photo: null },
   ...{ is_name_ambiguous: false, is_imported: false, is_online: true, is_deleted: false },
+  has_paused_notifications: false,
 });
 
 // A test's entries must not share IDs with those that its page has made.
@@ -196,7 +197,13 @@ export function conversation(
     ...{ draft: "", draft_has_password: false, is_draft_pending: false, is_draft_urgent: false },
     ...{ is_private: false, is_favourite: false, is_archived: false, notifies_all: false },
     ...{ can_add_people: isRoom, can_archive: false, can_pin: false, restricts_room_mentions: false },
-    ...{ role: isRoom ? "member" : null, group: null, added_by: null, add_offer: [] },
+    ...{
+      role: isRoom ? "member" : null,
+      group: null,
+      is_group_conversation: false,
+      added_by: null,
+      add_offer: [],
+    },
     members: isRoom ? { total: 6, online: 4, people: [...CREW] } : { total: 0, online: 0, people: [] },
     rules: [more.is_private ? "invited" : "open", "listed", "all"],
     ...more,

@@ -65,6 +65,8 @@ function initialState(): State {
       notifications: {
         do_not_disturb: "off",
         quiet_hours: null,
+        weekend_quiet_hours: null,
+        quiet_until_ms: null,
         time_zone: "",
         is_quiet: false,
         requires_at: false,

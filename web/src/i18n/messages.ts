@@ -8,7 +8,7 @@ declare const ENGLISH: string;
 
 export type Arguments = Record<string, string | number>;
 
-/** English has a 24-hour clock and the day before the month, like the terminal client. */
+/** Without a region from the browser, English has a 24-hour clock and the day before the month. */
 const ENGLISH_LOCALE = "en-GB";
 
 /** English with every letter accented, so that text which bypasses translation stands out. */
@@ -63,8 +63,12 @@ export function setTranslation(translation: Pick<Translation, "locale" | "source
   else current = new Catalog(translation.locale, translation.source);
 }
 
-/** The locale to pass to `Intl`. */
-export const locale = (): string => current.locale;
+/** The locale to pass to `Intl`: the current language, in the browser's region for it. */
+export function locale(): string {
+  const [language] = current.locale.split("-");
+  const preferred = typeof window === "undefined" ? [] : navigator.languages;
+  return preferred.find((tag) => tag.startsWith(`${language}-`)) ?? current.locale;
+}
 
 /** Undefined if the message or one of its arguments is missing. */
 export const lookUp = (id: string, args?: Arguments): string | undefined =>

@@ -134,6 +134,11 @@ function Item({ item, now, open, dismiss }: ItemProps) {
         <small class={kind === "urgent" ? "warning" : undefined}>
           {isUnread && <span class="visually-hidden">{t("activity-panel-unread-prefix")} </span>}
           <bdi>{title}</bdi>
+          {item.subject !== null && (
+            <>
+              : <bdi>{item.subject}</bdi>
+            </>
+          )}
         </small>{" "}
         <time dateTime={formatIso(time)} title={formatDateTime(time)}>
           {formatTimeOrDay(time, now)}

@@ -1,34 +1,34 @@
-// Finds out whether guests can join. If they can't, the login screen only offers to log in.
+// Finds out the chat's name, and whether guests can join. If they can't, the login screen only offers to log in.
 
 import { localSettings } from "../local-settings";
+
+interface GuestPolicy {
+  isInviteOnly: boolean;
+  chatName: string | undefined;
+}
 
 /** How long the login screen waits for the response. */
 const TIMEOUT_MS = 1000;
 
 /**
  * Asks the server of this address, and notes the others. On a slow link, this resolves before the response, and
- * `onInviteOnly` may be called later.
+ * `onLoaded` may be called later.
  */
-export function loadGuestPolicy(onInviteOnly: () => void): Promise<void> {
+export function loadGuestPolicy(onLoaded: (policy: GuestPolicy) => void): Promise<void> {
   return Promise.race([
-    askServer().then((isInviteOnly) => {
-      if (isInviteOnly) onInviteOnly();
-    }),
+    askServer().then(onLoaded, () => undefined),
     new Promise<void>((resolve) => setTimeout(resolve, TIMEOUT_MS)),
   ]);
 }
 
-async function askServer(): Promise<boolean> {
-  try {
-    const response = await fetch("/cluster.json");
-    const {
-      guests,
-      pages = [],
-      direct = [],
-    } = (await response.json()) as { guests?: string; pages?: string[]; direct?: string[] };
-    localSettings.servers = [...pages, ...direct];
-    return guests === "no";
-  } catch {
-    return false;
-  }
+async function askServer(): Promise<GuestPolicy> {
+  const response = await fetch("/cluster.json");
+  const cluster = (await response.json()) as {
+    guests?: string;
+    chat?: string;
+    pages?: string[];
+    direct?: string[];
+  };
+  localSettings.servers = [...(cluster.pages ?? []), ...(cluster.direct ?? [])];
+  return { isInviteOnly: cluster.guests === "no", chatName: cluster.chat };
 }

@@ -12,12 +12,13 @@ interface Props extends SignInProps {
   link: Link | null;
   /** Whether newcomers need an invitation here. */
   isInviteOnly?: boolean;
+  chatName?: string | undefined;
 }
 
 /** On iOS the installed app has its own storage, so its first user probably has an account in the browser. */
 const isOnHomeScreen = () => isIos() && isInstalled();
 
-export function LoginScreen({ link, isInviteOnly = false, ...form }: Props) {
+export function LoginScreen({ link, isInviteOnly = false, chatName = "chatty", ...form }: Props) {
   const [wantsLogin, setWantsLogin] = useState((!!form.name && !form.fullName) || isOnHomeScreen());
   const isLogin = wantsLogin || isInviteOnly;
   return (
@@ -29,7 +30,9 @@ export function LoginScreen({ link, isInviteOnly = false, ...form }: Props) {
         offerLogin={() => setWantsLogin(true)}
         introduction={
           <>
-            <h1>chatty</h1>
+            <h1>
+              <bdi>{chatName}</bdi>
+            </h1>
             <p>{welcome(link, Boolean(form.provider?.name))}</p>
           </>
         }
@@ -52,7 +55,7 @@ export function LoginScreen({ link, isInviteOnly = false, ...form }: Props) {
 function welcome(link: Link | null, hasProvider: boolean) {
   if (link && "message" in link) return t("login-to-see-message");
   if (!link && !hasProvider && isOnHomeScreen())
-    return tx("login-home-screen", { menu: <b>{t("account-my-account")}</b> });
+    return tx("login-home-screen", { button: <b>{t("approving-log-in")}</b> });
   if (!link || !("room" in link)) return t("login-slogan");
   return tx("login-invited-to-room", {
     room: (

@@ -11,13 +11,15 @@ export interface ProviderInfo {
   reachable: boolean;
 }
 
-export type Purpose = "login" | "link" | "renew" | "silent";
+export type Purpose = "login" | "link" | "renew";
 
 /** What the provider has confirmed. */
 export interface Confirmation {
   proof: string;
   /** The user's name there. */
   name: string;
+  /** Their user name there. Servers before 0.4.0 don't send it. */
+  hint?: string;
 }
 
 /** What the tab remembers while it is away. */
@@ -89,7 +91,8 @@ export const fetchProvider = (): Promise<ProviderInfo | null> =>
 /** Starts a login. Returns the address to go to, or null if the provider is unreachable. */
 export async function startTrip(purpose: Purpose): Promise<string | null> {
   if (!(await fetchProvider())?.reachable) return null;
-  const request = { return: `${location.origin}/`, silent: purpose === "silent" };
+  const hint = purpose === "renew" ? localSettings.loginHint : "";
+  const request = { return: `${location.origin}/`, ...(hint && { login_hint: hint }) };
   const { url, login } = await ask<{ url: string; login: string }>("start", request);
   try {
     sessionStorage.setItem(TRIP_KEY, JSON.stringify({ purpose, login, hash: location.hash } satisfies Trip));

@@ -2,22 +2,23 @@
 // or an imported user.
 
 import type { JSX } from "preact";
-import { bareName, handleBeside, tagText } from "../people/names";
+import { bareName, handleBeside, shownTag, tagText } from "../people/names";
 import { type PersonRef, usePeople } from "../people/use-people";
 
 export function AuthorName({ author }: { author: PersonRef }): JSX.Element {
   const profile = usePeople().profile(author);
-  const handle = handleBeside(profile);
+  const handle = author.tag ? null : handleBeside(profile);
+  const tag = shownTag(author, profile);
   return (
     <>
       <bdi>{bareName(author, profile)}</bdi>
-      {(author.tag ?? handle) && " "}
+      {(tag ?? handle) && " "}
       {handle && (
         <small class="handle">
           <bdi>{handle}</bdi>
         </small>
       )}
-      {author.tag && <small class="tag">{tagText(author.tag)}</small>}
+      {tag && <small class="tag">{tagText(tag)}</small>}
     </>
   );
 }

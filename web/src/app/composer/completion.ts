@@ -9,9 +9,13 @@ export interface TextAndCursor {
 /** The word that ends at the cursor. */
 export const wordOf = ({ text, at }: TextAndCursor) => /\S*$/.exec(text.slice(0, at))?.[0] ?? "";
 
+/** The same, or the two to four words after an `@` that may be the start of a full name. */
+export const nameOrWordOf = (typed: TextAndCursor): string =>
+  /(?<!\S)@[^\s@]{1,40}(?: [^\s@#:][^\s@]{0,40}){1,3}$/.exec(typed.text.slice(0, typed.at))?.[0] ??
+  wordOf(typed);
+
 /** Replaces the word with `name` and a space. A bare nickname at the start of a message also gets a colon. */
-export function applyCompletion(typed: TextAndCursor, name: string): TextAndCursor {
-  const word = wordOf(typed);
+export function applyCompletion(typed: TextAndCursor, name: string, word = wordOf(typed)): TextAndCursor {
   const from = typed.at - word.length;
   const isAddressed = !typed.text.slice(0, from).trim() && !/^[/#@:]/.test(word);
   const put = name + (isAddressed ? ": " : " ");

@@ -4,6 +4,7 @@ import { t, tx } from "../../i18n";
 import type { Author } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { Icon, IconButton } from "../components/icon";
+import { type PersonRef, usePeople } from "../people/use-people";
 
 export function EditBar({ onCancel }: { onCancel: () => void }) {
   return (
@@ -60,6 +61,18 @@ export function ReadOnlyNote({ reason }: { reason: string }) {
     <p class="read-only">
       <bdi>{reason}</bdi>
     </p>
+  );
+}
+
+/** Tells the sender of a direct message that it won't notify anyone now. */
+export function PausedNote({ person }: { person: PersonRef }) {
+  const profile = usePeople().profile(person);
+  if (!profile?.has_paused_notifications) return null;
+  return (
+    <div class="composer-mode">
+      <Icon name="moon" />
+      <p role="status">{tx("composer-paused", { name: <AuthorName author={person} /> })}</p>
+    </div>
   );
 }
 

@@ -9,7 +9,7 @@ import { editedEntry, threadEntries } from "../messages/message-actions";
 import { usePeople } from "../people/use-people";
 import type { MenuItem } from "./composer-menu";
 import { VoiceRecorder } from "./voice-recorder";
-import { EditBar, ReadOnlyNote, ReplyBar, UrgentBar } from "./composer-bars";
+import { EditBar, PausedNote, ReadOnlyNote, ReplyBar, UrgentBar } from "./composer-bars";
 import { InputHistory } from "./input-history";
 import { MessageField } from "./message-field";
 import { type ChatSession, conversationKey } from "../chat-session";
@@ -296,6 +296,9 @@ export class Composer extends Component<Props, State> {
         menu={isNewMessage ? this.#menu() : []}
       >
         {isUrgent && <UrgentBar isRoom={"room" in conversation.id} onCancel={() => this.#setUrgent(false)} />}
+        {"person" in conversation.id && isNewMessage && !isUrgent && (
+          <PausedNote person={{ account: conversation.id.person, nick: conversation.name }} />
+        )}
         {isEditing && <EditBar onCancel={this.cancelMode} />}
         {mode && "reply" in mode && (
           <ReplyBar author={mode.reply.author} text={mode.reply.text} onCancel={this.cancelMode} />

@@ -1,18 +1,21 @@
 // The text box that every composer is built on: it completes names and emoji, and submits on Enter. The text is never
 // changed during IME composition.
 
-import { Component, type ComponentChildren, createPortal, createRef } from "preact";
+import { Component, type ComponentChildren, createPortal, createRef, render } from "preact";
 import { t } from "../../i18n";
 import type { ChatSession } from "../chat-session";
 import { IconButton } from "../components/icon";
 import { hasShortcode, loadEmoji, loadedEmoji, rememberEmoji } from "../emoji/emoji";
 import { EmojiPicker } from "../emoji/emoji-picker";
 import { isMac } from "../input/shortcuts";
-import { type TextAndCursor, applyCompletion, commonPrefix, wordOf } from "./completion";
+import { type TextAndCursor, applyCompletion, commonPrefix, nameOrWordOf, wordOf } from "./completion";
 import { ComposerMenu, type MenuItem } from "./composer-menu";
 import { FormatBar, formatFor } from "./format-bar";
-import { type Format, applyFormat } from "./formatting";
+import { type Format, type TextAndSelection, applyFormat } from "./formatting";
 import { NameSearch, type Suggestion, SuggestionLabel, emojiFor } from "./suggestions";
+import { store } from "../people/store";
+import { highlighted } from "./highlighting";
+import { isInCodeBlock, withLineBreak, withPasted } from "./typing";
 
 /** In a text longer than this, nothing is suggested. */
 const SUGGEST_LENGTH = 20_000;
@@ -60,6 +63,7 @@ interface State {
 export class MessageField extends Component<Props, State> {
   override state: State = { suggestions: null, picker: null, searched: null, hasFormatBar: false };
   #area = createRef<HTMLTextAreaElement>();
+  #highlights = createRef<HTMLDivElement>();
   #isComposing = false;
   /** Whether a physical Shift key is held. */
   #isShiftDown = false;
@@ -92,6 +96,7 @@ export class MessageField extends Component<Props, State> {
     this.#isMasked = isMasked;
     const area = this.#area.current;
     if (area) area.spellcheck = !area.classList.toggle("secret", isMasked);
+    this.#highlight();
   }
 
   /** Shows another text, without calling `onInput`. */
@@ -102,6 +107,7 @@ export class MessageField extends Component<Props, State> {
     area.value = text;
     area.setSelectionRange(text.length, text.length);
     fit(area);
+    this.#highlight();
   }
 
   /** Replaces the text as an edit that the browser can undo. Only the part that differs is replaced. */
@@ -130,9 +136,33 @@ export class MessageField extends Component<Props, State> {
     return { text: this.text, at: this.#area.current?.selectionStart ?? 0 };
   }
 
+  #selection(): TextAndSelection {
+    return { ...this.#typed(), end: this.#area.current?.selectionEnd ?? 0 };
+  }
+
+  /** An IME draws its own underlines, so the text area shows its text while one is in use. */
+  #highlight = () => {
+    const [area, behind] = [this.#area.current, this.#highlights.current];
+    if (!area || !behind) return;
+    const names = store.state?.profiles.map(({ name }) => name) ?? [];
+    const parts = this.#isMasked || this.#isComposing ? null : highlighted(area.value, names);
+    render(parts, behind);
+    behind.hidden = parts === null;
+    behind.scrollTop = area.scrollTop;
+  };
+
+  #onPaste = (event: ClipboardEvent) => {
+    const data = event.clipboardData;
+    const next = data && withPasted(this.#selection(), data.getData("text/plain"), data.getData("text/html"));
+    if (!next) return;
+    event.preventDefault();
+    this.write(next);
+  };
+
   #onInput = () => {
     this.props.onInput?.();
     if (this.#area.current) fit(this.#area.current);
+    this.#highlight();
     this.#suggest();
   };
 
@@ -147,7 +177,8 @@ export class MessageField extends Component<Props, State> {
       loadEmoji(this.props.session).then(this.#suggest, () => undefined);
     }
     // A command may contain a password, which must not be searched for.
-    const searched = /^[@#]/.test(word) && !this.#isMasked ? word : null;
+    const name = isOff ? "" : nameOrWordOf(typed);
+    const searched = /^[@#]/.test(name) && !this.#isMasked ? name : null;
     if (searched ?? this.state.searched) this.setState({ searched });
     if (isEmoji) this.#list(emojiFor(word), 0);
     else this.#listNames(word, /^[@#/]/.test(word) ? this.#completions() : []);
@@ -155,11 +186,13 @@ export class MessageField extends Component<Props, State> {
 
   /** Adds the results of a search after the names that are already listed. */
   #onFound = (word: string, found: string[]) => {
-    if (word !== wordOf(this.#typed())) return;
+    if (word !== nameOrWordOf(this.#typed())) return;
+    const isFullName = word.includes(" ");
+    if (isFullName && found.length === 0) return;
     const { all = [], at = -1 } = this.state.suggestions ?? {};
     this.#listNames(
       word,
-      [...new Set([...this.#completions(), ...found])],
+      [...new Set([...(isFullName ? [] : this.#completions()), ...found])],
       at > 0 ? all[at]?.text : undefined,
     );
   };
@@ -190,7 +223,8 @@ export class MessageField extends Component<Props, State> {
 
   #choose({ text, name }: Suggestion) {
     if (name !== undefined) rememberEmoji(text);
-    this.write(applyCompletion(this.#typed(), text));
+    const typed = this.#typed();
+    this.write(applyCompletion(typed, text, text.startsWith("@") ? nameOrWordOf(typed) : wordOf(typed)));
     this.#closeSuggestions();
   }
 
@@ -218,10 +252,7 @@ export class MessageField extends Component<Props, State> {
 
   #format = (format: Format) => {
     if (this.#isComposing) return;
-    this.write(
-      applyFormat({ ...this.#typed(), end: this.#area.current?.selectionEnd ?? 0 }, format),
-      SUGGEST_LENGTH,
-    );
+    this.write(applyFormat(this.#selection(), format), SUGGEST_LENGTH);
     this.#closeSuggestions();
   };
 
@@ -289,7 +320,14 @@ export class MessageField extends Component<Props, State> {
   #onTextKey(event: KeyboardEvent, area: HTMLTextAreaElement): boolean {
     const { key } = event;
     const { onRecall, onEditLast } = this.props;
-    if ((key === "Enter" && event.altKey) || (key === "j" && event.ctrlKey)) return insert("\n");
+    const isNewLine =
+      key === "Enter"
+        ? !event.ctrlKey && !event.metaKey && (!this.#isPlain(event) || isInCodeBlock(this.#selection()))
+        : key === "j" && event.ctrlKey;
+    if (isNewLine) {
+      this.write(withLineBreak(this.#selection()));
+      return true;
+    }
     // A Mac uses Control with the arrow keys itself.
     const hasControl = (event.ctrlKey || (event.metaKey && isMac())) && !event.shiftKey && !event.altKey;
     const format = formatFor(event);
@@ -353,32 +391,40 @@ export class MessageField extends Component<Props, State> {
           {searched !== null && <NameSearch session={session} word={searched} onFound={this.#onFound} />}
           {hasFormatBar && <FormatBar apply={this.#format} />}
           {menu && <ComposerMenu items={[...menu, ...tools]} />}
-          <textarea
-            ref={this.#area}
-            rows={1}
-            dir="auto"
-            aria-label={label}
-            aria-autocomplete="list"
-            aria-controls={suggestions ? `${id}-suggestions` : undefined}
-            aria-activedescendant={
-              suggestions && suggestions.at >= 0 ? this.#suggestionId(suggestions.at) : undefined
-            }
-            placeholder={placeholder}
-            enterkeyhint="send"
-            autocomplete="off"
-            onInput={this.#onInput}
-            onKeyDown={this.#onKey}
-            onKeyUp={this.#trackShift}
-            onBlur={() => {
-              this.#closeSuggestions();
-              onBlur?.();
-            }}
-            onCompositionStart={() => (this.#isComposing = true)}
-            onCompositionEnd={() => {
-              this.#isComposing = false;
-              this.#onInput();
-            }}
-          />
+          <div class="draft-field">
+            <div ref={this.#highlights} class="highlights" dir="auto" aria-hidden="true" hidden />
+            <textarea
+              ref={this.#area}
+              rows={1}
+              dir="auto"
+              aria-label={label}
+              aria-autocomplete="list"
+              aria-controls={suggestions ? `${id}-suggestions` : undefined}
+              aria-activedescendant={
+                suggestions && suggestions.at >= 0 ? this.#suggestionId(suggestions.at) : undefined
+              }
+              placeholder={placeholder}
+              enterkeyhint="send"
+              autocomplete="off"
+              onInput={this.#onInput}
+              onKeyDown={this.#onKey}
+              onKeyUp={this.#trackShift}
+              onPaste={this.#onPaste}
+              onScroll={this.#highlight}
+              onBlur={() => {
+                this.#closeSuggestions();
+                onBlur?.();
+              }}
+              onCompositionStart={() => {
+                this.#isComposing = true;
+                this.#highlight();
+              }}
+              onCompositionEnd={() => {
+                this.#isComposing = false;
+                this.#onInput();
+              }}
+            />
+          </div>
           <span class="composer-tools">
             <IconButton
               icon="format"

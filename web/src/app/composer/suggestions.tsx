@@ -35,6 +35,11 @@ interface SearchProps {
   onFound: (word: string, names: string[]) => void;
 }
 
+/** A whole name needs no suggestion, because it becomes a mention when the message is sent. */
+const isStartOf = (typed: string, name: string): boolean =>
+  typed.length < name.length &&
+  typed.localeCompare(name.slice(0, typed.length), "en", { sensitivity: "base" }) === 0;
+
 /** Searches the whole chat for people or rooms while it is mounted. */
 export function NameSearch({ session, word, onFound }: SearchProps): null {
   const isRoom = word.startsWith("#");
@@ -42,7 +47,9 @@ export function NameSearch({ session, word, onFound }: SearchProps): null {
   const rooms = useKnownRooms(session);
   const names = isRoom
     ? [...rooms.names].flatMap(([key, name]) => (key.includes(word.slice(1).toLowerCase()) ? name : []))
-    : people.map(({ nick }) => `@${nick}`);
+    : people.flatMap(({ nick, name }) =>
+        !word.includes(" ") || isStartOf(word.slice(1), name) ? `@${nick}` : [],
+      );
   useLayoutEffect(() => {
     if (isRoom) rooms.loadDirectory();
   }, [isRoom]);

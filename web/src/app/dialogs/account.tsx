@@ -63,7 +63,7 @@ export function AccountDialog({ session, me, now, intent, leave, openTokens, onC
       <h2>{t("account-my-account")}</h2>
       {devices.length > 0 && (
         <>
-          <p>{tx("account-registered", { nick: <bdi>{me}</bdi> })}</p>
+          {!isGuest && <p>{tx("account-registered", { nick: <bdi>{me}</bdi> })}</p>}
           {resets.map(({ by, at_ms: at }) => (
             <p key={at} class="warning">
               {tx("account-was-reset", {
@@ -94,7 +94,7 @@ export function AccountDialog({ session, me, now, intent, leave, openTokens, onC
       <button class="link" aria-haspopup="dialog" onClick={openTokens}>
         {t("account-api-tokens")}
       </button>
-      {devices.length > 0 ? (
+      {devices.length > 0 && !isGuest ? (
         <button class="link" onClick={leave}>
           {t("account-log-out-browser")}
         </button>

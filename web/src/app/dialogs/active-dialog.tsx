@@ -1,7 +1,7 @@
 // Renders the dialog that is currently open. Only one is open at a time.
 
 import type { ComponentChildren } from "preact";
-import type { EntryId, Snapshot } from "../../types";
+import type { EntryId, Profile, Snapshot } from "../../types";
 import { t } from "../../i18n";
 import { useNavigation } from "../navigation";
 import { AccountDialog, type PasswordIntent } from "./account";
@@ -31,6 +31,7 @@ import type { MessageActions, MessageDialog } from "../messages/message-actions"
 import { MessageDialogs } from "../messages/message-dialogs";
 import { type DialogName, isAdminPage } from "../routing/route";
 import type { ChatSession } from "../chat-session";
+import { RoomSettingsDialog } from "../rooms/room-settings";
 
 /** What the user has typed or chosen before a dialog opens. */
 interface Prefill {
@@ -38,6 +39,8 @@ interface Prefill {
   name?: string;
   /** For `account`. */
   intent?: PasswordIntent;
+  /** For `group`. */
+  people?: Profile[];
   /** For the administration pages. */
   person?: Person;
 }
@@ -90,7 +93,8 @@ export function ActiveDialog(props: Props) {
     );
   if (open.kind === "home_screen")
     return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ kind: "account" })} />;
-  if (open.kind === "group") return <NewMessageDialog {...{ go, onClose }} conversations={joined} />;
+  if (open.kind === "group")
+    return <NewMessageDialog {...{ go, onClose }} conversations={joined} people={open.people ?? []} />;
   if (open.kind === "edit_profile") return <EditProfileDialog {...{ me, onClose }} />;
   if (open.kind === "status") return <StatusDialog {...{ session, now, onClose }} />;
   if (isAdminPage(open.kind))
@@ -118,6 +122,7 @@ export function ActiveDialog(props: Props) {
       </Dialog>
     );
   }
+  if (open.kind === "room_settings") return <RoomSettingsDialog {...{ conversation, snapshot, onClose }} />;
   if (open.kind === "restrictions" || open.kind === "webhooks" || open.kind === "add_people") {
     const { id, name, role } = conversation;
     if (!("room" in id)) return null;

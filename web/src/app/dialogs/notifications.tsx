@@ -11,6 +11,8 @@ import { Switch } from "../components/card";
 const MINUTE = 60_000;
 /** In minutes after midnight. */
 const DEFAULT_QUIET_HOURS: [number, number] = [22 * 60, 8 * 60];
+const ALL_DAY: [number, number] = [0, 0];
+const DEFAULT_WEEKEND_HOURS: [number, number] = [22 * 60, 10 * 60];
 /** The hour at which a pause "until tomorrow" ends. */
 const MORNING = 8;
 
@@ -20,24 +22,25 @@ const fromClock = (clock: string) => Number(clock.slice(0, 2)) * 60 + Number(clo
 
 /** Why notifications are paused now, or null if they aren't. */
 export function describePause(settings: NotificationSettings, now: number): string | null {
-  const { do_not_disturb: pause, quiet_hours: hours } = settings;
+  const { do_not_disturb: pause, quiet_until_ms: until } = settings;
   if (!settings.is_quiet) return null;
-  if (pause === "on") return t("notify-do-not-disturb");
-  if (pause === "off") return hours && t("notify-quiet-until", { time: toClock(hours[1]) });
-  const time = formatTime(pause.until);
-  return dayNumber(pause.until) === dayNumber(now)
+  if (until === null) return t("notify-do-not-disturb");
+  const time = formatTime(until);
+  if (pause === "off" && until - now < 24 * 60 * MINUTE) return t("notify-quiet-until", { time });
+  return dayNumber(until) === dayNumber(now)
     ? t("notify-paused-until", { time })
-    : t("notify-paused-until-day", { day: formatShortDay(pause.until, now), time });
+    : t("notify-paused-until-day", { day: formatShortDay(until, now), time });
 }
 
 function pausesFrom(now: number): [string, DoNotDisturb][] {
-  const tomorrow = new Date(now);
-  tomorrow.setHours(24 + MORNING, 0, 0, 0);
+  const morning = new Date(now);
+  const isNight = morning.getHours() < MORNING;
+  morning.setHours(isNight ? MORNING : 24 + MORNING, 0, 0, 0);
   return [
     [t("notify-30-minutes"), { until: now + 30 * MINUTE }],
     [t("notify-1-hour"), { until: now + 60 * MINUTE }],
     [t("notify-4-hours"), { until: now + 240 * MINUTE }],
-    [t("notify-until-tomorrow"), { until: tomorrow.getTime() }],
+    [isNight ? t("notify-until-morning") : t("notify-until-tomorrow"), { until: morning.getTime() }],
     [t("notify-until-i-resume"), "on"],
   ];
 }
@@ -51,6 +54,8 @@ interface Props {
 
 export function NotificationsDialog({ settings, now, act, onClose }: Props) {
   const { quiet_hours: hours, requires_at: requiresAt, silences_urgent: silencesUrgent } = settings;
+  const weekend = settings.weekend_quiet_hours;
+  const isAllDay = weekend !== null && weekend[0] === weekend[1];
   return (
     <Dialog name={t("notify-notifications")} variant="centered notifications" onClose={onClose}>
       <h2 tabIndex={-1} autofocus>
@@ -85,6 +90,26 @@ export function NotificationsDialog({ settings, now, act, onClose }: Props) {
             hours={hours}
             zone={settings.time_zone}
             save={(hours) => act({ set_quiet_hours: hours })}
+          />
+        )}
+        <Switch
+          name={t("notify-weekend")}
+          isOn={weekend !== null}
+          toggle={() => act({ set_weekend_quiet_hours: weekend ? null : DEFAULT_WEEKEND_HOURS })}
+        />
+        {weekend && (
+          <Switch
+            name={t("notify-weekend-all-day")}
+            isOn={isAllDay}
+            toggle={() => act({ set_weekend_quiet_hours: isAllDay ? DEFAULT_WEEKEND_HOURS : ALL_DAY })}
+          />
+        )}
+        {weekend && !isAllDay && (
+          <QuietHours
+            key={`weekend ${weekend.join()}`}
+            hours={weekend}
+            zone={settings.time_zone}
+            save={(hours) => act({ set_weekend_quiet_hours: hours })}
           />
         )}
         <hr />

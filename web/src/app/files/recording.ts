@@ -5,8 +5,9 @@ import { t } from "../../i18n";
 import type { FileSummary } from "../../types";
 
 export const RECORDING_SECONDS_MAX = 300;
-/** The formats of Firefox, Chromium and older Safari. Firefox also writes WebM, but players can't seek in that. */
+/** Best first. Older iPhones play only AAC in MP4. Firefox also writes WebM, but players can't seek in that. */
 const FORMATS = [
+  { mimeType: "audio/mp4;codecs=mp4a.40.2", extension: "m4a", audioBitsPerSecond: 64_000 },
   { mimeType: "audio/ogg;codecs=opus", extension: "ogg", audioBitsPerSecond: 32_000 },
   { mimeType: "audio/webm;codecs=opus", extension: "webm", audioBitsPerSecond: 32_000 },
   { mimeType: "audio/mp4", extension: "m4a", audioBitsPerSecond: 64_000 },

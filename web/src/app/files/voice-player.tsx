@@ -1,7 +1,7 @@
 // The compact player for voice messages.
 
 import type { ComponentProps, JSX, RefObject } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { Icon } from "../components/icon";
 
@@ -17,12 +17,25 @@ interface Props {
   tabIndex?: number;
 }
 
+/** Lets a message play on after its row is gone, with the browser's controls, until it is paused or ends. */
+function playOnAlone(audio: HTMLAudioElement): void {
+  Object.assign(audio, { controls: true, className: "detached-voice", ariaLabel: t("voice-position") });
+  audio.addEventListener("pause", () => audio.seeking || audio.remove());
+  document.body.append(audio);
+}
+
 export function VoicePlayer({ element, attributes, seconds, tabIndex }: Props): JSX.Element {
   const [{ isPlaying, time }, setState] = useState({ isPlaying: false, time: 0 });
   const update = (): void => {
     const audio = element.current;
     if (audio) setState({ isPlaying: !audio.paused, time: audio.ended ? 0 : audio.currentTime });
   };
+  useLayoutEffect(() => {
+    const audio = element.current;
+    return () => {
+      if (audio && !audio.paused) playOnAlone(audio);
+    };
+  }, []);
   const toggle = (): void => {
     for (const audio of document.querySelectorAll("audio")) audio.pause();
     // Failures arrive as `error` events.

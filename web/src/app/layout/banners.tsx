@@ -1,6 +1,6 @@
 // Banners above the timeline: connection problems, reminders, and a one-time offer to enable notifications.
 
-import { t } from "../../i18n";
+import { t, tx } from "../../i18n";
 import type { ConnectionState, SiteAway, Snapshot } from "../../types";
 import { PasswordReminder } from "../auth/password-reminder";
 import { PendingName } from "../auth/pending-name";
@@ -27,12 +27,19 @@ interface Props {
 /** What the user must know. `outageMs` is how long the session has been disconnected. */
 export function Banners({ snapshot, notifications, outageMs }: Props & { outageMs: number }) {
   const { go } = useNavigation();
-  const { urgent, hideUrgent } = notifications;
+  const { alert, urgent, hideUrgent } = notifications;
   return (
     <>
       <ConnectionBanner connectionState={snapshot.connection} sinceMs={outageMs} />
       <SitesNote away={snapshot.sites_away} />
       <HealthBanner problems={snapshot.problems} />
+      <div class="message-alert" aria-live="polite">
+        {alert && (
+          <button onClick={() => go(openingOf(alert))}>
+            {tx("shell-new-message-from", { name: <bdi>{alert.author}</bdi> })}
+          </button>
+        )}
+      </div>
       {urgent && <UrgentBanner message={urgent} open={() => go(openingOf(urgent))} dismiss={hideUrgent} />}
     </>
   );

@@ -29,7 +29,7 @@ export function ConversationHeader({ conversation, snapshot, hasMemberPanel }: P
       <h1 class={"person" in id ? "person-line" : undefined}>
         <ConversationName conversation={conversation} />
       </h1>
-      {conversation.is_private && <PrivateIcon />}
+      {conversation.is_private && !conversation.is_group_conversation && <PrivateIcon />}
       {!conversation.is_archived && (
         <span class="favourite">
           <IconButton

@@ -17,6 +17,7 @@ import { bareName } from "../people/names";
 import { Status } from "../people/status";
 import { usePeople } from "../people/use-people";
 import { ConversationRow } from "./conversation-row";
+import { store } from "../people/store";
 
 const SECTIONS = ["favourites", "rooms", "direct"] as const;
 type Section = (typeof SECTIONS)[number];
@@ -87,7 +88,7 @@ export function Sidebar({ snapshot, children }: { snapshot: Snapshot; children?:
   );
 }
 
-function Conversations({ snapshot: { conversations, activity } }: { snapshot: Snapshot }) {
+function Conversations({ snapshot: { conversations, activity, chat } }: { snapshot: Snapshot }) {
   const { openDialog } = useNavigation();
   const list = inSidebarOrder(conversations);
   const active = list.find((entry) => entry.is_active);
@@ -136,10 +137,12 @@ function Conversations({ snapshot: { conversations, activity } }: { snapshot: Sn
           {t("imported-older-conversations")}
         </button>
       )}
-      <button class="action" onClick={() => openDialog({ kind: "invite" })} aria-haspopup="dialog">
-        <Icon name="add_person" />
-        {t("shell-invite")}
-      </button>
+      {(chat.can_invite || store.session?.allowsGuests()) && (
+        <button class="action" onClick={() => openDialog({ kind: "invite" })} aria-haspopup="dialog">
+          <Icon name="add_person" />
+          {t("shell-invite")}
+        </button>
+      )}
     </div>
   );
 }

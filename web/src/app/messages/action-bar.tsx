@@ -11,10 +11,11 @@ interface Props {
   actions: MessageActions;
   /** Whether it must fit on a photo in an album. */
   isCompact: boolean;
+  isInThread: boolean;
   open: (kind: MessageDialog["kind"], beside: Element) => void;
 }
 
-export function ActionBar({ entry, actions, isCompact, open }: Props) {
+export function ActionBar({ entry, actions, isCompact, isInThread, open }: Props) {
   return (
     <div
       class="actions"
@@ -40,7 +41,11 @@ export function ActionBar({ entry, actions, isCompact, open }: Props) {
         </>
       )}
       {entry.can_reply && !isCompact && (
-        <IconButton icon="reply" label={t("message-reply")} onClick={() => actions.reply(entry)} />
+        <IconButton
+          icon="reply"
+          label={isInThread ? t("message-quote") : t("message-reply-in-thread")}
+          onClick={() => (isInThread ? actions.reply(entry) : actions.openThread(entry))}
+        />
       )}
       {entry.can_edit && !isCompact && (
         <IconButton icon="edit" label={t("message-edit")} onClick={() => actions.edit(entry)} />

@@ -125,10 +125,14 @@ function MessageMenu({
           </div>
         )}
         <div class="menu">
-          {entry.can_reply && item("reply", t("message-reply"), actions.reply)}
           {isStored &&
             !isInThread(conversation, entry.id) &&
-            item("thread", t("thread-open"), actions.openThread)}
+            item(
+              "reply",
+              entry.can_reply ? t("message-reply-in-thread") : t("thread-open"),
+              actions.openThread,
+            )}
+          {entry.can_reply && item("quote", t("message-quote"), actions.reply)}
           {entry.can_edit && item("edit", t("message-edit"), actions.edit)}
           {hasActivity &&
             isStored &&
@@ -137,10 +141,7 @@ function MessageMenu({
               entry.is_saved ? t("message-unsave") : t("message-save"),
               ({ id, is_saved: isSaved }) => actions.act({ attention: { set_saved: [id, !isSaved] } }),
             )}
-          {hasActivity &&
-            isStored &&
-            conversation.entries.includes(entry) &&
-            item("unread", t("message-mark-unread"), actions.markUnread)}
+          {hasActivity && isStored && item("unread", t("message-mark-unread"), actions.markUnread)}
           {entry.reactions.length > 0 && item("people", t("message-view-reactions"), next("reactions"))}
           {entry.text.length > 0 && item("copy", t("message-copy-text"), actions.copyText)}
           {isStored && item("link", t("message-copy-link"), actions.copyLink)}

@@ -6,6 +6,7 @@ import { Avatar } from "../components/avatar";
 import { type ConversationRef, peopleIn, titleParts } from "./names";
 import { StatusEmoji } from "./status";
 import { usePeople } from "./use-people";
+import { t } from "../../i18n";
 
 interface Props {
   conversation: ConversationRef;
@@ -22,6 +23,7 @@ export function ConversationName({ conversation }: Props): JSX.Element {
   return (
     <>
       <AuthorName author={person} />
+      {person.account === people.me()?.account && ` ${t("people-you")}`}
       {status && " "}
       {status && <StatusEmoji {...status} />}
     </>

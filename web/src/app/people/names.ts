@@ -28,9 +28,14 @@ export const handleBeside = (profile: Profile | null): string | null =>
 export const tagText = (tag: string): string =>
   tag === "bot" ? t("people-tag-bot") : t("people-tag-imported");
 
+/** An imported author needs a tag only if the name could be someone else's, or until that is known. */
+export const shownTag = ({ tag }: PersonRef, profile: Profile | null): string | null =>
+  tag === "imported" && profile?.is_name_ambiguous === false ? null : (tag ?? null);
+
 /** The name in plain text: `Ann Lee`, `Ann Lee (@ann2)` or `ci (bot)`. */
 export function plainName(person: PersonRef, profile: Profile | null): string {
-  const note = person.tag ? tagText(person.tag) : handleBeside(profile);
+  const tag = shownTag(person, profile);
+  const note = tag ? tagText(tag) : handleBeside(profile);
   return note ? `${bareName(person, profile)} (${note})` : bareName(person, profile);
 }
 

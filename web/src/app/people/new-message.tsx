@@ -7,19 +7,23 @@ import type { Action, Profile } from "../../types";
 import { Dialog } from "../components/dialog";
 import type { ConversationRef } from "./names";
 import { PeoplePicker } from "./people-picker";
+import { usePeople } from "./use-people";
 
 /** The most people with whom the servers start a group. */
 const GROUP_MAX = 30;
 
 interface Props {
   conversations: ConversationRef[];
+  /** Whom to start with. */
+  people: Profile[];
   /** Closes the dialog and performs an action that switches conversations. */
   go: (action: Action) => void;
   onClose: () => void;
 }
 
-export function NewMessageDialog({ conversations, go, onClose }: Props): JSX.Element {
-  const [chosen, setChosen] = useState<Profile[]>([]);
+export function NewMessageDialog({ conversations, people, go, onClose }: Props): JSX.Element {
+  const [chosen, setChosen] = useState(people);
+  const me = usePeople().me();
   const start = (event: Event): void => {
     event.preventDefault();
     const [first] = chosen;
@@ -30,7 +34,7 @@ export function NewMessageDialog({ conversations, go, onClose }: Props): JSX.Ele
     );
     if (!first) return;
     if (chosen.length === 1) go({ open: { person: first.account } });
-    else go(existing ? { open: existing.id } : { request: { create_group: chosen.map(({ nick }) => nick) } });
+    else go(existing ? { open: existing.id } : { request: { open_group: chosen.map(({ nick }) => nick) } });
   };
   return (
     <Dialog name={t("people-new-message")} variant="centered" onClose={onClose}>
@@ -45,7 +49,13 @@ export function NewMessageDialog({ conversations, go, onClose }: Props): JSX.Ele
         <button class="primary" aria-disabled={chosen.length === 0}>
           {t("people-new-message-start")}
         </button>
+        {people.length > 0 && <p>{t("people-new-message-separate")}</p>}
       </form>
+      {me && chosen.length === 0 && (
+        <button class="link" onClick={() => go({ open: { person: me.account } })}>
+          {t("people-notes-to-self")}
+        </button>
+      )}
     </Dialog>
   );
 }

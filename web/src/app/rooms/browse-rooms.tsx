@@ -1,13 +1,14 @@
 // "Browse or create": the directory of rooms, and a form for a new one.
 
 import { useEffect, useState } from "preact/hooks";
-import { t } from "../../i18n";
+import { t, tx } from "../../i18n";
 import type { DirectoryRoom, Snapshot } from "../../types";
 import { Field, RequestForm } from "../components/request-form";
 import { Dialog } from "../components/dialog";
 import { type ChatSession, conversationKey } from "../chat-session";
 import { useNavigation } from "../navigation";
 import { RoomList, RoomSearch } from "./room-list";
+import { toRoomName } from "./room-name";
 
 interface Props {
   session: ChatSession;
@@ -48,6 +49,7 @@ export function BrowseRoomsDialog({ session, snapshot, name, onClose }: Props) {
         {(room) => <Room room={room} isJoined={joined(room) !== undefined} />}
       </RoomList>
       <CreateRoom session={session} proposed={name} onDone={onClose} />
+      <JoinWithKey />
       <button class="link" onClick={() => openDialog({ kind: "group" })}>
         {t("shell-start-group")}
       </button>
@@ -84,6 +86,26 @@ function Room({ room, isJoined }: { room: DirectoryRoom; isJoined: boolean }) {
   );
 }
 
+function JoinWithKey() {
+  const { go } = useNavigation();
+  const [name, setName] = useState("");
+  const [key, setKey] = useState("");
+  const join = (event: Event) => {
+    event.preventDefault();
+    if (name.trim() && key.trim()) go({ run_command: `/join ${toRoomName(name)} ${key.trim()}` });
+  };
+  return (
+    <details>
+      <summary>{t("shell-join-with-key")}</summary>
+      <form onSubmit={join}>
+        <Field name={t("shell-keyed-room")} value={name} set={setName} />
+        <Field name={t("restrictions-key")} value={key} set={setKey} />
+        <button class="primary">{t("shell-join-keyed")}</button>
+      </form>
+    </details>
+  );
+}
+
 function CreateRoom({
   session,
   proposed,
@@ -99,11 +121,15 @@ function CreateRoom({
     <RequestForm
       session={session}
       submitLabel={t("shell-create-room")}
-      request={() => ({ create_room: { name, is_private: isPrivate } })}
+      request={() => ({ create_room: { name: toRoomName(name), is_private: isPrivate } })}
       onDone={onDone}
     >
       <h3>{t("shell-create-heading")}</h3>
       <Field name={t("shell-room-name")} value={name} set={setName} isFirst={proposed !== ""} />
+      <small role="status">
+        {toRoomName(name) !== name.trim() &&
+          tx("shell-room-name-corrected", { name: <bdi>{toRoomName(name)}</bdi> })}
+      </small>
       <fieldset aria-label={t("shell-visibility")}>
         {[false, true].map((option) => (
           <label key={String(option)}>

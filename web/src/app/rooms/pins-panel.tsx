@@ -12,8 +12,7 @@ import { DownloadButton, StatusButtons, StatusText, ticketOf, useStatus } from "
 import { type Files, FilesContext } from "../files/files";
 import { FileImage } from "../files/media";
 import { useNavigation } from "../navigation";
-import { MessageText } from "../timeline/message-text";
-import { ReferenceTabIndex } from "../timeline/references";
+import { EntryText } from "../timeline/message-text";
 import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
 
 interface Props {
@@ -119,9 +118,7 @@ function Item({ entry, now, unpin }: ItemProps) {
       )}
       {entry.text.length > 0 && (
         <div class="text" dir="auto">
-          <ReferenceTabIndex.Provider value={0}>
-            <MessageText text={entry.rich_text ?? entry.text} />
-          </ReferenceTabIndex.Provider>
+          <EntryText entry={entry} tabIndex={0} />
         </div>
       )}
       {files && file && <FileRow {...{ files, entry, file }} />}

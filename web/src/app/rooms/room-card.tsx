@@ -1,16 +1,16 @@
-// The popover card of a conversation, with the room's settings.
+// A conversation's menu.
 
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { t } from "../../i18n";
-import type { Action, ActiveConversation, Request, Snapshot } from "../../types";
-import { More, Switch, closeAndSend } from "../components/card";
-import { Confirm, ConfirmButton } from "../components/confirm";
+import type { Action, ActiveConversation, Snapshot } from "../../types";
+import { Switch, closeAndSend } from "../components/card";
+import { ConfirmButton } from "../components/confirm";
 import { linkTo } from "../util/links";
 import { Dialog } from "../components/dialog";
 import { useNavigation } from "../navigation";
 import { usePeople } from "../people/use-people";
 import type { DialogName } from "../routing/route";
-import { useRoomRequest } from "./use-room-request";
+import { peopleIn } from "../people/names";
 
 interface Props {
   conversation: ActiveConversation;
@@ -20,13 +20,14 @@ interface Props {
 
 /** The card of a room or direct conversation. */
 export function RoomCard({ conversation, snapshot, beside, onClose }: Props & { beside: DOMRect }) {
-  const { act, go, send, openPanel } = useNavigation();
-  const [topic, setTopic] = useState(conversation.topic);
+  const { act, go, send, openDialog, openPanel } = useNavigation();
   const { id, is_favourite: isFavourite, is_archived: isArchived } = conversation;
   const people = usePeople();
   const name = people.conversationName(conversation);
-  const isRoom = "room" in id;
-  const isModerator = isRoom && conversation.role !== "member";
+  const isRoom = "room" in id && !conversation.is_group_conversation;
+  const others = peopleIn(conversation)
+    .flatMap((person) => people.profile(person) ?? [])
+    .filter((profile) => !profile.is_deleted && profile.account !== people.me()?.account);
   const isMuted = snapshot.conversations.some((entry) => entry.is_active && entry.is_muted);
   const handlerFor = closeAndSend(onClose, send);
   const closeAndAct = (action: Action) => () => {
@@ -39,41 +40,12 @@ export function RoomCard({ conversation, snapshot, beside, onClose }: Props & { 
       <h2>
         <bdi>{name}</bdi>
       </h2>
-      {conversation.is_private && <p>{t("shell-room-is-private")}</p>}
+      {isRoom && conversation.is_private && <p>{t("shell-room-is-private")}</p>}
       {conversation.added_by && <p>{t("shell-added-by", { name: people.name(conversation.added_by) })}</p>}
-      {isRoom && !isArchived && (
-        <form
-          onSubmit={(event) => {
-            event.preventDefault();
-            onClose();
-            send({ set_topic: topic.trim() });
-          }}
-        >
-          <label>
-            <small>{t("shell-topic")}</small>
-            <input
-              value={topic}
-              onInput={(event) => setTopic(event.currentTarget.value)}
-              maxLength={500}
-              autocomplete="off"
-            />
-          </label>
-          {topic !== conversation.topic && <button class="primary">{t("shell-save-topic")}</button>}
-        </form>
-      )}
       <div class="menu">
-        {!isRoom && (
+        {"person" in id && (
           <button onClick={() => openPanel({ kind: "profile", value: id.person })}>
             {t("shell-view-profile")}
-          </button>
-        )}
-        {conversation.can_add_people && <DialogButton kind="add_people" label={t("shell-add-people")} />}
-        {isModerator && !isArchived && (
-          <DialogButton kind="invite_to_room" label={t("shell-invite-to-room")} />
-        )}
-        {!isArchived && (
-          <button onClick={closeAndAct({ rooms: { set_favourite: [id, !isFavourite] } })}>
-            {isFavourite ? t("shell-remove-favourite") : t("shell-add-favourite")}
           </button>
         )}
         {snapshot.activity && (
@@ -81,12 +53,7 @@ export function RoomCard({ conversation, snapshot, beside, onClose }: Props & { 
             {t("shell-mark-read")}
           </button>
         )}
-        {isRoom && <DialogButton kind="restrictions" label={t("shell-restrictions")} />}
-        {isRoom && snapshot.chat.can_administer && !conversation.is_private && (
-          <DialogButton kind="default_rooms" label={t("shell-defaults")} />
-        )}
-        {isRoom && !isModerator && !conversation.is_private && <CopyLink room={conversation.name} />}
-        {isRoom && (
+        {"room" in id && (
           <Switch
             name={t("shell-notify-all")}
             isOn={conversation.notifies_all}
@@ -96,7 +63,20 @@ export function RoomCard({ conversation, snapshot, beside, onClose }: Props & { 
         <button onClick={closeAndAct(isMuted ? { unmute: id } : { mute: id })}>
           {isMuted ? t("shell-unmute") : t("shell-mute")}
         </button>
-        {conversation.is_private ? (
+        {!isArchived && (
+          <button onClick={closeAndAct({ rooms: { set_favourite: [id, !isFavourite] } })}>
+            {isFavourite ? t("shell-remove-favourite") : t("shell-add-favourite")}
+          </button>
+        )}
+        {conversation.can_add_people && <DialogButton kind="add_people" label={t("shell-add-people")} />}
+        {!isRoom && (
+          <button aria-haspopup="dialog" onClick={() => openDialog({ kind: "group", people: others })}>
+            {t("shell-add-people")}
+          </button>
+        )}
+        {isRoom && !conversation.is_private && <CopyLink room={conversation.name} />}
+        {isRoom && <DialogButton kind="room_settings" label={t("shell-room-settings")} />}
+        {isRoom && conversation.is_private ? (
           <ConfirmButton
             title={t("shell-leave-question", { name })}
             action={t("shell-leave")}
@@ -110,102 +90,16 @@ export function RoomCard({ conversation, snapshot, beside, onClose }: Props & { 
           </button>
         )}
       </div>
-      {isModerator && <RoomSettings {...{ conversation, snapshot, onClose }} />}
     </Dialog>
   );
 }
 
-function DialogButton({ kind, label }: { kind: DialogName; label: string }) {
+export function DialogButton({ kind, label }: { kind: DialogName; label: string }) {
   const { openDialog } = useNavigation();
   return (
     <button aria-haspopup="dialog" onClick={() => openDialog({ kind })}>
       {label}
     </button>
-  );
-}
-
-/** The room's settings, for moderators. */
-function RoomSettings({ conversation, snapshot, onClose }: Props) {
-  const { act, send } = useNavigation();
-  const handlerFor = closeAndSend(onClose, send);
-  const archiving = useRoomRequest(snapshot.rooms.status, onClose);
-  const { rules } = conversation;
-  const shownName = usePeople().conversationName(conversation);
-  const [name, setName] = useState(conversation.name);
-  // Servers report settings at most once a second, so switches update optimistically.
-  const [toggled, setToggled] = useState<string[]>([]);
-  useEffect(() => setToggled([]), [rules.join()]);
-  const [isOpening, setOpening] = useState(false);
-  const isOn = (rule: string) => rules.includes(rule) !== toggled.includes(rule);
-  const toggle = (rule: string, request: Request) => {
-    setToggled(toggled.includes(rule) ? toggled.filter((one) => one !== rule) : [...toggled, rule]);
-    send(request);
-  };
-  const rule = (title: string, name: string, request: (isOn: boolean) => Request) => (
-    <Switch name={title} isOn={isOn(name)} toggle={() => toggle(name, request(!isOn(name)))} />
-  );
-  return (
-    <More name={t("shell-room-settings")}>
-      <Switch
-        name={t("shell-private-room")}
-        isOn={isOn("invited")}
-        toggle={() => (isOn("invited") ? setOpening(true) : toggle("invited", { set_private: true }))}
-      />
-      {isOpening && (
-        <Confirm
-          title={t("shell-make-public-question", { name: shownName })}
-          action={t("shell-make-public")}
-          onConfirm={() => toggle("invited", { set_private: false })}
-          onClose={() => setOpening(false)}
-        >
-          {t("shell-make-public-effect")}
-        </Confirm>
-      )}
-      {rule(t("shell-hide-room"), "hidden", (isOn) => ({ set_hidden: isOn }))}
-      {rule(t("shell-moderated"), "ops", (isOn) => ({ set_moderated: isOn }))}
-      {snapshot.activity && (
-        <Switch
-          name={t("shell-restrict-mentions")}
-          isOn={conversation.restricts_room_mentions}
-          toggle={() => act({ attention: { restrict_room_mentions: !conversation.restricts_room_mentions } })}
-        />
-      )}
-      <DialogButton kind="webhooks" label={t("shell-webhooks")} />
-      <form
-        onSubmit={(event) => {
-          event.preventDefault();
-          handlerFor({ rename_room: name.trim() })();
-        }}
-      >
-        <label>
-          <small>{t("shell-room-name")}</small>
-          <input value={name} onInput={(event) => setName(event.currentTarget.value)} autocomplete="off" />
-        </label>
-        {name.trim() && name !== conversation.name && (
-          <button class="primary">{t("shell-rename-room")}</button>
-        )}
-      </form>
-      {conversation.can_archive && !conversation.is_archived && (
-        <ConfirmButton
-          title={t("shell-archive-question", { name: shownName })}
-          action={t("shell-archive")}
-          variant=""
-          onConfirm={() => archiving.submit({ set_archived: true })}
-        >
-          {t("shell-archive-effect")}
-        </ConfirmButton>
-      )}
-      {archiving.error}
-      {conversation.role !== "moderator" && (
-        <ConfirmButton
-          title={t("shell-delete-question", { name: shownName })}
-          action={t("shell-delete")}
-          onConfirm={handlerFor({ delete_room: conversation.name })}
-        >
-          {t("shell-delete-effect")}
-        </ConfirmButton>
-      )}
-    </More>
   );
 }
 

@@ -32,6 +32,7 @@ export const DIALOGS = [
   "members",
   "notifications",
   "restrictions",
+  "room_settings",
   "second_factor",
   "shortcuts",
   "status",

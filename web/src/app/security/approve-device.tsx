@@ -7,6 +7,7 @@ import type { ChatSession } from "../chat-session";
 import { Dialog } from "../components/dialog";
 import { Field } from "../components/request-form";
 import { TaskForm } from "../components/task-form";
+import { QrCode } from "./qr-code";
 
 export function ApproveDeviceDialog({ session, onClose }: { session: ChatSession; onClose: () => void }) {
   const [code, setCode] = useState("");
@@ -28,6 +29,8 @@ export function ApproveDeviceDialog({ session, onClose }: { session: ChatSession
       {!found && (
         <TaskForm submit={find} submitLabel={t("approving-continue")}>
           <p>{tx("approving-introduction", { button: <b>{t("approving-log-in")}</b> })}</p>
+          <QrCode text={`${location.origin}/?login=approval`} label={t("approving-qr-code")} />
+          <small>{t("approving-scan")}</small>
           <Field name={t("approving-code")} value={code} set={setCode} isFirst />
         </TaskForm>
       )}

@@ -26,13 +26,11 @@ export function SecurityLinks({ session }: { session: ChatSession }) {
   );
   return (
     <>
-      {(hasPassword || isLinked) && (
-        <div class="button-row">
-          {opener("approve", t("approving-title"))}
-          {hasPassword && opener("second_factor", t("factor-title"))}
-          {opener("app_passwords", t("apps-title"))}
-        </div>
-      )}
+      <div class="button-row">
+        {opener("approve", t("approving-title"))}
+        {hasPassword && opener("second_factor", t("factor-title"))}
+        {(hasPassword || isLinked) && opener("app_passwords", t("apps-title"))}
+      </div>
       {provider !== null &&
         (isLinked ? (
           <p>{t("signin-linked", { provider })}</p>

@@ -1,5 +1,6 @@
 // The composer: drafts, sending, input history and completion.
 
+import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { entry } from "../../dev/conversation-fixtures";
 import { composer, receive, rendered, reply, sentActions, site, submitted, texts } from "./helpers";
@@ -192,4 +193,34 @@ test("a read-only room shows the reason and keeps the draft", async () => {
   await receive(page, "soup!");
   await page.getByText("Only moderators can post").waitFor();
   expect(await composer(page).inputValue()).toBe("but");
+});
+
+const paste = (page: Page, data: Record<string, string>) =>
+  composer(page).evaluate((field, data) => {
+    const clipboardData = new DataTransfer();
+    for (const [type, value] of Object.entries(data)) clipboardData.setData(type, value);
+    field.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
+  }, data);
+
+test("pasted links keep their address, and an address pasted over text links it", async () => {
+  const page = await chatty.open();
+  await paste(page, {
+    "text/plain": "plan or plan",
+    "text/html": 'plan or <a href="https://example.org/(1)">plan</a><a href="javascript:0">or</a>',
+  });
+  expect(await composer(page).inputValue()).toBe("plan or [plan](https://example.org/%281%29)");
+  await composer(page).fill("the chart");
+  await composer(page).selectText();
+  await paste(page, { "text/plain": "https://example.org/chart" });
+  expect(await composer(page).inputValue()).toBe("[the chart](https://example.org/chart)");
+  expect(await page.locator(".highlights .is-link").textContent()).toBe("the chart");
+});
+
+test("Enter stays inside a code block, and a line break continues a list", async () => {
+  const page = await chatty.open();
+  await composer(page).pressSequentially("```\nls\n```\n");
+  await composer(page).pressSequentially("1. rope");
+  await page.keyboard.press("Shift+Enter");
+  await composer(page).pressSequentially("tar\n");
+  await expect.poll(() => submitted(page)).toEqual(["```\nls\n```", "1. rope\n2. tar"]);
 });

@@ -52,7 +52,7 @@ test("the button stays away from a provider that is down, and keeps an invitatio
   const start = page.waitForRequest("**/sso/start");
   await button(page, "Log in with ACME").click();
   await page.waitForURL("**/provider");
-  expect((await start).postDataJSON()).toEqual({ return: `${chatty.address}/`, silent: false });
+  expect((await start).postDataJSON()).toEqual({ return: `${chatty.address}/` });
   await page.goto(`${chatty.address}/?scene=provider&sso=done#code=1`);
   await page.waitForURL(`${chatty.address}/#join/secret`);
 });
@@ -177,44 +177,23 @@ test("a provider's account has app passwords, but no password or second factor",
   await page.getByText("irssi", { exact: true }).waitFor({ state: "detached" });
 });
 
-test("a renewal waits for an empty composer and a reachable provider, and is tried once", async () => {
+test("a renewal is offered in a banner with the user's name, and the tab never leaves by itself", async () => {
   // In its own context, because of the clock.
   const page = await chatty.open("/", { locale: "en" });
   await page.clock.install();
-  await page.context().addInitScript(() => {
-    const original = window.fetch.bind(window);
-    window.fetch = (...request) => {
-      document.body.dataset.fetched = "yes";
-      return original(...request);
-    };
-  });
-  const open = async () => {
-    await page.goto(`${chatty.address}/?scene=renewal`);
-    await composer(page).waitFor();
-    await rendered(page);
-  };
-  const asksAfterIdling = async () => {
-    await page.clock.fastForward(60_000);
-    return page.evaluate(() => "fetched" in document.body.dataset);
-  };
-  await open();
-  await composer(page).fill("half a thought");
-  expect(await asksAfterIdling()).toBe(false);
-  await composer(page).fill("");
-  isReachable = false;
-  await Promise.all([
-    page.waitForEvent("requestfinished", (it) => it.url().endsWith("info")),
-    asksAfterIdling(),
-  ]);
-  await rendered(page);
-  expect(trips).toBe(0);
-  isReachable = true;
-  await page.clock.fastForward(60_000);
-  await page.waitForURL("**/provider");
-
-  await open();
-  expect(await asksAfterIdling()).toBe(false);
+  await page.evaluate(() => localStorage.setItem("chatty.login_hint", "ann@example.org"));
+  await page.goto(`${chatty.address}/?scene=renewal`);
   await page.getByText("Your login expires soon").waitFor();
+  await page.clock.fastForward(600_000);
+  await rendered(page);
   expect(await violations(page)).toEqual([]);
-  expect(trips).toBe(1);
+  expect(trips).toBe(0);
+
+  const start = page.waitForRequest("**/sso/start");
+  await button(page, "Log in with ACME").click();
+  expect((await start).postDataJSON()).toEqual({
+    return: `${chatty.address}/`,
+    login_hint: "ann@example.org",
+  });
+  await page.waitForURL("**/provider");
 });

@@ -11,6 +11,7 @@ import { moveMessageFocus } from "../messages/message-focus";
 import { Rows } from "../timeline/rows";
 import type { ShownEntries } from "../timeline/shown-entries";
 import { formatReplyCount } from "./thread-summary";
+import { ConversationName } from "../people/conversation-name";
 
 /** Within this distance of the end, the list follows new replies. */
 const AT_END_PX = 8;
@@ -104,7 +105,14 @@ export function ThreadPanel({
   return (
     <SidePanel
       name={t("thread-title")}
-      title={t("thread-title")}
+      title={
+        <>
+          {t("thread-title")}{" "}
+          <small>
+            <ConversationName conversation={conversation} />
+          </small>
+        </>
+      }
       action={follow}
       isCovering={isCovering}
       onClose={onClose}

@@ -69,6 +69,12 @@ function isContinuationOf(before: TimelineEntry, entry: TimelineEntry, withinMs 
   // One imported bot can post under several names.
   const isOneName = !entry.author?.tag || before.author?.nick === entry.author.nick;
   return (
-    isOneSpeaker && isOneName && isSoon && entry.quote === null && !entry.urgency && !before.is_placeholder
+    isOneSpeaker &&
+    isOneName &&
+    isSoon &&
+    entry.quote === null &&
+    !entry.urgency &&
+    !before.urgency &&
+    !before.is_placeholder
   );
 }

@@ -21,10 +21,9 @@ import { Acknowledgements, UrgentTag } from "../messages/urgency";
 import { ThreadSummary } from "../thread/thread-summary";
 import { EventText } from "../people/event-text";
 import { usePeople } from "../people/use-people";
-import { ReferenceTabIndex } from "./references";
 import { nickColorClass } from "../util/nick-color";
 import { deepEqual } from "../util/deep-equal";
-import { MessageText, directionOf } from "./message-text";
+import { EntryText, MessageText, directionOf } from "./message-text";
 import { dayNumber, formatIso, formatTime, formatDateTime } from "../util/time-format";
 
 /** An album shows its first message twice: as the heading with the author and caption, and as a tile with the photo. */
@@ -154,9 +153,7 @@ export class MessageRow extends Component<Props, State> {
             )}
             {isInline && name}
             {isInline && (kind === "emote" ? " " : ": ")}
-            <ReferenceTabIndex.Provider value={tabIndex}>
-              <MessageText text={entry.rich_text ?? entry.text} />
-            </ReferenceTabIndex.Provider>
+            <EntryText entry={entry} tabIndex={tabIndex} />
             {entry.is_edited && <span class="edited"> {t("timeline-edited")}</span>}
             {!part && <DeliveryStatus entry={entry} actions={actions} />}
           </div>
@@ -185,7 +182,15 @@ export class MessageRow extends Component<Props, State> {
             )}
           </>
         )}
-        {isActive && <ActionBar entry={entry} actions={actions} isCompact={isTile} open={this.#open} />}
+        {isActive && (
+          <ActionBar
+            isInThread={isInThread}
+            entry={entry}
+            actions={actions}
+            isCompact={isTile}
+            open={this.#open}
+          />
+        )}
       </div>
     );
   }

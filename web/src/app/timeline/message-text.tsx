@@ -3,8 +3,9 @@
 
 import type { ComponentChildren } from "preact";
 import type { Alignment, TextSpan, TimelineEntry } from "../../types";
-import { ReferenceTabIndex, type Word, Words } from "./references";
+import { Mentioned, ReferenceTabIndex, type Word, Words } from "./references";
 import { SourceCode } from "./source-code";
+import { t } from "../../i18n";
 
 /** Matches if the first letter belongs to a right-to-left script. */
 const RTL_START = /^\P{L}*[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
@@ -117,11 +118,12 @@ function ExternalLink({
 
 /** A label can mislead, and a touch screen has no tooltips, so the link's destination always follows it. */
 function LabelledLink({ label, url }: { label: TextSpan[]; url: string }) {
-  const destination = destinationOf(url);
+  const isMessage = url.startsWith("#message/");
+  const destination = isMessage ? t("message-link-destination") : destinationOf(url);
   if (destination === null) return <>{spans(label)}</>;
   return (
     <>
-      <ExternalLink url={url} title={url}>
+      <ExternalLink url={isMessage ? `/${url}` : url} title={url}>
         <ReferenceTabIndex.Provider value={null}>
           <bdi>{spans(label)}</bdi>
         </ReferenceTabIndex.Provider>
@@ -155,6 +157,17 @@ export function MessageText({ text }: { text: TextSpan[] }) {
         Array.isArray(part) ? <bdi key={n}>{spans(part)}</bdi> : <Span key={n} span={part} />,
       )}
     </>
+  );
+}
+
+/** A message's text, with its mentions and references. */
+export function EntryText({ entry, tabIndex }: { entry: TimelineEntry; tabIndex: number }) {
+  return (
+    <ReferenceTabIndex.Provider value={tabIndex}>
+      <Mentioned.Provider value={entry.mentioned}>
+        <MessageText text={entry.rich_text ?? entry.text} />
+      </Mentioned.Provider>
+    </ReferenceTabIndex.Provider>
   );
 }
 

@@ -9,12 +9,16 @@ import { openProfile } from "../people/store";
 import { usePeople } from "../people/use-people";
 import { nickColorClass } from "../util/nick-color";
 import { useKnownRooms } from "./known-rooms";
+import type { Author } from "../../types";
 
 /** The spans that are neither styled nor code. */
 export type Word = { text: string } | { mention: string } | { highlight: string };
 
 /** The `tabIndex` of references. Null where they can't be clicked, as inside a link. */
 export const ReferenceTabIndex = createContext<number | null>(null);
+
+/** Whom the message names with `@`. Undefined if that isn't recorded, so that nicknames are looked up. */
+export const Mentioned = createContext<Author[] | undefined>(undefined);
 
 /** `#room`, `@nick` or `:emoji:`, unless it is part of a word, an address or a path. */
 const REFERENCE =
@@ -66,7 +70,9 @@ export function Words({ words }: { words: Word[] }): ComponentChildren {
 
 function Mention({ nick, children }: { nick: string; children: ComponentChildren }): ComponentChildren {
   const people = usePeople();
-  const profile = people.profile({ nick });
+  const recorded = useContext(Mentioned);
+  const user = recorded ? recorded.find((it) => it.nick.toLowerCase() === nick.toLowerCase()) : { nick };
+  const profile = user && people.profile(user);
   if (!profile) return children;
   return (
     <Reference

@@ -8,7 +8,7 @@ const DAY = 24 * HOUR;
 
 const formatter = (options: Intl.DateTimeFormatOptions) =>
   perLocale((locale) => new Intl.DateTimeFormat(locale, options));
-const minute = formatter({ hour: "2-digit", minute: "2-digit" });
+const minute = formatter({ timeStyle: "short" });
 const day = formatter({ weekday: "long", day: "numeric", month: "long" });
 const dayAndYear = formatter({
   weekday: "long",
@@ -23,7 +23,7 @@ const whole = formatter({ dateStyle: "full", timeStyle: "medium" });
 /** Clamps the time, because a server's clock may be outside the range of `Date`. */
 const date = (ms: number) => new Date(Math.min(ms, 8.64e15));
 
-/** `16:02`. */
+/** `16:02` or `4:02 PM`. */
 export const formatTime = (ms: number) => minute().format(date(ms));
 
 /** The local date as a number, such as 20261218. */
