@@ -177,11 +177,6 @@ impl People {
 
     /// Sends the requests that are due. Returns whether a status has ended.
     pub(crate) fn advance(&mut self, conversations: &Conversations, session: &mut Session) -> bool {
-        if self.can_fetch(session) {
-            self.profiles.advance(pinned(conversations, session), session);
-            self.searches.advance(session);
-            self.images.advance(session);
-        }
         let has_expired = self.expiry.is_some_and(|at| at <= session.now());
         if has_expired {
             // A profile has only its user's next pause.
@@ -192,6 +187,11 @@ impl People {
                 self.profiles.invalidate(account);
             }
             self.on_changed(session);
+        }
+        if self.can_fetch(session) {
+            self.profiles.advance(pinned(conversations, session), session);
+            self.searches.advance(session);
+            self.images.advance(session);
         }
         has_expired
     }

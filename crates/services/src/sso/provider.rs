@@ -161,7 +161,7 @@ impl Provider {
         for method in self.auth_methods() {
             match self.redeem_with(method, login, code.clone()).await {
                 Ok(tokens) => return Ok(tokens),
-                Err(error) if error.kind == Misconfigured => rejection = Some(error),
+                Err(error) if error.kind == Misconfigured => _ = rejection.get_or_insert(error),
                 // The rejected attempt may have used up the code.
                 Err(error) => return Err(rejection.unwrap_or(error)),
             }

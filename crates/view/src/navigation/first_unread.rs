@@ -93,7 +93,7 @@ impl Navigation {
     /// The user has chosen the conversation in which the app started, so they read what they had marked.
     pub(crate) fn release_mark(&mut self) {
         if self.first_unread.hold == Hold::MarkedUnread && self.first_unread.marked.is_some() {
-            self.first_unread.hold = Hold::UnreadAbove;
+            self.first_unread.hold = Hold::Scrolling;
         }
     }
 

@@ -74,14 +74,18 @@ fn length_of(name: &str, text: &str) -> Option<usize> {
 
 /// `knows_all` says whether the users include all members, without which no first name is known to be unique.
 fn meaning<'a>(text: &str, users: &'a [Candidate<'a>], knows_all: bool) -> Option<Meaning<'a>> {
-    // These win over any name that is no longer.
-    let reserved =
-        users.iter().map(|user| user.nick).chain(RoomMention::NAMES.iter().map(|(name, _)| *name));
-    let reserved = reserved.filter_map(|name| length_of(name, text)).max();
+    // Otherwise the name "Dan Please" would take the mention in "@dan please".
+    if let Some(user) = users.iter().find(|user| length_of(user.nick, text).is_some()) {
+        let length = length_of(user.name, text).filter(|length| *length > user.nick.len())?;
+        return Some(Meaning::Nick(length, user.nick));
+    }
+    if RoomMention::NAMES.iter().any(|(name, _)| length_of(name, text).is_some()) {
+        return None;
+    }
     let matches = users.iter().filter_map(|user| {
         let first = user.name.split(' ').next().filter(|_| user.is_member);
         let length = length_of(user.name, text).or_else(|| length_of(first?, text))?;
-        (Some(length) > reserved).then_some(((length, user.is_member), user))
+        Some(((length, user.is_member), user))
     });
     let best @ (length, is_member) = matches.clone().map(|(rank, _)| rank).max()?;
     let found = Vec::from_iter(matches.filter(|(rank, _)| *rank == best).map(|(_, user)| user));

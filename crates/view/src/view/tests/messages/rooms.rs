@@ -201,14 +201,11 @@ fn list_group(app: &mut TestFrontEnd, unread: u8) -> RoomId {
 #[test]
 fn new_message_to_the_same_people_opens_their_group() {
     let mut app = current(&[]);
-    let group = list_group(&mut app, 0);
+    list_group(&mut app, 0);
     app.act(Action::Request(model::Request::OpenGroup(vec!["Mate".into(), "cook".into()])));
     let requests =
         app.requested::<chatty_protocol::features::room::group::OpenGroupConversation>().len();
-    assert_eq!(
-        (app.screen().conversations.iter().find(|it| it.is_active).map(|it| it.id), requests),
-        (Some(ConversationId::Room(group)), 0)
-    );
+    assert_eq!((&*app.active().name, requests), ("crew", 0));
 }
 
 #[test]
