@@ -79,7 +79,7 @@ export async function mention_and_rename({ ann, bob, cid }) {
     await bob.read(`Tea, @${name}?`);
   };
   await rename("Cid Varga", "cid-varga");
-  await rename(cid.name, "cm");
+  await rename(cid.name, "cid-moreau");
 }
 
 export async function talk_in_a_group_and_its_threads({ ann, bob, cid }) {

@@ -321,8 +321,8 @@ fn password_preserves_account_and_lost_browser_can_be_logged_out() {
     lost.click("ann profile and settings");
     lost.click("My account");
     lost.fill("New password (at least 8 characters)", PASSWORD);
-    lost.click("Register");
-    lost.wait_for_text("You are registered as ann. You can log in from any device.");
+    lost.click_selector("dialog button:text-is('Set a password')");
+    lost.wait_for_text("You can log in as ann from any device.");
 
     let phone = browser.open("phone", &cluster.web_address("s1"));
     phone.log_in("ann", PASSWORD);

@@ -91,8 +91,8 @@ fn set_up_a_chat(screen: Screen) {
     send(&bob, "Aye.");
     bob.click("Set a password");
     bob.fill("New password (at least 8 characters)", PASSWORD);
-    bob.click("Register");
-    bob.wait_for_text("You are registered as bob");
+    bob.click_selector("dialog button:text-is('Set a password')");
+    bob.wait_for_text("You can log in as bob");
     bob.click("Close");
 
     // Reset that password while a server is down.

@@ -53,8 +53,8 @@ fn deleted_mention_in_a_thread_leaves_activity_and_every_file() {
     let secret = format!("@bob {}", marker.as_str());
     let sent = ann.ok(&["send", ROOM, &secret, "--urgent", "--reply-to", &root, "--thread-only"]);
     marker.wait_until_stored(&cluster);
-    // It is listed as urgent, and as the newest reply of bob's thread.
-    assert_eq!(texts(&bob.ok(&["activity", "--mark-read"])), [secret.as_str(); 2]);
+    // It is listed once, although it is also the newest reply of bob's thread.
+    assert_eq!(texts(&bob.ok(&["activity", "--mark-read"])), [secret.as_str()]);
     ann.ok(&["delete-message", ROOM, sent[0]["mid"].as_str().expect("an ID")]);
     assert_all_purged(&cluster);
     marker.assert_erased(&cluster);

@@ -121,7 +121,8 @@ const readOnly = (account: string, is_read_only: boolean): Reply => [
 ];
 
 function commonReplies({ conversations }: State): Reply[] {
-  const paused = { do_not_disturb: { until: NOW + 60 * MINUTE }, is_quiet: true };
+  const pauseEnd = NOW + 60 * MINUTE;
+  const paused = { do_not_disturb: { until: pauseEnd }, is_quiet: true, quiet_until_ms: pauseEnd };
   const invitation = {
     ...{ id: "000000000001", creator: "bosun", has_room: true, room: "deck" },
     ...{ expires_ms: NOW + 7 * 24 * 60 * MINUTE, people: 2, used: 0, admits_newcomers: true },

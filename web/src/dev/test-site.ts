@@ -109,7 +109,7 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
   const errors: string[] = [];
   const newPage = async (options: BrowserContextOptions) => {
     // Disable animations, so that tests don't wait for them.
-    const page = await browser.newPage({ reducedMotion: "reduce", ...options });
+    const page = await browser.newPage({ reducedMotion: "reduce", locale: "en-GB", ...options });
     page.setDefaultTimeout(WAIT_MS);
     // A request fails when the test drops it, and never because the machine is slow.
     await page.addInitScript(() => {

@@ -122,7 +122,7 @@ fn threads_and_urgent_messages_work_while_a_server_is_killed() {
     let root = message(".log", "Service on Friday?");
     bob.hover(&root);
     bob.click_selector(&format!("{root} [aria-label='More actions']"));
-    bob.click("Open thread");
+    bob.click("Reply in thread");
     bob.fill("Reply in thread", "If the parts arrive");
     bob.press("Enter");
 

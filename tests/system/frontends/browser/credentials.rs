@@ -18,7 +18,7 @@ fn webhook_and_token_work_until_they_are_revoked() {
     ann.wait_for_text("▏Message ops");
     let open_webhooks = || {
         ann.click("About ops");
-        ann.click_selector("summary:text('Room settings')");
+        ann.click("Room settings");
         ann.click("Webhooks");
     };
 

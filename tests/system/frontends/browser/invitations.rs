@@ -32,6 +32,7 @@ fn owner_names_chat_invites_to_private_room_and_revokes_link() {
     ann.send("/room private");
     ann.wait_for_text("club ◇\n");
     ann.click("About club");
+    ann.click("Room settings");
     ann.click("Invite to this room");
     let link = creates_link(&ann);
 

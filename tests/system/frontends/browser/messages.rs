@@ -52,7 +52,8 @@ fn messages_are_changed_found_and_linked_while_a_server_is_killed() {
     bob.click("⚓ 1: ann");
     ann.wait_for_selector("[aria-label='⚓ 2: ann and bob'][aria-pressed=true]");
 
-    act(&bob, "winch", "Reply");
+    act(&bob, "winch", "More actions");
+    bob.click("Quote and reply");
     bob.send("Use gear two");
     ann.click("1 reply");
     ann.wait_for_selector(".thread .text:has-text('Use gear two')");

@@ -59,7 +59,7 @@ fn works_in_flight_mode(browser: &Browser) {
     open_conversation(&page, "deck");
     page.wait_for_text("bob The anchor is up\n");
     open_conversation(&page, ROOM);
-    choose(&page, "Who steers", "Reply");
+    choose(&page, "Who steers", "Quote and reply");
     page.fill("Message to lobby", "I od");
     page.press("Enter");
     choose(&page, "Who steers", "React with 👍");
@@ -120,7 +120,7 @@ fn threads_acknowledgements_and_the_first_unread_message_survive_flight_mode() {
     });
     let in_thread = |text: &str| format!(".thread .text:has-text('{text}')");
     let reply_in_thread = |page: &Page<'_>, text: &str| {
-        choose(page, "Which course", "Open thread");
+        choose(page, "Which course", "Reply in thread");
         page.click_selector(".panel .composer textarea");
         page.send(text);
         page.wait_for_selector(&in_thread(text));

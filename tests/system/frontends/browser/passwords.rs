@@ -111,8 +111,8 @@ fn guest_is_offered_password_and_warned_before_logout() {
     });
     ann.click("Set a password");
     ann.fill("New password (at least 8 characters)", PASSWORD);
-    ann.click("Register");
-    ann.wait_for_text("You are registered as ann");
+    ann.click_selector("dialog button:text-is('Set a password')");
+    ann.wait_for_text("You can log in as ann");
     assert!(!shows_password_offer(&ann));
 
     for button in

@@ -16,6 +16,7 @@ fn moderator_sets_key_and_another_user_joins_with_it() {
     ann.send("/room ban-mask spam*");
     ann.wait_for_text("ban-mask spam*!*@*");
     ann.click("About vault");
+    ann.click("Room settings");
     ann.click("Key, limit and bans");
     ann.fill("New key", "two words");
     ann.click("Save");
@@ -33,6 +34,7 @@ fn moderator_sets_key_and_another_user_joins_with_it() {
     bob.send("/join vault hardtack");
     bob.wait_for_text("▏Message vault");
     bob.click("About vault");
+    bob.click("Room settings");
     bob.click("Key, limit and bans");
     bob.wait_for_selector("dialog li bdi:text('hardtack')");
     let left = "document.querySelectorAll('dialog li, dialog li button, dialog form').length";

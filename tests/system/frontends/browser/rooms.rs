@@ -19,9 +19,7 @@ fn rooms_are_created_by_name_and_only_public_ones_are_listed() {
         page
     });
     ann.click("Browse or create");
-    create(&ann, "tea time");
-    ann.wait_for_text("Room names can't contain spaces. Try tea-time.");
-    create(&ann, "tea-time");
+    create(&ann, "Tea Time");
     ann.wait_for_text("▏Message tea-time\n");
     ann.click("Browse or create");
     ann.evaluate("document.querySelectorAll('input[name=visibility]')[1].click()");

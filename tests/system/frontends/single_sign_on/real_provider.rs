@@ -181,7 +181,11 @@ mod long {
         arguments
             .extend(cluster.names().iter().map(|it| cluster.web_address(it) + "/sso/callback"));
         let provider = Provider::start(&cluster, "lemonldap.js", &arguments);
-        operate(&cluster, &provider.setup_command("--admin-group timelords --name Acme")).unwrap();
+        operate(
+            &cluster,
+            &provider.setup_command("--everyone --admin-group timelords --name Acme"),
+        )
+        .unwrap();
         wait_until_reachable_is(&cluster, true);
 
         let page = browser.open("dwho", &cluster.web_address("s2"));

@@ -27,8 +27,8 @@ fn join_and_register(page: &Page<'_>) {
     wait_until_subscribed(page);
     page.click("My account");
     page.fill("New password (at least 8 characters)", PASSWORD);
-    page.click("Register");
-    page.wait_for_text("You are registered as ann.");
+    page.click_selector("dialog button:text-is('Set a password')");
+    page.wait_for_text("You can log in as ann.");
     page.press("Escape");
     // Requests are handled in order, so the servers have the new subscription once they have this message.
     page.fill("Message to lobby", "Ready.");

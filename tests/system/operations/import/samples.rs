@@ -98,7 +98,8 @@ fn general_channel_is_joined_by_newcomers_and_an_export_names_what_it_loses() {
     owner.ok(&["join", "news"]);
     owner.ok(&["room", "news", "--writers", "moderators"]);
     let folder = cluster.folder().join("out");
-    let export = cluster.run_server_command(&["export", folder.to_str().unwrap()]);
+    let export =
+        cluster.server("s1").command(&["export", folder.to_str().unwrap()]).output().unwrap();
     let warnings = String::from_utf8_lossy(&export.stderr);
     assert!(warnings.contains("news") && !warnings.contains("landing"), "{warnings}");
     let records = fs::read_to_string(folder.join("export.jsonl")).unwrap();

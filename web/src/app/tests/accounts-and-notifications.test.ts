@@ -34,7 +34,7 @@ test("registering shows errors in the form, and the password never becomes a dra
   await reply(page, { account: { register: ["bosun", "short"] } }, { account: { status } });
   for (const [typed, notified] of [
     ["short", "a password must have at least 8 characters"],
-    ["correct horse", "You are registered as bosun"],
+    ["correct horse", "You can log in as bosun"],
   ] as const) {
     await password.fill(typed);
     await page.keyboard.press("Enter");
@@ -129,7 +129,7 @@ test("the title and favicon show unread mentions", async () => {
   expect(await page.locator("link[rel=icon]").getAttribute("href")).toBe("/icon-calls.svg");
 });
 
-test("a mention notifies only while the window is unfocused, and a click opens the conversation", async () => {
+test("a mention in another room notifies also in a focused window, and a click opens the conversation", async () => {
   const page = await chatty.open("/", { permissions: ["notifications"] });
   const notified = () => page.evaluate(() => window.notified.map(({ title, body }) => `${title}: ${body}`));
   await page.evaluate(() => {
@@ -147,10 +147,7 @@ test("a mention notifies only while the window is unfocused, and a click opens t
     await page.evaluate(() => window.stub.notify({ room: "room-galley" }));
   };
   await mention("bosun, soup!");
-  expect(await notified()).toEqual([]);
-  await page.evaluate(() => (document.hasFocus = () => false));
-  await mention("bosun, soup!!");
-  expect(await notified()).toEqual(["cook in galley: bosun, soup!!"]);
+  expect(await notified()).toEqual(["cook in galley: bosun, soup!"]);
   await page.evaluate(() => window.notified[0]?.onclick());
   await rendered(page);
   expect(await heading(page)).toBe("galley");

@@ -179,7 +179,7 @@ test("typing continues in the composer after a submitted dialog closes", async (
   const page = await chatty.open();
   await composer(page).pressSequentially("/register ann correct horse");
   await page.keyboard.press("Enter");
-  await page.getByText("You are registered as").waitFor();
+  await page.getByText("You can log in as").waitFor();
   await page.keyboard.press("Escape");
   await page.keyboard.type("hi");
   expect(await composer(page).inputValue()).toBe("hi");

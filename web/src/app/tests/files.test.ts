@@ -580,7 +580,8 @@ test("a damaged or huge image is refused with the reason, unless it is sent as t
 /** Starts to record a tone. */
 async function startRecording(page: Page, type = "audio/webm"): Promise<void> {
   await page.evaluate((type) => {
-    MediaRecorder.isTypeSupported = (asked) => asked.startsWith(type);
+    const isSupported = MediaRecorder.isTypeSupported.bind(MediaRecorder);
+    MediaRecorder.isTypeSupported = (asked) => asked.startsWith(type) && isSupported(asked);
     navigator.mediaDevices.getUserMedia = () => {
       const context = new AudioContext();
       const [tone, microphone] = [context.createOscillator(), context.createMediaStreamDestination()];

@@ -102,8 +102,8 @@ test("the menu offers only what is allowed, and closes if its message is deleted
   await clickAction(message(page, "dinner is at"), "More actions");
   await page.getByRole("dialog").waitFor();
   expect(await menuItems(page)).toEqual([
-    "Reply",
-    "Open thread",
+    "Reply in thread",
+    "Quote and reply",
     "Save for later",
     "Mark as unread",
     "Copy text",
@@ -121,7 +121,8 @@ test("the menu offers only what is allowed, and closes if its message is deleted
 
 test("a reply shows its parent in the composer, and its quote leads there", async () => {
   const page = await chatty.open(DISCUSSION);
-  await clickAction(message(page, "dinner is at"), "Reply");
+  await clickAction(message(page, "dinner is at"), "More actions");
+  await button(page, "Quote and reply").click();
   await page.getByText("Replying to cook").waitFor();
   const parent = (await entriesOf(page)).slice(-2, -1).map(quoteOf);
   const add = parent.map((quote) => ({ ...entry("message", "bosun", "Soup again?"), quote }));
@@ -168,7 +169,7 @@ test("the keyboard reaches every message and its actions, and returns to the com
   await button(row, "👍 1: bosun").waitFor();
   await button(row, "More actions").press("Enter");
   await page.getByRole("dialog").waitFor();
-  await focused(button(page.getByRole("dialog"), "Reply"));
+  await focused(button(page.getByRole("dialog"), "Reply in thread"));
   for (const key of ["ArrowUp", "ArrowLeft", "Enter"]) await page.keyboard.press(key);
   await button(row, "👀 1: bosun").waitFor();
   await focused(row);
@@ -185,8 +186,8 @@ test("a long press opens a message's menu or its reactions, and a tap does not",
   expect(await page.locator("dialog, .actions").count()).toBe(0);
   await longPress(text);
   expect(await menuItems(page)).toEqual([
-    "Reply",
-    "Open thread",
+    "Reply in thread",
+    "Quote and reply",
     "Edit",
     "Save for later",
     "Mark as unread",
@@ -292,7 +293,8 @@ test("a thread has its own composer, which keeps its draft and edits in place", 
   expect((await replies()).at(-1)).toMatch(/^Seventy, then. \(edited\)/);
   expect(await composer(page).inputValue()).toBe("for the room");
 
-  await clickAction(page.locator(".thread .message", { hasText: "port winch" }), "Reply");
+  await clickAction(page.locator(".thread .message", { hasText: "port winch" }), "More actions");
+  await button(page, "Quote and reply").click();
   await field.fill("Noted.");
   await page.getByText("Replying to engineer").waitFor();
   const noted = earlier

@@ -109,6 +109,7 @@ test("the offer to add people to a private room says what they could read", asyn
 test("the owner chooses the rooms for newcomers", async () => {
   const page = await chatty.open(OWNER);
   await button(page, "About deck").click();
+  await button(page, "Room settings").click();
   await button(page, "Rooms for newcomers").click();
   for (const [id, isOn, defaults] of [
     ["room-tea-time", true, ["room-tea-time"]],

@@ -145,7 +145,7 @@ test.each([
 
 test.each([
   [["eva"], { open: { person: "account-pilot" } }],
-  [["eva", "@cook"], { request: { create_group: ["pilot", "cook"] } }],
+  [["eva", "@cook"], { request: { open_group: ["pilot", "cook"] } }],
   [["dana", "eva"], { open: { room: "room-watch-plan" } }],
 ])("New message to %j reuses or starts a conversation", async (names, action) => {
   const page = await open("dialog=group");

@@ -146,7 +146,10 @@ test.each([
   ["people", "profile and settings > My account > Log out of this browser > Cancel > Delete my account"],
   ["owner", "Members > Key+Escape > Conversations > People > cook > Add to a room", 320],
   ["discussion", "Anchor is out > More actions > Delete… > Cancel > Insert emoji > Custom emoji"],
-  ["discussion", "Anchor is out > Edit > Key+Escape > 2 replies > Sixty metres > Reply"],
+  [
+    "discussion",
+    "Anchor is out > Edit > Key+Escape > 2 replies > Sixty metres > More actions > Quote and reply",
+  ],
   ["discussion", "Key+Control+f > Key+w > Key+Enter > still slips"],
   ["activity", "Attach or format > Mark as urgent > Key+Alt+i > Key+Escape > 40 replies"],
 ])("the scene %s: %s", async (scene, steps, width?: number) => {

@@ -146,7 +146,7 @@ test("an iPhone explains the Home Screen, and has a guest set a password first",
   await button(steps.first(), "Set a password").click();
   await page.getByLabel(/^New password/).fill("correct horse");
   await page.keyboard.press("Enter");
-  await page.getByText("You are registered as bosun").waitFor();
+  await page.getByText("You can log in as bosun").waitFor();
   await page.keyboard.press("Escape");
   await button(page, "Show me how").click();
   expect(await steps.first().textContent()).toContain("Add to Home Screen");

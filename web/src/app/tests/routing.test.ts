@@ -97,7 +97,7 @@ test("Back closes only the topmost dialog, and reopens none", async () => {
   await button(page, "About deck").click();
   await page.getByText("Room settings").click();
   await button(page, "Delete room…").click();
-  await go(page, -1, "deck", "About deck");
+  await go(page, -1, "deck", "Room settings");
   await button(page, "Delete room…").click();
   await button(page, "Delete room").press("Enter");
   await expectShown(page, "deck");

@@ -133,7 +133,7 @@ test("a second factor is set up after a wrong code, and removed unless it is req
 
 test("registering leads on to a second factor if one is required", async () => {
   const page = await chatty.open("/#/room/room-deck?dialog=account");
-  await button(page, "Register").waitFor();
+  await button(page, "Set a password").waitFor();
   await setLogin(page, { requires_second_factor: true });
   await page.getByText("This chat requires a code").waitFor();
   await button(page, "I have saved them").waitFor();
