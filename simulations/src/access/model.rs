@@ -49,6 +49,8 @@ pub(super) enum Subject {
     Lapse(AccountId),
     /// Whether they ended because the provider refused the user.
     Refused(AccountId),
+    /// Its user has logged in at the provider and linked another account.
+    Replaced(AccountId),
     DeviceRevoked(AccountId, DeviceId),
     TokenRevoked(ApiTokenId),
     WebhookRevoked(u64),

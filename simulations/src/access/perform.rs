@@ -308,7 +308,11 @@ impl Explorer {
             for (subject, value) in intent.login_facts.iter().filter(|_| is_confirmed) {
                 self.model.record(subject(account), *value, event);
             }
-            self.model.provider_users.extend(intent.provider_user.map(|name| (name, account)));
+            let earlier =
+                intent.provider_user.and_then(|it| self.model.provider_users.insert(it, account));
+            if let Some(earlier) = earlier.filter(|it| *it != account) {
+                self.model.record(Subject::Replaced(earlier), 1, event);
+            }
         }
         let (Some(index), Some(number)) = (outcome.actor, intent.password) else { return };
         let Credential { holder, token, .. } = self.credential(index);

@@ -61,7 +61,8 @@ impl Snapshot {
     fn unseen_members_since(&self, before: &Self) -> BTreeSet<(usize, RoomId, AccountId)> {
         let mut unseen = before.unseen_members.clone();
         for (at @ (_, room), members) in &self.members {
-            for new in members.difference(before.members.get(at).unwrap_or(members)) {
+            let earlier = before.members.get(at);
+            for new in members.iter().filter(|it| earlier.is_none_or(|all| !all.contains(it))) {
                 unseen.extend((0..SERVERS).map(|server| (server, *room, *new)));
             }
         }
@@ -132,6 +133,10 @@ impl Knowledge<'_> {
         let what = match self.inactivity(creator) {
             // A webhook outlives its creator.
             Some(Inactivity::Deleted) => return None,
+            // The provider has admitted them again.
+            Some(Inactivity::RefusedByProvider) if self.holds(Subject::Replaced(creator)) => {
+                return None;
+            }
             Some(it @ (Inactivity::Suspended | Inactivity::RefusedByProvider)) => format!("{it:?}"),
             _ if has_lost_identity => "without the imported identity".into(),
             _ => return None,
