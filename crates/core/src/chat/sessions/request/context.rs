@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::disk_reads::ReadPurpose;
 use super::uncommitted::UncommittedKick;
+use crate::chat::access::Scope;
 use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal};
 use crate::chat::features::{Open, Refusal};
 use crate::chat::history::retention::write_cutoff;
@@ -295,7 +296,9 @@ impl RequestContext<'_> {
     /// Makes a user a member, as if they had joined. A visitor is only admitted, because a stored
     /// membership would outlast them.
     pub(crate) fn add_member(&mut self, room: RoomId, account: AccountId) -> Result<(), Refusal> {
-        if !self.rooms().is_visitor(account) {
+        // The requester may have registered at a server whose writes have not arrived.
+        let is_registered = account == self.account() && self.actor().scope != Scope::Visitor;
+        if is_registered || !self.rooms().is_visitor(account) {
             return self.write_join(room, account);
         }
         let by =

@@ -2,6 +2,8 @@
 
 use super::cluster::{Client, Cluster, NOTHING};
 use crate::chat::features::Kick;
+use crate::chat::features::account::login::{LoggedIn, Login};
+use crate::chat::features::account::register::RegisterAccount;
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::flags::SetArchived;
@@ -11,6 +13,7 @@ use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::sessions::tests::world::room;
 use crate::types::id::RoomId;
+use crate::types::secret::Secret;
 use crate::wire::session::ROOMS_OPEN_MAX;
 
 fn tea() -> RoomId {
@@ -117,6 +120,28 @@ fn visitor_who_is_added_to_a_group_leaves_no_membership_behind() {
     assert_eq!(cluster.shown(bob), ["entered den: @ann bob"]);
     cluster.quit(bob, "");
     assert_eq!(cluster.rooms(0).members(cluster.rooms(0).find("den").unwrap()).count(), 1);
+}
+
+#[test]
+fn registered_visitor_creates_a_group_at_a_server_that_missed_the_registration() {
+    let mut cluster = Cluster::new();
+    let (_, ann) = (cluster.guest(0, "bob"), cluster.visitor(1, "ann"));
+    cluster.servers.is_partitioned = true;
+    let (password, device) = (|| Secret::new("correct horse"), || String::from("IRC"));
+    cluster.submit(
+        ann,
+        &RegisterAccount { name: "ann".into(), password: password(), device: device() },
+    );
+    cluster.pass_ms(5_000);
+    let login = cluster.connect(1);
+    cluster.submit(login, &Login { name: "ann".into(), password: password(), device: device() });
+    cluster.pass_ms(5_000);
+    let token = cluster.updates::<LoggedIn>(login).remove(0).token;
+    let ann = cluster.start(0, None, &token);
+    let people = vec![UserRef::Nick("bob".into())];
+    cluster.submit(ann, &CreateGroup { name: Some("den".into()), people });
+    cluster.pass_ms(5_000);
+    assert_eq!(cluster.rooms(0).members(cluster.rooms(0).find("den").unwrap()).count(), 2);
 }
 
 #[test]
