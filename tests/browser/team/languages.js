@@ -5,7 +5,7 @@ import { shownTexts } from "../../../web/src/dev/shown-texts.js";
 /** The words that the team has written. In the pseudo-locale, any other ASCII word is untranslated. */
 const WRITTEN = new Set(
   `marigold lobby general random planning regatta ann lee bob okafor cid moreau chief engineer ashore ahoy gossip
-  budget compressor column pump let rust buoy`.split(/\s+/),
+  budget compressor column pump let rust buoy tea knows`.split(/\s+/),
 );
 const FILE_NAME = /(pier-\d|lamp|voice-message-\w+)|\.(png|jpg|gif|webm|ogg|m4a)\b/g;
 

@@ -87,12 +87,12 @@ export async function talk_in_a_group_and_its_threads({ ann, bob, cid }) {
   await (await cid.read("Lunch?")).press("Enter");
   await cid.click("Reply in thread");
   await cid.find(".panel-header", "Ann, Bob");
-  await cid.page.locator(".panel textarea").fill("@Bob knows a place");
+  await cid.page.locator(".panel textarea").fill("@Bob knows Marigold");
   await cid.page.locator(".panel").getByRole("button", { name: "Send", exact: true }).click();
   await bob.find(".message-alert button", cid.name);
   await ann.from_home(/^Activity/);
-  await (await ann.find(".open-item", /Lunch\?.*knows a place/)).click();
-  await ann.find(".panel .message", "@Bob Okafor knows a place");
+  await (await ann.find(".open-item", /Lunch\?.*knows Marigold/)).click();
+  await ann.find(".panel .message", "@Bob Okafor knows Marigold");
   await ann.check("thread");
   await ann.home();
   for (const user of [ann, cid]) await user.open("general");

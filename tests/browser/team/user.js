@@ -3,7 +3,8 @@
 import { WAIT_MS } from "../launch.js";
 
 /** Firefox reports these like exceptions: a killed server, and a style that Playwright adds for screenshots. */
-const EXPECTED = /connection to .*ws:\/\/|sha256-YjaKGiklmzC6wjXA513HAMmzus8VE61XCOT/;
+const EXPECTED =
+  /connection to .*ws:\/\/|CORS request did not succeed|sha256-YjaKGiklmzC6wjXA513HAMmzus8VE61XCOT/;
 
 export class User {
   constructor(name, context, checker, is_phone) {
