@@ -4,8 +4,8 @@ import rules, { globals } from "../../web/eslint.config.js";
 
 export default [
   ...rules,
-  globals("**/*.js", "Buffer console process URL"),
-  globals("team/*.js", "document fetch localStorage location window"),
+  globals("**/*.js", "Buffer console fetch process URL"),
+  globals("team/*.js", "document localStorage location window"),
   globals("bench-page.js", "MutationObserver document navigator performance requestAnimationFrame window"),
   // Parts of the driver run in a page or a service worker.
   globals("driver.js", "clearInterval clearTimeout crypto location navigator self setInterval setTimeout"),
