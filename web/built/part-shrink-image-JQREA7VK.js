@@ -1,1 +1,0 @@
-import{p as a,q as b,r as c,s as d}from"./part-chunk-JLQM6IEI.js";import"./part-chunk-NMJMGYP2.js";import"./part-chunk-ZRXMHJS6.js";export{d as drawRegion,a as readImage,c as shrinkEmoji,b as shrinkPhoto};
