@@ -11,6 +11,7 @@
 mod inspect;
 mod api;
 mod audit;
+mod calls;
 mod erasure;
 mod export;
 mod files;
@@ -205,6 +206,7 @@ impl Replica {
         }
         chat.write_marks(node, now);
         crate::chat::history::positions::write_due(chat, node, now);
+        crate::chat::calls::flush(chat, node, now);
         chat.site_batch.flush(node, now.time, &chat.ephemeral_outbox);
         chat.broadcast_ephemeral(node, &links);
         GatewayContext::new(chat, node, now).confirm_barriers();
@@ -310,6 +312,7 @@ impl Replica {
 
     fn forget_link(&mut self, now: Now, link: LinkId, peer: &Peer) {
         self.chat.balance.link_down(link);
+        self.chat.calls.link_down(link);
         self.chat.problems.forget(&peer.slot);
         self.chat.presence.link_down(now, &peer.slot);
         GatewayContext::new(&mut self.chat, &mut self.node, now).on_link_down(peer.origin);

@@ -26,7 +26,7 @@ use tokio::task::AbortHandle;
 
 pub use accept::{Accepted, is_enrolment, is_transfer};
 pub use background::LONG_PATH;
-pub use config::shrink_send_window;
+pub use config::{DATAGRAM_BUFFER_BYTES, shrink_send_window};
 pub use error::{BindError, CloseCode, DialError, ReloadError, StillOpen};
 pub use handshake_limit::network;
 
@@ -149,6 +149,10 @@ impl Endpoint {
     fn new(quinn: quinn::Endpoint, socket: Arc<HintSocket>, role: Role) -> Self {
         let (other, probed) = Default::default();
         Self(Arc::new(Inner { quinn, socket, other, probed, role }))
+    }
+
+    pub(crate) fn socket(&self) -> Arc<HintSocket> {
+        self.0.socket.clone()
     }
 
     /// The local address.

@@ -22,6 +22,8 @@ mod resolve;
 
 pub mod endpoint;
 
+pub mod media;
+
 pub mod sink;
 
 pub mod frame;

@@ -57,6 +57,26 @@ impl Hints {
     }
 }
 
+/// A datagram that is not QUIC.
+#[derive(Clone, Debug)]
+pub struct Datagram {
+    /// Its sender, never as an IPv4-mapped address.
+    pub from: SocketAddr,
+    /// The local address at which it arrived, from which the response must come.
+    pub to: Option<std::net::IpAddr>,
+    /// Its contents.
+    pub bytes: Vec<u8>,
+}
+
+#[derive(Default)]
+struct MediaReceiver(std::sync::OnceLock<Box<dyn Fn(Datagram) + Send + Sync>>);
+
+impl std::fmt::Debug for MediaReceiver {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("MediaReceiver").finish_non_exhaustive()
+    }
+}
+
 /// The socket under a QUIC endpoint.
 #[derive(Debug)]
 pub(crate) struct HintSocket {
@@ -64,6 +84,7 @@ pub(crate) struct HintSocket {
     state: UdpSocketState,
     hints: broadcast::Sender<SocketAddr>,
     errors: ErrorQueue,
+    media: MediaReceiver,
 }
 
 impl HintSocket {
@@ -80,7 +101,13 @@ impl HintSocket {
     fn with_hints(socket: UdpSocket, hints: broadcast::Sender<SocketAddr>) -> io::Result<Self> {
         let errors = ErrorQueue::watch(&socket, hints.clone())?;
         let state = UdpSocketState::new((&socket).into())?;
-        Ok(Self { socket: tokio::net::UdpSocket::from_std(socket)?, state, hints, errors })
+        Ok(Self {
+            socket: tokio::net::UdpSocket::from_std(socket)?,
+            state,
+            hints,
+            errors,
+            media: MediaReceiver::default(),
+        })
     }
 
     pub(crate) fn hints(&self) -> Hints {
@@ -95,19 +122,48 @@ impl HintSocket {
 
     /// Sends a minimal datagram to `to`, which causes a hint if nothing listens there.
     pub(crate) fn probe(&self, to: SocketAddr) -> io::Result<()> {
+        self.send_to(to, None, PROBE)
+    }
+
+    pub(crate) fn divert_media(&self, receive: Box<dyn Fn(Datagram) + Send + Sync>) {
+        self.media.0.get_or_init(|| receive);
+    }
+
+    /// Passes on the datagrams that are not QUIC, and leaves them empty.
+    fn take_media(&self, bufs: &[IoSliceMut<'_>], meta: &mut [RecvMeta]) {
+        const QUIC_BIT: u8 = 0x40;
+        let Some(receive) = self.media.0.get() else { return };
+        for (buffer, meta) in bufs
+            .iter()
+            .zip(meta)
+            .filter(|(buffer, meta)| meta.len > PROBE.len() && buffer[0] & QUIC_BIT == 0)
+        {
+            let from = SocketAddr::new(meta.addr.ip().to_canonical(), meta.addr.port());
+            // The kernel joins the datagrams of one sender.
+            for bytes in buffer[..std::mem::take(&mut meta.len)].chunks(meta.stride.max(1)) {
+                receive(Datagram { from, to: meta.dst_ip, bytes: bytes.to_vec() });
+            }
+        }
+    }
+
+    pub(crate) fn send_to(
+        &self,
+        to: SocketAddr,
+        from: Option<std::net::IpAddr>,
+        contents: &[u8],
+    ) -> io::Result<()> {
         let destination = match (self.socket.local_addr()?, to) {
             (SocketAddr::V6(_), SocketAddr::V4(to)) => {
                 SocketAddr::from((to.ip().to_ipv6_mapped(), to.port()))
             }
             _ => to,
         };
-        let contents = PROBE;
         self.try_send(&Transmit {
             destination,
             ecn: None,
             contents,
             segment_size: None,
-            src_ip: None,
+            src_ip: from,
         })
     }
 }
@@ -157,7 +213,10 @@ impl AsyncUdpSocket for HintSocket {
                 if count < bufs.len() { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
             });
             match result {
-                _ if count > 0 => return Poll::Ready(Ok(count)),
+                _ if count > 0 => {
+                    self.take_media(bufs, &mut meta[..count]);
+                    return Poll::Ready(Ok(count));
+                }
                 Err(error) if error.kind() != io::ErrorKind::WouldBlock => {
                     tracing::debug!(%error, "an error instead of a datagram");
                     self.errors.drain(&self.hints);

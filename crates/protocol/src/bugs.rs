@@ -157,6 +157,10 @@ mod chosen {
         GroupsMeet = "groups-meet",
         /// The owner moderates the group conversations that they are in.
         ConversationHasModerators = "conversation-has-moderators",
+        /// A user who loses access to a room stays in its call.
+        RemovedStaysInCall = "removed-stays-in-call",
+        /// A user who can't post is heard in a call.
+        ReadOnlySpeaks = "read-only-speaks",
         /// A private group is public until its join policy arrives.
         GroupsBeginOpen = "groups-begin-open",
         /// A room is deleted although a server is unreachable.

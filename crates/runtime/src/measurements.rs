@@ -28,6 +28,7 @@ pub struct Measurements {
     pub replication: Histogram,
     pub pushes: PushCounts,
     pub irc_connections: Gauge,
+    pub calls: chatty_media::Statistics,
 }
 
 impl Default for Measurements {
@@ -41,6 +42,7 @@ impl Default for Measurements {
             replication: latencies(),
             pushes: PushCounts::default(),
             irc_connections: Gauge::default(),
+            calls: chatty_media::Statistics::default(),
         }
     }
 }

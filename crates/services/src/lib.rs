@@ -13,6 +13,7 @@
 
 pub mod run;
 pub mod config;
+mod calls;
 pub mod check;
 pub mod data_dir;
 #[doc(hidden)]

@@ -244,6 +244,7 @@ struct RunningServer {
 /// What a server releases last, in this order. Commands take the release of the data folder's lock
 /// to mean that the ports are free and nothing more is written.
 struct LastResources {
+    _media_thread: chatty_media::MediaThread,
     _file_threads: FileThreads,
     data: DataDir,
 }
@@ -346,6 +347,14 @@ impl RunningServer {
         let ownership = OwnerLinks::of(&config, &credentials);
         let search = SearchIndex::start(index_settings(&config), store.reader())?;
         let monitor = Monitor::new(&config, inbox_sender.clone(), search.clone());
+        let (media, media_thread) = crate::calls::start(
+            &config,
+            &endpoint,
+            inbox_sender.clone(),
+            cluster.clone(),
+            monitor.call_statistics(),
+            &mut sources,
+        )?;
         let irc = config.irc.as_ref();
         let irc = irc.map(|irc| {
             let (config, cluster) = (config.clone(), cluster.clone());
@@ -359,6 +368,7 @@ impl RunningServer {
             web::WebServices {
                 sessions: sessions.clone(),
                 transfers: transfers.clone(),
+                media: media.clone(),
                 irc,
                 inbox: inbox_sender.clone(),
                 monitor: monitor.clone(),
@@ -406,6 +416,7 @@ impl RunningServer {
             attachments: files.clone(),
             send_pushes: Box::new(move |replica| pushes.send_pending(replica)),
             links,
+            media,
             cluster: state,
             file_ledger,
             heartbeat,
@@ -477,7 +488,11 @@ impl RunningServer {
             enrolments,
             has_met_second_cluster: monitor.has_met_second_cluster,
             _watchdog: watchdog,
-            last_resources: Arc::new(LastResources { _file_threads: file_threads, data }),
+            last_resources: Arc::new(LastResources {
+                _media_thread: media_thread,
+                _file_threads: file_threads,
+                data,
+            }),
         })
     }
 

@@ -10,6 +10,7 @@ use chatty_core::chat::features::admin::{
     account_list::*, administrators::*, appoint::*, audit::*, census::*, chat_name::*,
     cluster_settings::*, free_name::*, health::*, identities::*, owner::*, roster::*, suspend::*,
 };
+use chatty_core::chat::features::call::*;
 use chatty_core::chat::features::members::{
     activity::*, authors::*, away::*, lookup::*, member_list::*, profile::*,
 };
@@ -43,6 +44,7 @@ use chatty_core::event::{Rank, Retention};
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::{CloseMode, Level, Mode, Send, Target, by_id};
 use chatty_core::time::Key;
+use chatty_core::types::call::{Sending, Viewing};
 use chatty_core::types::file::{Attachment, PieceHashes};
 use chatty_core::types::image::sample_gif;
 use chatty_core::types::message::{MessageRef, Reply};
@@ -374,6 +376,18 @@ generators! { d;
         Self { to: d.target(), text: d.text(), is_literal: true, reply: None, tags: String::new() };
     Api Nothing CheckUpload => Self::new(FILE_BYTES);
     Chat Nothing StartTyping => Self::new(d.room);
+
+    // Calls.
+    Stored Nothing WatchCalls => Self::default();
+    Stored Nothing JoinCall => Self::new(d.room, d.number() as u32, None, Sending::new(true, d.flip(), d.flip()), 1, String::new());
+    Stored Nothing TestCall => Self::new(1, String::new());
+    Stored Nothing UpdateCall => {
+        let mut viewing = Viewing::default();
+        (viewing.screen, viewing.cameras[0]) = (Some(d.user), Some(d.user));
+        Self::new(Sending::new(true, d.flip(), d.flip()), viewing)
+    };
+    Stored Nothing LeaveCall => Self::default();
+    Stored Nothing DeclineCall => Self::new(d.room);
 
     // Changing messages.
     Api Nothing EditMessage => {

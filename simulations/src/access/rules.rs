@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use chatty_core::chat::access::{Permission, authorize};
 use chatty_core::chat::features::invite::LinkPreview;
 use chatty_core::chat::features::room::entry::JoinRoom;
 use chatty_core::chat::features::room::webhooks::ListWebhooks;
@@ -432,6 +433,23 @@ impl Explorer {
                 if known.rooms().name(room).is_some() && !known.is_inside(room, holder.account) {
                     found.push((Rule::Privacy, "an outsider's file ticket works".into()));
                 }
+            }
+        }
+        for media in
+            replica.call_media().into_iter().filter(|it| it.is_heard || it.receives.is_some())
+        {
+            let (room, account) = (media.room, media.account);
+            let is_direct = known.rooms().name(room).is_none()
+                && known.rooms().direct_with(room, account).is_some();
+            let can = |permission| {
+                is_direct
+                    || authorize(known.rooms(), self.cluster.now_ms(), account, room, permission)
+                        .is_ok()
+            };
+            if !(is_direct || known.is_inside(room, account)) || !can(Permission::Watch) {
+                found.push((Rule::Privacy, "an outsider is in a call".into()));
+            } else if media.is_heard && !can(Permission::Say) {
+                found.push((Rule::Privacy, "a user who can't post is heard in a call".into()));
             }
         }
         for (id, link) in &self.model.links {

@@ -4,6 +4,7 @@ mod account_deletion;
 mod accounts;
 mod activity;
 mod administration;
+mod calls;
 mod files;
 mod group_conversations;
 mod identities;

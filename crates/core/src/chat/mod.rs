@@ -15,6 +15,7 @@ pub mod presence;
 pub(crate) mod history;
 pub(crate) mod notifications;
 pub(crate) mod servers;
+pub(crate) mod calls;
 pub(crate) mod import;
 
 pub use import::{messages as imported_messages, rooms as room_import};
@@ -83,6 +84,7 @@ pub(crate) struct Chat {
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) public_urls: Vec<String>,
     pub(crate) pushes: Pushes,
+    pub(crate) calls: calls::Calls,
     /// What the request that is being executed may record.
     pub(crate) audit_filter: Option<AuditFilter>,
     /// Ephemeral events to broadcast at the end of the tick.
@@ -120,6 +122,7 @@ impl Chat {
             listeners: Listeners::default(),
             problems: Problems::default(),
             salts: Salts::default(),
+            calls: calls::Calls::default(),
             site_batch: SiteBatch::default(),
             public_urls: Vec::new(),
             audit_filter: None,
@@ -152,6 +155,7 @@ impl Chat {
             self.handover.next_deadline(),
             self.pushes.next_deadline(),
             self.site_batch.next_deadline(),
+            self.calls.next_deadline(),
         ];
         parts.into_iter().flatten().min()
     }
@@ -219,6 +223,7 @@ impl Chat {
         self.show_withheld(node, now);
         activity::watchers::on_persisted(self, now, batch, committed);
         push::on_persisted(self, node, now, batch, committed);
+        self.calls.on_persisted(now.time, batch);
     }
 
     /// Handles the result of a disk query.

@@ -52,6 +52,9 @@ const REORDERED_ROUND_TRIPS: f32 = 2.0;
 /// of a full server in a second; with the default of 20 ms it would take minutes. Each reset is
 /// shorter than the packet it answers, so resets cannot be used for amplification.
 const RESET_INTERVAL: Duration = Duration::from_micros(50);
+/// The bytes of datagrams that can wait in each direction: 300 packets of audio. The oldest are dropped.
+pub const DATAGRAM_BUFFER_BYTES: usize = 32 << 10;
+
 /// A client opens one bidirectional stream.
 const CLIENT_STREAMS: u32 = 1;
 /// The receive window for a client: 5 Mbit/s at 100 ms.
@@ -170,6 +173,8 @@ pub(super) fn server_endpoint(secret: &[u8; 32]) -> EndpointConfig {
     let mut config = EndpointConfig::new(Arc::new(reset));
     config.cid_generator(move || Box::new(HashedConnectionIdGenerator::from_key(ids)));
     config.min_reset_interval(RESET_INTERVAL);
+    // That bit tells QUIC from the media of calls.
+    config.grease_quic_bit(false);
     config
 }
 
@@ -257,7 +262,8 @@ fn make_quiet(transport: &mut TransportConfig) -> &mut TransportConfig {
 fn slow_transport() -> TransportConfig {
     let mut transport = TransportConfig::default();
     make_quiet(&mut transport).initial_rtt(SLOW_ROUND_TRIP).mtu_discovery_config(None);
-    transport.stream_receive_window(STREAM_BYTES.into()).datagram_receive_buffer_size(None);
+    transport.stream_receive_window(STREAM_BYTES.into());
+    allow_datagrams(&mut transport);
     transport.congestion_controller_factory(Arc::new(BackgroundFactory::Link));
     transport
 }
@@ -318,9 +324,15 @@ fn transport() -> TransportConfig {
     transport.packet_threshold(REORDERED_PACKETS);
     transport.time_threshold(REORDERED_ROUND_TRIPS);
     transport.ack_frequency_config(Some(acks));
-    // Datagrams are unused, so don't let anyone fill a buffer with them.
-    transport.datagram_receive_buffer_size(None);
+    allow_datagrams(&mut transport);
     transport
+}
+
+/// Only links read them, but a server doesn't know who is connecting when it has to choose.
+fn allow_datagrams(transport: &mut TransportConfig) {
+    transport
+        .datagram_receive_buffer_size(Some(DATAGRAM_BUFFER_BYTES))
+        .datagram_send_buffer_size(DATAGRAM_BUFFER_BYTES);
 }
 
 #[cfg(test)]

@@ -55,6 +55,8 @@ settings! {
         "Older entries of the audit log are erased. 0 means no limit.";
     PUSH_INCLUDE_TEXT = "push.include_text", Switch, "yes", Some("Text in notifications"),
         "Whether push notifications show the message, or only its author and room.";
+    CALLS = "calls", Switch, "yes", Some("Calls"),
+        "Whether people can call each other and share their screens.";
     OFFLINE_DAYS = "offline_days", Number(0, 365), "14", Some("Days of offline history"),
         "How long browsers keep recent messages for reading without a network. 0 turns this off.";
     FILE_SIZE = "limits.file_size", Size(FILE_BYTES_MAX), "", Some("Largest file"),

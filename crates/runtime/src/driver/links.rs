@@ -66,6 +66,7 @@ impl Driver {
 
     pub(super) fn link(&mut self, ready: PendingLink) {
         let (settings, round_trip) = (ready.settings, ready.connection.min_rtt());
+        let connection = ready.connection.clone();
         let Admission::Link(link, peer, old) = self.links.admit(ready, &self.sender) else {
             return;
         };
@@ -77,6 +78,7 @@ impl Driver {
                 peer = %peer.slot, disk = %peer.server, run = %peer.origin, link = link.0, "linked"
             );
         }
+        self.media.add_link(link, connection);
         self.replica.set_peer_settings(peer.slot.clone(), settings);
         self.handle(Input::LinkUp(link, peer));
         if round_trip >= chatty_net::endpoint::LONG_PATH {

@@ -96,6 +96,7 @@ pub struct DriverServices {
     pub attachments: Files,
     pub send_pushes: SendPushes,
     pub links: Links,
+    pub media: chatty_media::Media,
     pub cluster: watch::Sender<ClusterState>,
     pub file_ledger: watch::Sender<u64>,
     pub heartbeat: Heartbeat,
@@ -112,6 +113,7 @@ pub struct Driver {
     passwords: PasswordWorker,
     send_pushes: SendPushes,
     links: Links,
+    media: chatty_media::Media,
     /// What the other tasks know of the cluster, and what hellos announce.
     cluster: watch::Sender<ClusterState>,
     /// The version of the file ledger.
@@ -186,6 +188,7 @@ impl Driver {
             attachments,
             send_pushes,
             links,
+            media,
             cluster,
             file_ledger,
             heartbeat,
@@ -201,6 +204,7 @@ impl Driver {
             passwords,
             send_pushes,
             links,
+            media,
             cluster,
             files: file_ledger,
             duplicate_checks: DuplicateChecks::default(),
@@ -322,6 +326,9 @@ impl Driver {
         }
         self.deliver();
         (self.send_pushes)(&mut self.replica);
+        if let Some((plan, offers)) = self.replica.poll_media() {
+            self.media.set_plan(plan, offers);
+        }
         let now = Instant::now();
         self.pacer.end_tick(now);
         if now >= self.traffic_due {

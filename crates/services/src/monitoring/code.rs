@@ -106,6 +106,9 @@ codes! {
     /// A push service has rejected five notifications in a row.
     /// - What to do: Read the log, check the clock, and set `push.contact`.
     PushRejected = "push_rejected",
+    /// Three connections for [calls](../operate/calls.md) have got no packet through, and none has worked for an hour.
+    /// - What to do: Open the server's UDP port, or correct its address for clients. **Test my connection** shows the addresses.
+    CallsUnreachable = "calls_unreachable",
     /// The [single sign-on](../operate/single-sign-on.md) provider is down or rejects the settings.
     /// - Reported after: 2 min
     /// - What to do: Run `chatty-server sso check` on that server.

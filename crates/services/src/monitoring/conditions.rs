@@ -65,6 +65,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.proxy(host);
     search.certificates(host);
     search.pushes(host);
+    search.calls(host);
     search.single_sign_on(host);
     search.backups(host);
     search.roster(host);
@@ -229,6 +230,21 @@ impl Search<'_> {
                 format!("A push service keeps rejecting the notifications of {}.", self.me);
             let action = "Its log has the reason. Check its clock, and set `push.contact` to a real email address.";
             self.add(Code::PushRejected, summary, action);
+        }
+    }
+
+    fn calls(&mut self, host: &Host) {
+        const FAILURES_MAX: i64 = 2;
+        if host.failed_calls > FAILURES_MAX {
+            let me = self.me;
+            let action = format!(
+                "Open its UDP port, or run `chatty-server set-address {me} HOST --clients`. Then use \"Test my connection\" in the web app."
+            );
+            self.add(
+                Code::CallsUnreachable,
+                format!("Browsers can't reach {me} for calls."),
+                action,
+            );
         }
     }
 

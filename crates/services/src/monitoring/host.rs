@@ -21,6 +21,8 @@ pub(super) struct Host {
     /// The number of events that the search index lacks, unless it is turned off.
     pub(super) search_index_lag: Option<u64>,
     pub(super) are_pushes_rejected: bool,
+    /// How many connections for calls have failed since one worked.
+    pub(super) failed_calls: i64,
     pub(super) is_sso_failing: bool,
     pub(super) is_backup_overdue: bool,
     pub(super) has_met_second_cluster: bool,

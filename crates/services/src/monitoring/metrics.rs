@@ -155,11 +155,43 @@ impl Metrics {
     }
 
     fn traffic(&mut self, scrape: &Scrape, measured: &Measurements) {
-        let Measurements { accepted, written, disk_write, replication, pushes, irc_connections } =
-            measured.clone();
+        let Measurements {
+            accepted,
+            written,
+            disk_write,
+            replication,
+            pushes,
+            irc_connections,
+            calls,
+        } = measured.clone();
         self.gauge("sessions", "Connected clients", scrape.sessions as u64);
         let help = "Open IRC connections, including those that have not registered";
         self.0.register("irc_connections", help, irc_connections);
+        self.0.register(
+            "call_connections",
+            "Browsers that are connected for a call",
+            calls.connections,
+        );
+        self.0.register(
+            "call_failures",
+            "Connections for a call that got no packet through",
+            calls.failures,
+        );
+        self.0.register(
+            "call_packets_forwarded",
+            "Packets of media sent to browsers and servers",
+            calls.forwarded,
+        );
+        self.0.register(
+            "call_packets_dropped",
+            "Packets of media dropped because of overload",
+            calls.dropped,
+        );
+        self.0.register(
+            "call_slow_links",
+            "Links on which video or audio is left out",
+            calls.slow_links,
+        );
         self.gauge("stored_messages", "Messages on this server's disk", scrape.messages);
         self.0.register("messages_accepted", "Messages that clients sent here", accepted);
         self.0.register("messages_written", "Messages from any server written here", written);

@@ -91,6 +91,10 @@ impl Monitor {
         self.measurements.pushes.clone()
     }
 
+    pub(crate) fn call_statistics(&self) -> chatty_media::Statistics {
+        self.measurements.calls.clone()
+    }
+
     /// Returns the gauge for open IRC connections.
     pub(crate) fn irc_connections(&self) -> Gauge {
         self.measurements.irc_connections.clone()
@@ -129,6 +133,7 @@ impl Monitor {
                 files_limit: stored.number(FILES).unwrap_or(FILES_MAX),
                 search_index_lag: self.search.lag(),
                 are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
+                failed_calls: self.measurements.calls.failures_in_a_row.get(),
                 is_sso_failing: *self.is_sso_failing.borrow(),
                 is_backup_overdue: *self.is_backup_overdue.borrow(),
                 has_met_second_cluster: *self.has_met_second_cluster.borrow(),

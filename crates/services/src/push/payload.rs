@@ -44,6 +44,10 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
         });
         payload["body_text"] = serde_json::json!({ "code": "push-file", "args": args });
     }
+    if chatty_core::types::call::is_announcement(&push.text, room) {
+        payload["body_text"] = serde_json::json!({ "code": "push-call" });
+        payload["call"] = true.into();
+    }
     if let Some(round) = push.urgent_round {
         payload["urgent"] = true.into();
         payload["round"] = round.into();

@@ -2,7 +2,6 @@
 //!
 //! Each kind has a number that is never reused. A server skips the kinds that it does not know.
 
-use crate::chat::Chat;
 use crate::chat::features::account::{approval, positions};
 use crate::chat::features::room::entry;
 use crate::chat::features::timeline::{signals, typing};
@@ -15,6 +14,7 @@ use crate::chat::sessions::auth::{address_bans, login_cache};
 use crate::chat::sessions::gateway::GatewayContext;
 use crate::chat::sessions::gateway::notices::NOTICE_EVENT;
 use crate::chat::sessions::gateway::users::PROFILE_EVENT;
+use crate::chat::{Chat, calls};
 use crate::node::Node;
 use crate::types::id::{LinkId, Slot};
 use crate::types::time::Now;
@@ -59,6 +59,8 @@ impl Chat {
             entry::INVITATION_EVENT => {
                 entry::on_remote(self, node, now, &event);
             }
+            calls::CALL_EVENT => self.calls.receive(node, server_name, &event),
+            calls::DECLINED_EVENT => calls::show_declined(self, node, event.room, event.account),
             problems::PROBLEMS_EVENT => self.problems.receive(server_name, &event),
             NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(server_name, &event),
             PROFILE_EVENT => GatewayContext::new(self, node, now).on_profile(&event),

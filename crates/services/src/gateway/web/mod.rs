@@ -103,6 +103,7 @@ struct Inner {
     web: Web,
     sessions: Sessions,
     transfers: Transfers,
+    media: chatty_media::Media,
     irc: Option<IrcGateway>,
     inbox: InboxSender,
     site: SiteWatch,
@@ -147,6 +148,7 @@ enum Exposure {
 pub(crate) struct WebServices {
     pub(crate) sessions: Sessions,
     pub(crate) transfers: Transfers,
+    pub(crate) media: chatty_media::Media,
     pub(crate) irc: Option<IrcGateway>,
     pub(crate) inbox: InboxSender,
     pub(crate) monitor: Monitor,
@@ -163,8 +165,17 @@ impl WebGateway {
         services: WebServices,
         tasks: &mut JoinSet<()>,
     ) -> Self {
-        let WebServices { sessions, transfers, irc, inbox, monitor, cluster, announcements, files } =
-            services;
+        let WebServices {
+            sessions,
+            transfers,
+            media,
+            irc,
+            inbox,
+            monitor,
+            cluster,
+            announcements,
+            files,
+        } = services;
         let authority = CertificateDer::from_pem_slice(credentials.authority_pem.as_bytes()).ok();
         let authority = authority.map(|authority| Fingerprint::of(&authority));
         let dashboard =
@@ -205,6 +216,7 @@ impl WebGateway {
             web: config.web.clone(),
             sessions,
             transfers,
+            media,
             irc,
             inbox,
             site,
@@ -270,7 +282,7 @@ impl WebGateway {
 
     /// Serves a connection to its end.
     async fn serve(self, stream: TcpStream, from: SocketAddr) {
-        let from = from.ip().to_canonical();
+        let (peer, from) = (from, from.ip().to_canonical());
         let is_proxy = self.0.web.trusted_proxies.contains(&from);
         if is_proxy {
             self.0.monitor.proxy.send_replace(ProxyState::Trusted);
@@ -285,6 +297,9 @@ impl WebGateway {
         let mut first = [0];
         // Silently drop a connection that closes or sends nothing in time.
         let Ok(Ok(1..)) = timeout_at(by, stream.peek(&mut first)).await else { return };
+        if first == [chatty_media::Media::TCP_FIRST_BYTE] {
+            return self.0.media.serve_tcp(stream, peer).await;
+        }
         let Ok(socket) = SockRef::from(&stream).try_clone() else { return };
         if first != [TLS_HANDSHAKE] {
             let exposure =

@@ -100,6 +100,7 @@ impl Chat {
     pub(crate) fn end_session(&mut self, id: SessionId, linger: Option<Time>) {
         self.withdraw_presence(id, linger);
         self.sessions.unfollow(id);
+        self.calls.forget(id);
         self.sessions.subscriptions.people.forget(id);
         self.activity.forget(self.sessions.account(id), id);
         self.sessions.schedule.blocked.remove(&id);

@@ -78,6 +78,10 @@ impl SessionIndex {
         self.rooms.get(&room).into_iter().flatten().copied()
     }
 
+    pub(crate) fn has_open(&self, room: RoomId, id: SessionId) -> bool {
+        self.rooms.get(&room).is_some_and(|sessions| sessions.contains(&id))
+    }
+
     pub(crate) fn assert_invariants(&self) {
         let attached: usize = self.accounts.values().map(BTreeSet::len).sum();
         assert_eq!(attached, self.attached, "who is attached is counted");

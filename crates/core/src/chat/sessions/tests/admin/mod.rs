@@ -4,6 +4,7 @@ mod account_deletion;
 mod administrators;
 mod audit;
 pub(crate) mod census;
+mod calls;
 mod cluster;
 mod group_conversations;
 pub(crate) mod cluster_roles;

@@ -41,6 +41,9 @@ use crate::chat::features::admin::identities::{AssignIdentity, ListIdentities};
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::admin::roster::GetRoster;
 use crate::chat::features::admin::suspend::{Suspend, Term};
+use crate::chat::features::call::{
+    DeclineCall, JoinCall, LeaveCall, TestCall, UpdateCall, WatchCalls,
+};
 use crate::chat::features::durability::WatchChange;
 use crate::chat::features::invite::{
     ClaimIdentity, GetIdentityOffer, Invite, InviteIdentities, ListInvitations, RevokeInvitations,
@@ -243,6 +246,12 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &DeleteMessage::new(own)),
         numbered_request(n, &React::new(message, "👍".into(), true)),
         numbered_request(n, &StartTyping::new(room)),
+        numbered_request(n, &WatchCalls::default()),
+        numbered_request(n, &JoinCall::new(room, 1, None, Default::default(), 1, String::new())),
+        numbered_request(n, &TestCall::new(1, String::new())),
+        numbered_request(n, &UpdateCall::new(Default::default(), Default::default())),
+        numbered_request(n, &LeaveCall::default()),
+        numbered_request(n, &DeclineCall::new(room)),
         numbered_request(n, &Search::new("words".into())),
         numbered_request(
             n,

@@ -1,0 +1,297 @@
+//! Who is in which call, and what this server forwards for them. Nothing is stored, and no media passes through here.
+//!
+//! Each server knows its own participants, and hears of the others from its neighbours (`routes`). From those and the
+//! access rules it derives a plan for its media thread (`plan`) and the lists for its clients (`lists`). Every change
+//! derives all three again, so they depend only on what is true now.
+
+mod lists;
+mod plan;
+mod routes;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+pub(crate) use lists::{show_declined, watch};
+#[cfg(any(test, feature = "kit"))]
+pub use plan::MediaUse;
+use routes::{Announcement, Route, Seat, Table};
+
+use crate::chat::Chat;
+use crate::chat::access::{Permission, is_removed};
+use crate::chat::features::call::{Call, CallConnection, JoinCall};
+use crate::node::Node;
+use crate::store::Batch;
+use crate::types::call::{
+    CallEnd, ConnectionId, MediaEvent, MediaPlan, Sending, Throttle, Viewing,
+};
+use crate::types::event::{Direct, Msg};
+use crate::types::id::{AccountId, LinkId, RoomId, SessionId};
+use crate::types::setting_table::CALLS;
+use crate::types::time::{Now, Time};
+
+/// The number of the ephemeral event whose payload is an [`Announcement`].
+pub(crate) const CALL_EVENT: u16 = 28;
+/// The number of the ephemeral event that says that its user has declined its room's call.
+pub(crate) const DECLINED_EVENT: u16 = 29;
+/// The most media connections on one server.
+pub(crate) const CONNECTIONS_MAX: usize = 500;
+/// How long a departure is announced, so that other servers don't take it for a lost connection.
+const DEPARTURE_LASTS: Duration = Duration::from_secs(3);
+/// How often everything is derived again while there is a call, for what expires and for newly opened rooms.
+const REFRESH_PERIOD: Duration = Duration::from_secs(1);
+/// How long stored changes are collected before access is checked again.
+const ACCESS_DELAY: Duration = Duration::from_millis(40);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Calls {
+    connections: BTreeMap<SessionId, Connection>,
+    last_connection: u64,
+    /// Those who have just left here, and until when that is announced.
+    departures: BTreeMap<(RoomId, AccountId), (Seat, Time)>,
+    received: BTreeMap<(RoomId, LinkId), Announcement>,
+    sent: BTreeMap<(RoomId, LinkId), Announcement>,
+    /// The links that could carry media when the table was made.
+    links: Vec<LinkId>,
+    throttles: BTreeMap<LinkId, Throttle>,
+    table: Table,
+    plan: MediaPlan,
+    is_plan_new: bool,
+    watchers: BTreeSet<SessionId>,
+    /// Each call as it was last sent, and the sessions that have it.
+    shown: BTreeMap<RoomId, (Call, BTreeSet<SessionId>)>,
+    /// Whether the watchers were last told that calls are off.
+    is_shown_disabled: bool,
+    is_outdated: bool,
+    refresh_at: Option<Time>,
+}
+
+/// A session's media connection.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Connection {
+    id: ConnectionId,
+    attempt: u32,
+    /// Until the driver has taken it.
+    offer: Option<String>,
+    /// `None` in a test of the connection.
+    seat: Option<(RoomId, Seat)>,
+    viewing: Viewing,
+}
+
+impl Calls {
+    pub(crate) const fn next_deadline(&self) -> Option<Time> {
+        self.refresh_at
+    }
+
+    pub(crate) fn has_capacity_for(&self, id: SessionId) -> bool {
+        self.connections.len() < CONNECTIONS_MAX || self.connections.contains_key(&id)
+    }
+
+    /// The participants of a call that are connected.
+    fn present(&self, room: RoomId) -> impl Iterator<Item = &Seat> {
+        let entries = self.table.get(&room).into_iter().flat_map(BTreeMap::values);
+        entries
+            .filter(|(seat, route)| !seat.has_left && !matches!(route, Route::Lost(_)))
+            .map(|(seat, _)| seat)
+    }
+
+    /// How many users besides this one are in a call, including those who joined here in this tick.
+    pub(crate) fn others_in(&self, room: RoomId, account: AccountId) -> usize {
+        let here = self
+            .connections
+            .values()
+            .filter_map(|it| it.seat.as_ref())
+            .filter(|(of, _)| *of == room);
+        let seats = self.present(room).chain(here.map(|(_, seat)| seat));
+        BTreeSet::from_iter(seats.map(|seat| seat.account).filter(|other| *other != account)).len()
+    }
+
+    pub(crate) fn is_on_other_device(&self, room: RoomId, account: AccountId, device: u32) -> bool {
+        self.present(room).any(|seat| seat.account == account && seat.device != device)
+    }
+
+    pub(crate) fn join(
+        &mut self,
+        node: &Node,
+        now: Time,
+        now_ms: u64,
+        id: SessionId,
+        account: AccountId,
+        request: &JoinCall,
+    ) {
+        let room = request.room;
+        let earlier = self.table.get(&room).and_then(|seats| seats.get(&account));
+        let starts = self.present(room).map(|seat| seat.started_ms).chain(request.resumes_ms);
+        let seat = Seat {
+            account,
+            device: request.device,
+            joined_ms: earlier.map_or(0, |(seat, _)| seat.joined_ms.saturating_add(1)).max(now_ms),
+            started_ms: starts.fold(now_ms, u64::min),
+            can_speak: true,
+            sending: request.sending,
+            has_left: false,
+            site: node.members().site(&node.members().me).cloned(),
+            throttle: Throttle::None,
+            path: Vec::new(),
+        };
+        self.connect(now, id, request.attempt, &request.offer, Some((room, seat)));
+    }
+
+    pub(crate) fn connect(
+        &mut self,
+        now: Time,
+        id: SessionId,
+        attempt: u32,
+        offer: &str,
+        seat: Option<(RoomId, Seat)>,
+    ) {
+        self.leave(now, id);
+        self.last_connection += 1;
+        let (offer, viewing) = (Some(offer.to_owned()), Viewing::default());
+        self.connections.insert(
+            id,
+            Connection { id: ConnectionId(self.last_connection), attempt, offer, seat, viewing },
+        );
+    }
+
+    pub(crate) fn update(&mut self, id: SessionId, sending: Sending, viewing: Viewing) {
+        if let Some(Connection { seat: Some((_, seat)), viewing: current, .. }) =
+            self.connections.get_mut(&id)
+        {
+            (seat.sending, *current, self.is_outdated) = (sending, viewing, true);
+        }
+    }
+
+    pub(crate) fn leave(&mut self, now: Time, id: SessionId) {
+        self.is_outdated = true;
+        if let Some((room, seat)) =
+            self.connections.remove(&id).and_then(|connection| connection.seat)
+        {
+            self.departures.insert(
+                (room, seat.account),
+                (Seat { has_left: true, ..seat }, now + DEPARTURE_LASTS),
+            );
+        }
+    }
+
+    /// Handles the end of a session. Its user counts as lost, since they may come back.
+    pub(crate) fn forget(&mut self, id: SessionId) {
+        self.is_outdated |= self.connections.remove(&id).is_some();
+        if self.watchers.remove(&id) {
+            self.shown.values_mut().for_each(|(_, sessions)| _ = sessions.remove(&id));
+        }
+    }
+
+    /// Anything but a message may change who has access.
+    pub(crate) fn on_persisted(&mut self, now: Time, batch: &Batch) {
+        if batch.entries.iter().any(|entry| !matches!(entry.event.kind, Msg::KIND | Direct::KIND)) {
+            match &mut self.refresh_at {
+                Some(at) => *at = (now + ACCESS_DELAY).min(*at),
+                None => self.is_outdated = true,
+            }
+        } else {
+            // The first message of a direct conversation creates it.
+            self.is_outdated |=
+                self.received.keys().any(|(room, _)| !self.table.contains_key(room));
+        }
+    }
+
+    pub(crate) fn take_plan(&mut self) -> Option<(MediaPlan, Vec<(ConnectionId, String)>)> {
+        std::mem::take(&mut self.is_plan_new).then(|| {
+            let offers =
+                self.connections.values_mut().filter_map(|it| Some((it.id, it.offer.take()?)));
+            (self.plan.clone(), offers.collect())
+        })
+    }
+}
+
+pub(crate) fn is_enabled(node: &Node) -> bool {
+    node.settings.stored.switch(CALLS) != Some(false)
+}
+
+/// Whether a user has a permission in a room, or is one of the two of a direct conversation.
+fn is_allowed(
+    chat: &Chat,
+    now_ms: u64,
+    room: RoomId,
+    account: AccountId,
+    permission: Permission,
+) -> bool {
+    let is_in_room = || {
+        chat.rooms.name(room).is_some()
+            && chat.check_access(now_ms, account, room, permission).is_ok()
+    };
+    !is_removed(&chat.rooms, now_ms, account)
+        && (chat.rooms.direct_with(room, account).is_some() || is_in_room())
+}
+
+fn tell(chat: &mut Chat, node: &mut Node, id: SessionId, answer: Result<String, CallEnd>) {
+    if let Some(attempt) = chat.calls.connections.get(&id).map(|connection| connection.attempt) {
+        chat.send_update(node, vec![id], &CallConnection::new(attempt, answer));
+    }
+}
+
+pub(crate) fn on_media(chat: &mut Chat, node: &mut Node, event: MediaEvent) {
+    match event {
+        MediaEvent::Connection(connection, answer) => {
+            let mut all = chat.calls.connections.iter();
+            let Some((&id, _)) = all.find(|(_, it)| it.id == connection) else { return };
+            let has_ended = answer.is_err();
+            tell(chat, node, id, answer);
+            if has_ended {
+                chat.calls.connections.remove(&id);
+                chat.calls.is_outdated = true;
+            }
+        }
+        MediaEvent::Throttled(link, throttle) if node.links.contains_key(&link) => {
+            chat.calls.throttles.insert(link, throttle);
+            chat.calls.is_outdated = true;
+        }
+        _ => {}
+    }
+}
+
+/// Derives the table, the plan, the announcements and the lists again, if anything has changed.
+pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now: Now) {
+    let is_due = |at: Time| {
+        at <= now.time || !routes::usable_links(node).eq(chat.calls.links.iter().copied())
+    };
+    if !chat.calls.is_outdated && !chat.calls.refresh_at.is_some_and(is_due) {
+        return;
+    }
+    let now_ms = node.clock.client_time_ms(now);
+    chat.calls.links = routes::usable_links(node).collect();
+    chat.calls.departures.retain(|_, (_, until)| now.time < *until);
+    chat.calls.table = routes::table(chat, node, now.time, now_ms);
+    for (id, reason) in displaced(chat, node) {
+        tell(chat, node, id, Err(reason));
+        chat.calls.leave(now.time, id);
+    }
+    let calls = &mut chat.calls;
+    let (plan, announcements) = plan::derive(calls, node);
+    calls.is_plan_new |= plan != calls.plan;
+    calls.plan = plan;
+    calls.announce(node, announcements);
+    let is_idle =
+        calls.connections.is_empty() && calls.table.is_empty() && calls.received.is_empty();
+    (calls.is_outdated, calls.refresh_at) = (false, (!is_idle).then(|| now.time + REFRESH_PERIOD));
+    lists::send_changes(chat, node, now_ms);
+}
+
+/// The connections that have no place in the table.
+fn displaced(chat: &Chat, node: &Node) -> Vec<(SessionId, CallEnd)> {
+    let reason = |id: SessionId, connection: &Connection| {
+        if !is_enabled(node) {
+            return Some(CallEnd::Disabled);
+        }
+        let (room, seat) = connection.seat.as_ref()?;
+        match chat.calls.table.get(room).and_then(|seats| seats.get(&seat.account)) {
+            None => Some(CallEnd::Removed),
+            Some((_, route)) => (*route != Route::Here(Some(id))).then_some(CallEnd::Moved),
+        }
+    };
+    chat.calls
+        .connections
+        .iter()
+        .filter_map(|(id, connection)| Some((*id, reason(*id, connection)?)))
+        .collect()
+}

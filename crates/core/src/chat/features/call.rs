@@ -1,0 +1,166 @@
+//! The requests about calls. [`crate::chat::calls`] has their state.
+
+pub use chatty_protocol::features::call::{
+    Call, CallConnection, CallDeclined, CallList, CallParticipant, DeclineCall, JoinCall,
+    LeaveCall, TestCall, UpdateCall, WatchCalls,
+};
+
+use crate::chat::access::Permission;
+use crate::chat::calls::{self, CONNECTIONS_MAX, DECLINED_EVENT};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::text;
+use crate::types::call::{CallEnd, OFFER_BYTES_MAX, PARTICIPANTS_MAX};
+use crate::wire::frame::RawEphemeral;
+use crate::wire::session::Why;
+
+fn offer_text(offer: &str) -> Vec<TextField<'_>> {
+    vec![TextField { what: "offer", text: offer, max: OFFER_BYTES_MAX }]
+}
+
+fn check_available(context: &RequestContext<'_>) -> Result<(), Refusal> {
+    if !calls::is_enabled(context.node) {
+        return Err((Why::Forbidden, text!("calls-disabled", "calls are turned off in this chat")));
+    }
+    if !context.chat.calls.has_capacity_for(context.id) {
+        let reason = text!(
+            "limit-calls",
+            "{max} people are in calls on this server; try again later",
+            max = CONNECTIONS_MAX
+        );
+        return Err((Why::Full, reason));
+    }
+    Ok(())
+}
+
+impl FeatureHandler for WatchCalls {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::ACCOUNT, Needs::PerRoom(Permission::Watch), Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        calls::watch(context.chat, context.node, context.now, context.id);
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for JoinCall {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::InConversation(Permission::Watch, |request| request.room),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        offer_text(&self.offer)
+    }
+
+    fn has_bounded_list(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_available(context)?;
+        let (account, now_ms) = (context.account(), context.clock_ms());
+        let calls = &mut context.chat.calls;
+        if calls.others_in(self.room, account) >= PARTICIPANTS_MAX {
+            return Err((
+                Why::Full,
+                text!("call-full", "a call can have up to {max} people", max = PARTICIPANTS_MAX),
+            ));
+        }
+        if self.resumes_ms.is_some() && calls.is_on_other_device(self.room, account, self.device) {
+            let moved = CallConnection::new(self.attempt, Err(CallEnd::Moved));
+            context.chat.send_update(context.node, vec![context.id], &moved);
+        } else {
+            calls.join(context.node, context.now.time, now_ms, context.id, account, self);
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for TestCall {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        offer_text(&self.offer)
+    }
+
+    fn has_bounded_list(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_available(context)?;
+        context.chat.calls.connect(context.now.time, context.id, self.attempt, &self.offer, None);
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for UpdateCall {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::ACCOUNT, Needs::PerRoom(Permission::Say), Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.chat.calls.update(context.id, self.sending, self.viewing);
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for LeaveCall {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        context.chat.calls.leave(context.now.time, context.id);
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for DeclineCall {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::InConversation(Permission::Watch, |request| request.room),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (room, account) = (self.room, context.account());
+        context.chat.ephemeral_outbox.push(RawEphemeral {
+            account,
+            room,
+            number: DECLINED_EVENT,
+            what: Vec::new(),
+        });
+        calls::show_declined(context.chat, context.node, room, account);
+        context.done();
+        Ok(())
+    }
+}

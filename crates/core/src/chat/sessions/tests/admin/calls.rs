@@ -1,0 +1,155 @@
+//! Who is in a call, and what is forwarded, in a cluster of three servers.
+
+use super::cluster::{Cluster, User, updates_of};
+use crate::chat::features::Kick;
+use crate::chat::features::account::settings::Switch;
+use crate::chat::features::admin::cluster_settings::SetClusterSetting;
+use crate::chat::features::call::*;
+use crate::chat::features::moderation::quiet::SetReadOnly;
+use crate::chat::features::room::group::CreateGroup;
+use crate::chat::features::user_ref::UserRef;
+use crate::types::call::{CallEnd, Sending, Viewing};
+use crate::types::id::RoomId;
+
+const TALKING: Sending = Sending::new(true, false, false);
+
+struct Team {
+    cluster: Cluster,
+    room: RoomId,
+    /// One at each server. The first owns the chat and the room.
+    users: [User; 3],
+}
+
+impl Team {
+    /// All three are in the call of a private room.
+    fn in_call() -> Self {
+        let (mut cluster, olga) = Cluster::new();
+        let [bob, cid] = [(1, "bob"), (2, "cid")].map(|(server, nick)| cluster.guest(server, nick));
+        let people = Vec::from([&bob, &cid].map(|user| UserRef::Account(user.account)));
+        cluster.submit(&olga, &CreateGroup { name: Some("ops".into()), people });
+        let room = cluster.converged().memberships(bob.account).next().unwrap();
+        let mut team = Self { cluster, room, users: [olga, bob, cid] };
+        team.users.clone().iter().for_each(|user| team.join(user, 1, None));
+        team
+    }
+
+    fn join(&mut self, user: &User, device: u32, resumes_ms: Option<u64>) {
+        self.cluster.succeeds(
+            user,
+            &JoinCall::new(self.room, device, resumes_ms, TALKING, 1, String::new()),
+        );
+    }
+
+    /// The participants that a user is shown, with a question mark if they are lost.
+    fn seen_by(&mut self, user: &User) -> String {
+        self.cluster.succeeds(user, &WatchCalls::default());
+        let lists = updates_of::<CallList>(&self.cluster.received);
+        let calls = lists.into_iter().rfind(|list| list.is_complete).unwrap().calls;
+        let name = |it: CallParticipant| it.nick + if it.is_lost { "?" } else { "" };
+        let mut names =
+            Vec::from_iter(calls.into_iter().flat_map(|call| call.participants).map(name));
+        names.sort();
+        names.join(" ")
+    }
+
+    /// How many streams a user receives, and on how many links their server forwards theirs.
+    fn media_of(&self, user: &User) -> Option<(usize, usize)> {
+        let media = self.cluster.servers.replicas[user.server].as_ref()?.call_media();
+        media
+            .iter()
+            .find(|it| it.account == user.account)
+            .and_then(|it| Some((it.receives?, it.links)))
+    }
+
+    fn ends(&mut self, user: &User) -> Vec<CallEnd> {
+        let updates = updates_of::<CallConnection>(&self.cluster.take(user));
+        updates.into_iter().filter_map(|update| update.answer.err()).collect()
+    }
+}
+
+#[test]
+fn partition_makes_two_calls_that_merge() {
+    let mut team = Team::in_call();
+    let [olga, bob, cid] = team.users.clone();
+    assert_eq!([&olga, &bob, &cid].map(|user| team.media_of(user)), [Some((2, 2)); 3]);
+    team.cluster.isolate_third();
+    assert_eq!([team.seen_by(&bob), team.seen_by(&cid)], ["bob cid? olga", "bob? cid olga?"]);
+    assert_eq!([&bob, &cid].map(|user| team.media_of(user)), [Some((1, 1)), Some((0, 0))]);
+    team.cluster.pass(21_000);
+    assert_eq!(team.seen_by(&bob), "bob olga");
+    team.cluster.heal();
+    assert_eq!((team.seen_by(&cid), team.media_of(&cid)), ("bob cid olga".into(), Some((2, 2))));
+}
+
+#[test]
+fn server_relays_between_two_that_cannot_reach_each_other() {
+    let mut team = Team::in_call();
+    let [olga, bob, cid] = team.users.clone();
+    team.cluster.isolate_third();
+    team.cluster.servers.link(2, 1);
+    team.cluster.pass(2000);
+    assert_eq!(
+        [&olga, &bob, &cid].map(|user| team.media_of(user)),
+        [Some((2, 1)), Some((2, 2)), Some((2, 1))]
+    );
+}
+
+#[test]
+fn user_has_one_place_which_an_earlier_device_does_not_take_back() {
+    let mut team = Team::in_call();
+    let [olga, bob, _] = team.users.clone();
+    let phone = team.cluster.second_device(2, &bob);
+    team.join(&phone, 2, None);
+    assert_eq!((team.ends(&bob), team.media_of(&bob)), (vec![CallEnd::Moved], None));
+    team.join(&bob, 1, Some(1));
+    assert_eq!((team.seen_by(&olga), team.media_of(&phone)), ("bob cid olga".into(), Some((2, 1))));
+    team.cluster.succeeds(&phone, &LeaveCall::default());
+    assert_eq!(team.seen_by(&olga), "cid olga");
+}
+
+#[test]
+fn video_goes_only_to_servers_where_someone_views_it() {
+    let mut team = Team::in_call();
+    let [olga, bob, cid] = team.users.clone();
+    team.cluster.succeeds(&cid, &LeaveCall::default());
+    team.cluster
+        .succeeds(&olga, &UpdateCall::new(Sending::new(true, true, true), Viewing::default()));
+    assert_eq!([&olga, &bob].map(|user| team.media_of(user)), [Some((1, 1)); 2]);
+    let mut viewing = Viewing::default();
+    viewing.screen = Some(olga.account);
+    team.cluster.succeeds(&bob, &UpdateCall::new(TALKING, viewing));
+    assert_eq!(team.media_of(&bob), Some((2, 1)));
+}
+
+#[test]
+fn read_only_user_listens_and_a_removed_one_is_out() {
+    let mut team = Team::in_call();
+    let [olga, bob, cid] = team.users.clone();
+    let outsider = team.cluster.guest(1, "eve");
+    assert_eq!(team.seen_by(&outsider), "");
+    assert_ne!(
+        team.cluster
+            .submit(&outsider, &JoinCall::new(team.room, 1, None, TALKING, 1, String::new())),
+        "done"
+    );
+
+    team.cluster.succeeds(
+        &olga,
+        &SetReadOnly { room: team.room, whom: UserRef::Account(bob.account), to: Switch::On },
+    );
+    assert_eq!([&olga, &bob].map(|user| team.media_of(user)), [Some((1, 2)), Some((2, 0))]);
+    team.cluster.request(&olga, |request, _| {
+        Kick { request, room: "ops".into(), nick: "cid".into(), reason: String::new() }.into()
+    });
+    assert_eq!((team.ends(&cid), team.media_of(&cid)), (vec![CallEnd::Removed], None));
+    assert_eq!([team.seen_by(&bob), team.seen_by(&cid)], ["bob olga", ""]);
+}
+
+#[test]
+fn setting_ends_every_call() {
+    let mut team = Team::in_call();
+    let [olga, bob, _] = team.users.clone();
+    team.cluster.succeeds(&olga, &SetClusterSetting::new("calls".into(), Some("no".into()), false));
+    assert_eq!(team.ends(&bob), [CallEnd::Disabled]);
+    assert!(team.cluster.submit(&bob, &TestCall::new(1, String::new())).contains("turned off"));
+}

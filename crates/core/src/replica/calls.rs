@@ -1,0 +1,23 @@
+//! Connects the driver's media thread to [`crate::chat::calls`].
+
+use super::Replica;
+use crate::chat::calls;
+use crate::types::call::{ConnectionId, MediaEvent, MediaPlan};
+
+impl Replica {
+    /// The new plan for forwarding media, if it has changed, and the SDP offers of its new connections.
+    pub fn poll_media(&mut self) -> Option<(MediaPlan, Vec<(ConnectionId, String)>)> {
+        self.chat.calls.take_plan()
+    }
+
+    /// Handles a report of the media thread.
+    pub fn on_media(&mut self, event: MediaEvent) {
+        calls::on_media(&mut self.chat, &mut self.node, event);
+    }
+
+    /// Who sends and who receives media through this server, for simulations.
+    #[cfg(any(test, feature = "kit"))]
+    pub fn call_media(&self) -> Vec<calls::MediaUse> {
+        self.chat.calls.media_use()
+    }
+}

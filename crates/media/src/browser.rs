@@ -1,0 +1,410 @@
+//! One browser's WebRTC connection.
+//!
+//! Its offer has these media sections, in this order: the microphone, the screen and the camera that it sends, and then
+//! the slots in which it receives voices, a screen and cameras.
+
+use std::net::SocketAddr;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::{Duration, Instant};
+
+use chatty_protocol::types::call::{
+    CAMERA_SLOTS, CallEnd, ConnectionPlan, StreamId, Track, VOICE_SLOTS,
+};
+use str0m::change::SdpOffer;
+use str0m::format::Codec;
+use str0m::media::{KeyframeRequestKind, Mid, Pt, Rid};
+use str0m::net::{Protocol, Receive, TcpType, Transmit};
+use str0m::rtp::{Extension, ExtensionValues, RtpPacket, RtpWrite};
+use str0m::{Candidate, Event, IceConnectionState, Input, Output, Rtc, RtcConfig, RtcError};
+
+use crate::pace::Pace;
+use crate::packet::{Packet, without_picture_id};
+use crate::slots::{Numbering, Voices};
+use crate::{Addresses, crypto};
+
+/// The tracks of the first media sections. The camera's section also has the small layer.
+pub(crate) const SENT_TRACKS: [Track; 3] = [Track::Voice, Track::Screen, Track::LargeCamera];
+pub(crate) const SECTIONS: usize = SENT_TRACKS.len() + VOICE_SLOTS + 1 + CAMERA_SLOTS;
+/// The simulcast ID of the camera's large layer.
+const LARGE_RID: &str = "h";
+/// The share of video packets whose loss means that the browser's link is too slow.
+const LOSS_MAX: f32 = 0.15;
+/// What a browser may send per second: several times what a screen and a camera need.
+const BYTES_PER_SECOND_MAX: usize = 2 << 20;
+/// The largest payload that is forwarded. Browsers stay under 1,200 bytes.
+const PAYLOAD_BYTES_MAX: usize = 1400;
+
+/// What a connection has produced.
+pub(crate) enum Outcome {
+    Transmit(Transmit),
+    Packet(Packet),
+    KeyframeRequest(StreamId),
+}
+
+pub(crate) struct Browser {
+    rtc: Rtc,
+    addresses: Addresses,
+    sections: Vec<Mid>,
+    opus: Pt,
+    vp8: Pt,
+    pub(crate) plan: ConnectionPlan,
+    voices: Voices,
+    voice_slots: [Numbering; VOICE_SLOTS],
+    /// Each with the stream that it is to show.
+    video_slots: [(Numbering, Option<StreamId>); 1 + CAMERA_SLOTS],
+    pub(crate) pace: Pace,
+    /// The start of the current second, and the bytes received in it.
+    received: (Instant, usize),
+    pub(crate) created_at: Instant,
+    pub(crate) deadline: Instant,
+    pub(crate) is_connected: bool,
+    pub(crate) has_failed: bool,
+}
+
+/// Only Opus and VP8, in RTP mode. Without the extension for orientation, senders rotate their video themselves.
+pub(crate) fn config() -> RtcConfig {
+    let extensions = [
+        Extension::AudioLevel,
+        Extension::AbsoluteSendTime,
+        Extension::TransportSequenceNumber,
+        Extension::RtpMid,
+        Extension::RtpStreamId,
+        Extension::RepairedRtpStreamId,
+    ];
+    let config = RtcConfig::new()
+        .set_crypto_provider(crypto::provider())
+        .set_rtp_mode(true)
+        .clear_extension_map();
+    let config = (1..)
+        .zip(extensions)
+        .fold(config, |config, (id, extension)| config.set_extension(id, extension));
+    config.clear_codecs().enable_opus(true, false).enable_vp8(true)
+}
+
+pub(crate) fn payload_type(rtc: &Rtc, codec: Codec) -> Option<Pt> {
+    rtc.codec_config().find(|params| params.spec().codec == codec).map(|params| params.pt())
+}
+
+impl Browser {
+    /// Accepts an offer, and returns the connection with its answer.
+    pub(crate) fn accept(
+        now: Instant,
+        addresses: &Addresses,
+        offer: &str,
+    ) -> Result<(Self, String), CallEnd> {
+        let udp = addresses.udp.iter().map(|address| Candidate::host(*address, Protocol::Udp));
+        let tcp = addresses.tcp.iter().map(|address| {
+            Candidate::builder().tcp().host(*address).tcptype(TcpType::Passive).build()
+        });
+        let candidates = Vec::from_iter(udp.chain(tcp).flatten());
+        if candidates.is_empty() {
+            return Err(CallEnd::NoAddress);
+        }
+        let sections = Vec::from_iter(
+            offer.lines().filter_map(|line| line.strip_prefix("a=mid:")).map(|mid| mid.trim_end()),
+        );
+        let accept = AssertUnwindSafe(|| {
+            let mut rtc = config()
+                .set_ice_lite(true)
+                .set_stats_interval(Some(Duration::from_secs(2)))
+                .build(now);
+            candidates.into_iter().for_each(|candidate| _ = rtc.add_local_candidate(candidate));
+            let offer = SdpOffer::from_sdp_string(offer)
+                .inspect_err(|error| tracing::debug!(%error, "a call's offer is malformed"))
+                .ok()?;
+            let answer = rtc
+                .sdp_api()
+                .accept_offer(offer)
+                .inspect_err(|error| tracing::debug!(%error, "a call's offer is refused"))
+                .ok()?;
+            let browser = Self {
+                addresses: addresses.clone(),
+                sections: sections.iter().map(|mid| Mid::from(*mid)).collect(),
+                opus: payload_type(&rtc, Codec::Opus)?,
+                vp8: payload_type(&rtc, Codec::Vp8)?,
+                rtc,
+                plan: ConnectionPlan::default(),
+                voices: Voices::default(),
+                voice_slots: Default::default(),
+                video_slots: Default::default(),
+                pace: Pace::new(now),
+                received: (now, 0),
+                created_at: now,
+                deadline: now,
+                is_connected: false,
+                has_failed: false,
+            };
+            Some((browser, answer.to_sdp_string()))
+        });
+        (sections.len() == SECTIONS)
+            .then(|| catch_unwind(accept).ok()?)
+            .flatten()
+            .ok_or(CallEnd::BadOffer)
+    }
+
+    /// str0m panics on a broken invariant. That and its errors end only this connection.
+    pub(crate) fn guard<T: Default>(
+        &mut self,
+        act: impl FnOnce(&mut Self) -> Result<T, RtcError>,
+    ) -> T {
+        if self.has_failed {
+            return T::default();
+        }
+        let result = catch_unwind(AssertUnwindSafe(|| act(self))).map_err(|_| "a panic".to_owned());
+        result.and_then(|result| result.map_err(|error| error.to_string())).unwrap_or_else(
+            |error| {
+                tracing::info!("a call's connection has failed: {error}");
+                self.has_failed = true;
+                T::default()
+            },
+        )
+    }
+
+    /// Handles a packet if it is of this connection, and returns whether it is.
+    pub(crate) fn receive(
+        &mut self,
+        now: Instant,
+        protocol: Protocol,
+        from: SocketAddr,
+        bytes: &[u8],
+        out: &mut Vec<Outcome>,
+    ) -> bool {
+        // Behind port forwarding, the packet has arrived at another address than the one that the browser was given.
+        let advertised =
+            if protocol == Protocol::Udp { &self.addresses.udp } else { &self.addresses.tcp };
+        let Some(&to) =
+            advertised.iter().find(|to| to.is_ipv4() == from.is_ipv4()).or(advertised.first())
+        else {
+            return false;
+        };
+        // A stranger's packet must not end the connection.
+        let accept = AssertUnwindSafe(|| {
+            Receive::new(protocol, from, to, bytes)
+                .ok()
+                .map(|packet| Input::Receive(now, packet))
+                .filter(|input| self.rtc.accepts(input))
+        });
+        let Ok(Some(input)) = catch_unwind(accept) else { return false };
+        self.guard(|browser| {
+            browser.rtc.handle_input(input)?;
+            browser.drain(now, out)
+        });
+        true
+    }
+
+    pub(crate) fn handle_timeout(&mut self, now: Instant, out: &mut Vec<Outcome>) {
+        self.guard(|browser| {
+            browser.rtc.handle_input(Input::Timeout(now))?;
+            browser.drain(now, out)
+        });
+    }
+
+    fn drain(&mut self, now: Instant, out: &mut Vec<Outcome>) -> Result<(), RtcError> {
+        loop {
+            match self.rtc.poll_output()? {
+                Output::Timeout(at) => {
+                    self.deadline = at;
+                    self.has_failed |= !self.rtc.is_alive();
+                    return Ok(());
+                }
+                Output::Transmit(transmit) => out.push(Outcome::Transmit(transmit)),
+                Output::Event(event) => out.extend(self.on_event(now, event)),
+            }
+        }
+    }
+
+    fn on_event(&mut self, now: Instant, event: Event) -> Option<Outcome> {
+        match event {
+            Event::Connected => self.is_connected = true,
+            Event::IceConnectionStateChange(IceConnectionState::Disconnected) => {
+                self.has_failed |= self.is_connected
+            }
+            Event::RtpPacket(packet) => return self.admit(now, packet).map(Outcome::Packet),
+            Event::KeyframeRequest(request) => {
+                return self.video_in(request.mid).map(Outcome::KeyframeRequest);
+            }
+            Event::MediaEgressStats(stats)
+                if stats.loss > Some(LOSS_MAX) && self.video_in(stats.mid).is_some() =>
+            {
+                self.pace.on_late_video(now);
+            }
+            _ => {}
+        }
+        None
+    }
+
+    fn video_in(&self, mid: Mid) -> Option<StreamId> {
+        let slot = self
+            .sections
+            .iter()
+            .skip(SENT_TRACKS.len() + VOICE_SLOTS)
+            .position(|section| *section == mid)?;
+        self.video_slots.get(slot)?.0.stream()
+    }
+
+    /// A packet of the browser, if the plan allows its track.
+    fn admit(&mut self, now: Instant, packet: RtpPacket) -> Option<Packet> {
+        if now >= self.received.0 + Duration::from_secs(1) {
+            self.received = (now, 0);
+        }
+        self.received.1 += packet.payload.len();
+        if self.received.1 > BYTES_PER_SECOND_MAX || packet.payload.len() > PAYLOAD_BYTES_MAX {
+            return None;
+        }
+        let (mid, rid) = self
+            .rtc
+            .direct_api()
+            .stream_rx(&packet.header.ssrc)
+            .map(|stream| (stream.mid(), stream.rid()))?;
+        let track =
+            match SENT_TRACKS.get(self.sections.iter().position(|section| *section == mid)?)? {
+                Track::LargeCamera if rid != Some(LARGE_RID.into()) => Track::SmallCamera,
+                track => *track,
+            };
+        Some(Packet {
+            stream: *self.plan.sends.iter().find(|stream| stream.track() == track)?,
+            sequence: *packet.seq_no as u32,
+            time: packet.header.timestamp,
+            marker: packet.header.marker,
+            loudness: 127_u8
+                .saturating_sub(packet.header.ext_vals.audio_level.map_or(127, i8::unsigned_abs)),
+            payload: if track == Track::Voice {
+                packet.payload
+            } else {
+                without_picture_id(&packet.payload)?
+            },
+        })
+    }
+
+    pub(crate) fn request_keyframe(&mut self, now: Instant, track: Track) {
+        let (section, rids): (usize, &[Option<Rid>]) = match track {
+            Track::Screen => (1, &[None]),
+            Track::LargeCamera => (2, &[Some(LARGE_RID.into())]),
+            _ => (2, &[Some("l".into()), None]),
+        };
+        self.deadline = now;
+        self.guard(|browser| {
+            let (mid, mut api) = (browser.sections[section], browser.rtc.direct_api());
+            let request = |rid: &Option<Rid>| {
+                api.stream_rx_by_mid(mid, *rid)
+                    .map(|stream| stream.request_keyframe(KeyframeRequestKind::Pli))
+            };
+            Ok(rids.iter().find_map(request))
+        });
+    }
+
+    /// Chooses each video slot's stream. Returns those that wait for a keyframe.
+    pub(crate) fn choose_videos(&mut self, is_flowing: impl Fn(StreamId) -> bool) -> Vec<StreamId> {
+        let (throttle, mut waiting) = (self.pace.throttle(), Vec::new());
+        for (at, (numbering, chosen)) in self.video_slots.iter_mut().enumerate() {
+            let wanted = self.plan.videos.get(at).copied().flatten().filter(|_| self.is_connected);
+            let possible = wanted.map(|stream| match stream.track() {
+                Track::LargeCamera
+                    if !(throttle.allows(Track::LargeCamera) && is_flowing(stream)) =>
+                {
+                    stream.with(Track::SmallCamera)
+                }
+                _ => stream,
+            });
+            *chosen = possible.filter(|stream| throttle.allows(stream.track()));
+            // A camera's other layer goes on until the switch.
+            if numbering.stream().map(StreamId::speaker) != chosen.map(StreamId::speaker) {
+                numbering.clear();
+            }
+            waiting.extend(chosen.filter(|stream| numbering.stream() != Some(*stream)));
+        }
+        waiting
+    }
+
+    /// Sends a packet if it has a slot, and returns whether it has. `loudness` is its voice's recent peak.
+    pub(crate) fn forward(&mut self, now: Instant, packet: &Packet, loudness: u8) -> bool {
+        let is_voice = packet.stream.track() == Track::Voice;
+        let (section, numbering) = if is_voice {
+            let Some(at) = self.voices.slot(now, packet.stream, loudness, VOICE_SLOTS) else {
+                return false;
+            };
+            let numbering = &mut self.voice_slots[at];
+            if !numbering.continues(packet) {
+                numbering.switch(now, packet);
+            }
+            (at, numbering)
+        } else {
+            let mut slots = self.video_slots.iter_mut().enumerate();
+            let stream = Some(packet.stream);
+            let Some((at, (numbering, _))) = slots
+                .find(|(_, (numbering, chosen))| *chosen == stream || numbering.stream() == stream)
+            else {
+                return false;
+            };
+            if !numbering.continues(packet) {
+                if !packet.starts_keyframe() {
+                    if numbering.stream() == stream {
+                        numbering.clear();
+                    }
+                    return false;
+                }
+                numbering.switch(now, packet);
+            }
+            (VOICE_SLOTS + at, numbering)
+        };
+        let Some((sequence, time)) = numbering.number(now, packet).filter(|_| self.is_connected)
+        else {
+            return false;
+        };
+        let write = RtpWrite::new(
+            if is_voice { self.opus } else { self.vp8 },
+            sequence.into(),
+            time,
+            now,
+            packet.payload.clone(),
+        );
+        let level = ExtensionValues {
+            audio_level: Some(packet.loudness.cast_signed() - 127),
+            voice_activity: Some(true),
+            ..ExtensionValues::default()
+        };
+        let write = if is_voice {
+            write.ext_vals(level).csrc(&[packet.stream.speaker()])
+        } else {
+            write.nackable(true)
+        };
+        self.deadline = now;
+        self.guard(|browser| {
+            let mut api = browser.rtc.direct_api();
+            let stream = api.stream_tx_by_mid(browser.sections[SENT_TRACKS.len() + section], None);
+            Ok(stream.map(|stream| stream.write_rtp(write.marker(packet.marker))).is_some())
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kit::Participant;
+
+    fn accept(offer: &str) -> Result<(Browser, String), CallEnd> {
+        let address = vec![([127, 0, 0, 1], 9).into()];
+        Browser::accept(Instant::now(), &Addresses { udp: address.clone(), tcp: address }, offer)
+    }
+
+    #[test]
+    fn panic_ends_only_its_connection() {
+        let (_, offer) = Participant::new(1).unwrap();
+        let [mut broken, other] = [(); 2].map(|()| accept(&offer).unwrap().0);
+        broken.guard::<()>(|_| panic!("an invariant"));
+        assert_eq!([broken.has_failed, other.has_failed], [true, false]);
+    }
+
+    #[test]
+    fn damaged_offer_is_refused() {
+        let (_, offer) = Participant::new(1).unwrap();
+        for damaged in [
+            "",
+            &offer[..offer.len() / 2],
+            &offer.replace("a=fingerprint", "a=other"),
+            &"a=mid:0\r\n".repeat(SECTIONS),
+        ] {
+            assert_eq!(accept(damaged).err(), Some(CallEnd::BadOffer));
+        }
+    }
+}

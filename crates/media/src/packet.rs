@@ -1,0 +1,102 @@
+//! A packet of media apart from its transport, and its encoding between servers.
+
+use std::sync::Arc;
+
+use bytes::{Buf as _, BufMut as _, Bytes};
+use chatty_protocol::types::call::StreamId;
+
+const PACKET: u8 = 0;
+const KEYFRAME_REQUEST: u8 = 1;
+/// In a VP8 payload descriptor (RFC 7741, section 4.2): more bytes follow.
+const VP8_EXTENDED: u8 = 0x80;
+/// The bits that say where in a frame the packet starts, and their value at its beginning.
+const VP8_POSITION: (u8, u8) = (0x17, 0x10);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Packet {
+    pub(crate) stream: StreamId,
+    pub(crate) sequence: u32,
+    pub(crate) time: u32,
+    pub(crate) marker: bool,
+    /// Decibels above silence, up to 127.
+    pub(crate) loudness: u8,
+    /// Opus, or VP8 after [`without_picture_id`].
+    pub(crate) payload: Arc<[u8]>,
+}
+
+impl Packet {
+    pub(crate) fn starts_keyframe(&self) -> bool {
+        matches!(*self.payload, [descriptor, header, ..] if descriptor & VP8_POSITION.0 == VP8_POSITION.1 && header & 1 == 0)
+    }
+}
+
+/// Removes the optional fields of a VP8 payload. They would jump when a slot changes its stream, and browsers order
+/// frames by their sequence numbers without them.
+pub(crate) fn without_picture_id(payload: &[u8]) -> Option<Arc<[u8]>> {
+    let (&first, mut rest) = payload.split_first()?;
+    if first & VP8_EXTENDED != 0 {
+        let (&fields, after) = rest.split_first()?;
+        let picture_id = if fields & 0x80 == 0 { 0 } else { 1 + usize::from(after.first()? >> 7) };
+        rest = after.get(
+            picture_id + usize::from(fields & 0x40 != 0) + usize::from(fields & 0x30 != 0)..,
+        )?;
+    }
+    Some([&[first & !VP8_EXTENDED], rest].concat().into())
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum LinkMessage {
+    Packet(Packet),
+    KeyframeRequest(StreamId),
+}
+
+impl LinkMessage {
+    pub(crate) fn encode(&self) -> Bytes {
+        let mut bytes = Vec::new();
+        match self {
+            Self::KeyframeRequest(stream) => {
+                bytes.put_u8(KEYFRAME_REQUEST);
+                bytes.put_u64(stream.0);
+            }
+            Self::Packet(packet) => {
+                bytes.put_u8(PACKET);
+                bytes.put_u64(packet.stream.0);
+                bytes.put_u32(packet.sequence);
+                bytes.put_u32(packet.time);
+                bytes.put_u8(u8::from(packet.marker) << 7 | packet.loudness);
+                bytes.put_slice(&packet.payload);
+            }
+        }
+        bytes.into()
+    }
+
+    pub(crate) fn decode(mut bytes: &[u8]) -> Option<Self> {
+        let (kind, stream) = (bytes.try_get_u8().ok()?, StreamId(bytes.try_get_u64().ok()?));
+        if kind != PACKET {
+            return (kind == KEYFRAME_REQUEST).then_some(Self::KeyframeRequest(stream));
+        }
+        let (sequence, time, bits) =
+            (bytes.try_get_u32().ok()?, bytes.try_get_u32().ok()?, bytes.try_get_u8().ok()?);
+        let (marker, loudness) = (bits >> 7 == 1, bits & 0x7f);
+        Some(Self::Packet(Packet {
+            stream,
+            sequence,
+            time,
+            marker,
+            loudness,
+            payload: bytes.into(),
+        }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn optional_fields_of_vp8_are_removed_and_truncated_ones_refused() {
+        let payload = [0x90, 0xe0, 0x81, 0x02, 0x03, 0x40, 0x50];
+        assert_eq!(*without_picture_id(&payload).unwrap(), [0x10, 0x50]);
+        assert!((0..6).all(|length| without_picture_id(&payload[..length]).is_none()));
+    }
+}
