@@ -161,6 +161,7 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "in_thread": Action }
   | { "attention": AttentionAction }
   | { "people": PeopleAction }
+  | { "call": CallAction }
   | { "rooms": RoomAction };
 
 export type ActiveConversation = {
@@ -354,6 +355,68 @@ is_me: boolean,
 /** `bot` for a webhook, and `imported` for a user of another chat. Show it wherever the nickname appears, because
  * a real user may have the same one. Such an author can't be messaged. */
 tag: string | null,
+};
+
+export type CallAction = { "join": { conversation: ConversationId, origin: string, device: number, media: CallMedia, attempt: number, offer: string, } }
+  | { "test": { attempt: number, offer: string, } }
+  | { "update": { media: CallMedia, screen: string | null, cameras: Array<string | null>, is_large: boolean, } } | "leave"
+  | { "decline": ConversationId }
+  | { "open": string };
+
+export type CallMedia = { has_voice: boolean, has_camera: boolean, has_screen: boolean,
+};
+
+export type CallMember = {
+/** The user. */
+user: Author,
+/** The RTP contributing source of their voice. */
+speaker: number,
+/** False if they can only listen. */
+can_speak: boolean,
+/** What they send. */
+media: CallMedia,
+/** Whether their connection is lost. */
+is_lost: boolean,
+/** Their site, if it is another. */
+site: string | null,
+/** Whether the link from their server is too slow for video. */
+lacks_video: boolean,
+/** Whether it is too slow for any audio. */
+lacks_audio: boolean,
+};
+
+export type CallOutcome = { "answer": string } | "failed"
+  | { "ended": string };
+
+export type CallResponse = {
+/** The number that came with the offer. */
+attempt: number,
+/** What has become of it. */
+outcome: CallOutcome,
+};
+
+export type CallSummary = {
+/** Where it is. */
+conversation: ConversationId,
+/** When it started, in Unix milliseconds. */
+started_ms: number,
+/** Until when it rings, if it rings for this user. */
+rings_until_ms: number | null,
+/** Who is in it. */
+members: Array<CallMember>,
+/** Who has declined it. */
+declined: Array<string>,
+};
+
+export type CallsState = {
+/** Whether the last server has calls, and they are turned on. */
+is_enabled: boolean,
+/** Changes with each connection to a server, which needs a new media connection. `None` while there is none. */
+attachment: number | null,
+/** The calls that are going on. */
+calls: Array<CallSummary>,
+/** The server's response to the latest offer. */
+connection: CallResponse | null,
 };
 
 export type ChatNotification = {
@@ -1147,6 +1210,8 @@ upload_checks: Array<UploadCheck>,
 activity: ActivityState | null,
 /** The default rooms, and the status of changes to rooms. */
 rooms: RoomsState,
+/** The calls, if the view has [them](crate::View::with_calls). */
+calls: CallsState,
 };
 
 export type TextSpan = { "text": string }

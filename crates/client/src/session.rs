@@ -146,7 +146,8 @@ impl ViewSession {
         cluster: &Cluster,
         options: Options,
     ) -> Result<Self, ConnectError> {
-        Self::start_with(cluster, options, |view| view.with_activity().with_profiles()).await
+        Self::start_with(cluster, options, |view| view.with_activity().with_profiles().with_calls())
+            .await
     }
 
     async fn start_with(

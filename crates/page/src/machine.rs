@@ -11,6 +11,7 @@ use chatty_protocol::client::{
     self, ClientEvent, Conn, Failure, Input, Journal, Output, Roam, Timing,
 };
 use chatty_protocol::features::cause::Cause;
+use chatty_protocol::id::RequestId;
 use chatty_protocol::session::{Code, Direct, Item, Request, ServerAddr, Why};
 use chatty_protocol::time::Time;
 use chatty_protocol::types::secret_link::parts;
@@ -140,6 +141,8 @@ pub struct Machine {
     /// Until when resent messages may still be uploading, with pings stuck behind them. A browser cannot tell, and
     /// would otherwise abandon one server after another over the same long message.
     uploading_until: Time,
+    /// The first ping behind those messages. Its response proves that they have arrived.
+    ping_behind: Option<RequestId>,
     visibility: Visibility,
     /// The version that [`Self::changed_people`] last returned.
     people_version: Option<u64>,
@@ -165,6 +168,7 @@ impl Machine {
         let offline = OfflineData::new(cache, left.is_some().then_some(changes));
         let mut view = View::new(view::Config { client, seed, landing, kept: drafts })
             .with_activity()
+            .with_calls()
             .with_offline_data(&offline);
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);
@@ -187,6 +191,7 @@ impl Machine {
             heard_at: Time::default(),
             connected_at: Time::default(),
             uploading_until: Time::default(),
+            ping_behind: None,
             visibility: Visibility::Visible,
             people_version: None,
             todo: VecDeque::new(),
@@ -310,6 +315,9 @@ impl Machine {
             };
             match item {
                 Ok(item) => {
+                    if matches!(&item, Item::Pong(pong) if Some(pong.request) == self.ping_behind) {
+                        self.uploading_until = self.now;
+                    }
                     let item = self.with_web_addresses(item);
                     self.net(Input::Item(Conn(conn.into()), item));
                 }
@@ -359,6 +367,7 @@ impl Machine {
         let client = self.view.client();
         let is_idle = self.visibility == Visibility::Hidden
             && self.busy_until <= self.now
+            && !self.view.is_in_call()
             && client.server().is_some()
             && client.outstanding() == (0, 0)
             && !client.is_rereading()
@@ -472,7 +481,10 @@ impl Machine {
     /// Sends a request. Consecutive requests share a WebSocket message while it has room.
     fn send(&mut self, conn: u32, request: &Request) {
         let Some(frame) = frame(request) else { return };
-        if self.now < self.connected_at + RESENDING {
+        if let Request::Ping(ping) = request {
+            self.ping_behind.get_or_insert(ping.request);
+        } else if self.now < self.connected_at + RESENDING {
+            self.ping_behind = None;
             let bytes = u32::try_from(frame.len()).unwrap_or(u32::MAX);
             self.uploading_until = self.uploading_until.max(self.now) + SLOWEST_BYTE * bytes;
         }

@@ -12,6 +12,7 @@ mod action;
 mod administration;
 mod attention;
 mod author;
+mod call;
 mod conversation;
 mod credential;
 mod directory;
@@ -41,6 +42,9 @@ pub use attention::{
     DoNotDisturb, NotificationSettings, ThreadPreview, Urgency,
 };
 pub use author::{Author, author_label, author_tag};
+pub use call::{
+    CallAction, CallMedia, CallMember, CallOutcome, CallResponse, CallSummary, CallsState,
+};
 pub use conversation::{
     ActiveConversation, ConversationId, ConversationSummary, HistoryState, Member, MemberList,
     Presence, Role,

@@ -103,6 +103,8 @@ pub(crate) enum RequestPurpose {
     Attention(AttentionRequest),
     /// For profiles, the directory or custom emoji.
     People(PeopleRequest),
+    /// The offer of a media connection, with its number.
+    Call(u32),
     /// To organise rooms, or for the panel of pins and files.
     Organise(RoomRequest),
 }

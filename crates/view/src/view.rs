@@ -1,6 +1,7 @@
 //! The view: inputs in, outputs out, and [`View::snapshot`] for what is on the screen.
 
 mod attention;
+mod calls;
 mod execute;
 mod submit;
 mod sending;
@@ -115,6 +116,7 @@ pub struct View {
     search: Searcher,
     typists: Typists,
     push: Push,
+    calls: calls::Calls,
     outputs: VecDeque<Output>,
     /// `None` unless the front end works offline.
     cache: Option<Cache>,
@@ -144,6 +146,7 @@ impl View {
             search: Searcher::default(),
             typists: Typists::default(),
             push: Push::default(),
+            calls: calls::Calls::default(),
             outputs: VecDeque::new(),
             cache: None,
             changed: true,
@@ -354,6 +357,7 @@ impl View {
     fn drain(&mut self) {
         self.process_client_outputs();
         self.advance_jump();
+        self.open_linked_call();
         self.advance_attention();
         self.push.sync(self.follower.latest_request(), self.account.renewals(), &mut self.session);
         self.rooms.panel.advance(

@@ -345,6 +345,11 @@ view-search-date-invalid = Write the date as { $filter }:YYYY-MM-DD.
 view-search-name-missing = Write a name right after { $filter }:, without a space.
 view-search-too-long = That search is too long. Use fewer words.
 view-main-site = the main site
+view-call-bad-offer = Calls don't work in this browser. Use Chrome, Edge or Firefox.
+view-call-no-address = This server has no address for calls. Tell your administrator.
+view-call-disabled = Calls have been turned off.
+view-call-removed = You no longer have access to this call.
+view-call-moved = You have joined the call on another device.
 # The code of this language, such as de. In any other language than en, the why- and health- messages replace English
 # details that have no translation.
 view-language = en

@@ -3,6 +3,8 @@
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef } from "preact/hooks";
 import type { Action, ActiveConversation } from "../types";
+import { CallsContext, OwnCallBar, useCalls } from "./calls/calls";
+import { deepEqual } from "./util/deep-equal";
 import { t } from "../i18n";
 import { NavigationContext } from "./navigation";
 import { openProfile } from "./people/store";
@@ -148,6 +150,13 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     if (isNewOwner && isOwner && chatName === null) setOpen({ kind: "chat_name" });
   }, [isNewOwner, isOwner]);
   const notifications = useNotifications(session, snapshot, go);
+  const calls = useCalls(session, snapshot.calls, navigation);
+  const { own: ownCall, screens } = calls;
+  const isAtCall = ownCall !== null && deepEqual(ownCall.conversation, conversation?.id) && !panel && !isHome;
+  // Video is only received while it is on screen.
+  useEffect(() => ownCall?.show(isAtCall), [ownCall, isAtCall]);
+  const hasCallScreen = isAtCall && ownCall.isShown;
+  const ringing = calls.calls.find((call) => call.rings_until_ms !== null);
   const wasEditingInThread = useRef(false);
   useLayoutEffect(() => {
     if (wasEditingInThread.current && !isEditingInThread && hasKeys) threadComposer.current?.focus();
@@ -235,9 +244,21 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           <Sidebar snapshot={snapshot} />
         </div>
       )}
+      {hasCallScreen && screens && (
+        <screens.CallScreen call={ownCall} canAddPeople={conversation?.can_add_people ?? false} />
+      )}
       <main inert={isCovered}>
         {conversation && <ConversationHeader {...{ conversation, snapshot, hasMemberPanel }} />}
         {!isHome && banners}
+        {!hasSidebar && !isHome && !hasCallScreen && <OwnCallBar />}
+        {calls.endReason && (
+          <div class="banner warning" role="alert">
+            <p>{calls.endReason}</p>
+            <button class="link" onClick={calls.dismissEnd}>
+              {t("app-close")}
+            </button>
+          </div>
+        )}
         <Offers {...{ session, snapshot, notifications }} redraw={draw} />
         {conversation && (
           <Timeline
@@ -309,6 +330,14 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           onSent={scrollToEnd}
         />
       )}
+      {ringing && screens && (
+        <screens.Ringing
+          key={ringing.started_ms}
+          call={ringing}
+          now={snapshot.clock_ms}
+          answer={() => calls.join(ringing.conversation)}
+        />
+      )}
       <p class="toast" role="status">
         {toast}
       </p>
@@ -322,7 +351,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   );
   return (
     <NavigationContext.Provider value={navigation}>
-      <FilesContext.Provider value={files}>{app}</FilesContext.Provider>
+      <FilesContext.Provider value={files}>
+        <CallsContext.Provider value={calls}>{app}</CallsContext.Provider>
+      </FilesContext.Provider>
     </NavigationContext.Provider>
   );
 }

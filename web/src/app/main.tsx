@@ -307,6 +307,7 @@ async function follow(session: ChatSession, link: Link): Promise<void> {
   // Requests only work once the first conversation is open.
   await until(session, () => snapshot().active !== null);
   if ("room" in link) session.act({ open_by_name: link.room });
+  else if ("call" in link) session.act({ call: { open: link.call } });
   else if ("message" in link) session.act({ open_message: link.message });
   else
     session.act({

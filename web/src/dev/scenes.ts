@@ -74,6 +74,7 @@ function initialState(): State {
       },
     },
     rooms: { status: "done", defaults: [] },
+    calls: { is_enabled: false, attachment: 1, calls: [], connection: null },
     account: initialAccount(),
     people: {
       is_supported: true,

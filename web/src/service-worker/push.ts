@@ -20,6 +20,8 @@ interface Payload {
   link: string;
   time_ms: number;
   urgent?: boolean;
+  /** Whether the message says that a call has started. */
+  call?: boolean;
   /** For an urgent message: 0 at first, and from 1 for its reminders. */
   round?: number;
 }
@@ -56,7 +58,7 @@ export async function show_push(push: PushMessageData | null): Promise<void> {
     const data = { go, message: link, link: `/#${link}`, time_ms };
     const silent = (await tabs()).some((tab) => tab.focused);
     // No icon: the browser would wait for its download, and this origin's server may be down.
-    const options = { body, tag, data, silent };
+    const options = { body, tag, data, silent, ...(payload.call && { requireInteraction: true }) };
     if (urgent)
       await show_notification(self.registration, t("push-urgent", { title }), as_urgent(options, round));
     else await show_notification(self.registration, title, options);

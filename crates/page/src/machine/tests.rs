@@ -297,6 +297,16 @@ fn a_frozen_server_is_left_in_time_to_resend_within_3_seconds() {
 }
 
 #[test]
+fn upload_that_has_arrived_does_not_delay_the_next_failover() {
+    let mut page = Page::default().open();
+    page.types(&"x".repeat(9000));
+    page.advance(1000.0);
+    page.silent = vec![S1];
+    page.advance(2300.0);
+    assert_eq!(page.dialled, [S1, S2]);
+}
+
+#[test]
 fn waking_probes_server_and_fails_over_quickly() {
     let mut page = Page::default().open();
     page.silent = vec![S1];

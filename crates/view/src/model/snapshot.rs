@@ -51,6 +51,8 @@ pub struct Snapshot {
     pub activity: Option<ActivityState>,
     /// The default rooms, and the status of changes to rooms.
     pub rooms: RoomsState,
+    /// The calls, if the view has [them](crate::View::with_calls).
+    pub calls: super::CallsState,
 }
 
 /// The state of the connection to the cluster.

@@ -47,6 +47,7 @@ impl View {
                 self.messages.retry_unanswered(&mut self.conversations);
                 self.files.tickets.renew();
                 self.rooms.panel.reload();
+                self.watch_calls();
                 self.resume_after_login();
                 self.account.login_step.on_attached(
                     &mut self.composer,
@@ -163,6 +164,7 @@ impl View {
         } else if !self.preferences.on_update(update)
             && !self.rooms.panel.on_update(update, &mut self.conversations)
             && !self.push.on_update(update)
+            && !self.on_call_update(update)
             && !self.route_message_update(update)
         {
             self.account.on_update(update, &mut self.session);

@@ -89,6 +89,7 @@ impl View {
                 self.preferences.mute(conv, Switch::Off, &mut self.conversations, &mut self.session)
             }
             Action::TestPush => self.push.send_test(&mut self.session),
+            Action::Call(action) => self.act_on_call(action),
             Action::LoadPushKey => self.push.load_key(),
             Action::SubscribePush(endpoint, p256dh, auth) => {
                 self.push.subscribe(&endpoint, &p256dh, &auth);

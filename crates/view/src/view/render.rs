@@ -44,6 +44,7 @@ impl View {
             search: self.search.render(&self.preferences),
             clock_ms: self.session.clock_ms(),
             push: self.push.render(&self.session),
+            calls: self.render_calls(),
             uploads: self.files.render_uploads(),
             upload_checks: self.files.uploads.checks().to_vec(),
             activity: self.render_activity(),

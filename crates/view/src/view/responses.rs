@@ -517,6 +517,7 @@ impl View {
             }
             RequestPurpose::Restrictions if is_too_old => return,
             RequestPurpose::Background => return,
+            RequestPurpose::Call(attempt) => return self.calls.on_refused(attempt, failure),
             RequestPurpose::People(purpose) => {
                 return self.people.on_response(
                     ticket,

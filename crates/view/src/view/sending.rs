@@ -75,7 +75,7 @@ impl View {
     }
 
     /// Sends one message. With a file, the text is its caption.
-    fn send_part(
+    pub(super) fn send_part(
         &mut self,
         conv: ConversationId,
         text: &str,

@@ -1,6 +1,7 @@
 // The details behind the logo: which servers are running, and which one the user is connected to.
 
 import { t } from "../../i18n";
+import { ConnectionTest } from "../calls/calls";
 import type { ServerStatus, Snapshot } from "../../types";
 import { Dialog } from "../components/dialog";
 
@@ -22,6 +23,7 @@ export function ConnectionDialog({ snapshot, onClose }: { snapshot: Snapshot; on
           </li>
         ))}
       </ul>
+      <ConnectionTest />
     </Dialog>
   );
 }

@@ -1,6 +1,7 @@
 // The header with the conversation's name and topic, and buttons for its panels and its menu.
 
 import { t } from "../../i18n";
+import { CallButton } from "../calls/calls";
 import type { ActiveConversation, Snapshot } from "../../types";
 import { Icon, IconButton } from "../components/icon";
 import { describePause } from "../dialogs/notifications";
@@ -54,6 +55,7 @@ export function ConversationHeader({ conversation, snapshot, hasMemberPanel }: P
           />
         </span>
       )}
+      <CallButton conversation={conversation} />
       <button
         class="open-search"
         onClick={() => openPanel({ kind: "search" })}

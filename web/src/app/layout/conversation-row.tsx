@@ -1,6 +1,8 @@
 // A conversation in the sidebar, with its unread count.
 
 import { t } from "../../i18n";
+import { useContext } from "preact/hooks";
+import { CallsContext, Faces, callIn } from "../calls/calls";
 import type { ConversationSummary } from "../../types";
 import { Icon } from "../components/icon";
 import { useNavigation } from "../navigation";
@@ -18,6 +20,7 @@ interface Props {
 export function ConversationRow({ entry, nth, row }: Props) {
   const { go } = useNavigation();
   const { id, mentions, unread } = entry;
+  const call = callIn(useContext(CallsContext), id);
   const kind = mentions || unread || entry.is_new ? "unread" : entry.is_muted ? "muted" : "";
   return (
     <button
@@ -34,9 +37,8 @@ export function ConversationRow({ entry, nth, row }: Props) {
       <span class={"person" in id ? "label person-line" : "label"}>
         <ConversationName conversation={entry} />
       </span>
-      <span class="row-icon">
-        <RowIcon entry={entry} />
-      </span>
+      <span class="row-icon">{call ? <Icon name="headphones" /> : <RowIcon entry={entry} />}</span>
+      {call && <Faces members={call.members} />}
       {entry.has_draft && !entry.is_active && (
         <span class="draft" role="img" aria-label={t("shell-draft")} title={t("shell-draft")}>
           <Icon name="edit" />

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { OwnCallBar } from "../calls/calls";
 import type { ConversationSummary, Snapshot } from "../../types";
 import { conversationKey } from "../chat-session";
 import { Avatar } from "../components/avatar";
@@ -83,6 +84,7 @@ export function Sidebar({ snapshot, children }: { snapshot: Snapshot; children?:
           {pause}
         </button>
       )}
+      <OwnCallBar />
       <OwnProfile nick={snapshot.me} />
     </nav>
   );

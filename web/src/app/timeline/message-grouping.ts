@@ -1,6 +1,7 @@
 // Groups consecutive messages by author, collects albums and joins, and inserts day dividers and the unread marker.
 
 import type { TimelineEntry } from "../../types";
+import { isCallEntry } from "../calls/calls";
 import { isGif, previewStyle } from "../files/preview-size";
 import { dayNumber, formatDay } from "../util/time-format";
 
@@ -48,6 +49,7 @@ export function groupMessages(entries: TimelineEntry[], now?: number): Row[] {
 /** Files that are sent together become one message each, and only the first has a caption. */
 function sharesRow(before: TimelineEntry, entry: TimelineEntry): boolean {
   if (entry.membership) return entry.membership === before.membership;
+  if (isCallEntry(entry)) return isCallEntry(before) && entry.time_ms - before.time_ms < GROUP_MS;
   return (
     fitsAlbum(before) &&
     fitsAlbum(entry) &&

@@ -3,6 +3,7 @@
 
 import type { JSX } from "preact";
 import { formatList, t, tx } from "../../i18n";
+import { CallStarted, isCallEntry } from "../calls/calls";
 import type { ActiveConversation, EntryId, TimelineEntry } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { type MessageActions, highlightOf } from "../messages/message-actions";
@@ -37,6 +38,8 @@ export function Rows({ entries, conversation, selected, ...shared }: Props): JSX
       );
     if ("membership" in row) return <Membership key={row.membership[0].id} entries={row.membership} />;
     const [first] = row.entries;
+    if (isCallEntry(first))
+      return <CallStarted key={first.id} entries={row.entries} conversation={conversation} />;
     const message = (entry: TimelineEntry, part?: AlbumPart): JSX.Element => (
       <MessageRow
         key={entry.id}

@@ -4,11 +4,17 @@
 import { parseRoute } from "../routing/route";
 
 export type Link =
-  { room: string } | { person: string } | { message: string } | { join: string } | { own: string };
+  | { room: string }
+  | { person: string }
+  | { message: string }
+  | { call: string }
+  | { join: string }
+  | { own: string };
 
 export function linkOf(hash: string): Link | null {
   if (parseRoute(hash)) return null;
   if (hash.startsWith("#message/")) return { message: hash.slice(1) };
+  if (hash.startsWith("#call/")) return { call: hash.slice("#call/".length) };
   const [, person] = /^#person\/([\w-]+)$/.exec(hash) ?? [];
   if (person !== undefined) return { person };
   const [, purpose, secret] = /^#(join|own)\/(\w+)$/.exec(hash) ?? [];

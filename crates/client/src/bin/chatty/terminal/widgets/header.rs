@@ -78,6 +78,10 @@ pub fn draw_conversation(
     if active.is_private && list == ListVisibility::Visible {
         notes.push(vec![StyledSpan::new("private", theme.dim)]);
     }
+    if let Some(call) = screen.calls.calls.iter().find(|call| call.conversation == active.id) {
+        notes
+            .push(vec![StyledSpan::new(format!("{} in a call", call.members.len()), theme.accent)]);
+    }
     if active.pins > 0 {
         let pins = count(active.pins.into(), "pin", "pins");
         notes.push(vec![StyledSpan::new(pins, theme.accent)]);
