@@ -29,6 +29,7 @@ PROFILES = {
     "fast": Profile(0, 0, 1e9, 0.2),
     "ocean": Profile(0.15, 0.001, 20e6, 0.2),
     "satellite": Profile(0.7, 0.01, 512e3, 2),
+    "thin": Profile(0.15, 0.001, 300e3, 1),
     "narrow": Profile(1.2, 0.02, 22e3, 5),
     "cut": Profile(0, 1, 1e9, 0),
 }

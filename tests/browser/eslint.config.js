@@ -6,6 +6,11 @@ export default [
   ...rules,
   globals("**/*.js", "Buffer console fetch process URL"),
   globals("team/*.js", "document localStorage location window"),
+  globals("calls/*.js", "document DOMException Event MutationObserver navigator setInterval window"),
+  globals(
+    "calls/*.js",
+    "AnalyserNode AudioContext GainNode HTMLAudioElement HTMLMediaElement RTCPeerConnection",
+  ),
   globals("bench-page.js", "MutationObserver document navigator performance requestAnimationFrame window"),
   // Parts of the driver run in a page or a service worker.
   globals("driver.js", "clearInterval clearTimeout crypto location navigator self setInterval setTimeout"),

@@ -44,6 +44,7 @@ export async function launch_firefox({ profile, is_touch = false }) {
     firefoxUserPrefs: {
       "media.navigator.streams.fake": true,
       "media.navigator.permission.disabled": true,
+      "media.autoplay.default": 0,
       "ui.primaryPointerCapabilities": pointer,
       "ui.allPointerCapabilities": pointer,
     },

@@ -110,6 +110,25 @@ compose down
 ann --server 10.0.0.2:7400 history lobby | grep -o 'ann: alone'
 "#;
 
+    /// Ann calls through the container's forwarded port, until it freezes.
+    const CALL: &str = r#"
+cp "$repository/deploy/compose.yaml" .
+shared="CHATTY_PEERS=10.0.0.9,10.0.0.1,10.0.0.2 CHATTY_SECRET=$(openssl rand -hex 32) CHATTY_GUESTS=yes"
+tr ' ' '\n' <<<"$shared CHATTY_ADDRESS=10.0.0.9" >.env
+mkdir backups && chown 7400 backups
+compose up -d
+for i in 1 2; do on $i "$shared CHATTY_ADDRESS=10.0.0.$i chatty-server serve >/var/log/chatty 2>&1 &"; done
+for i in 1 2; do eventually on $i chatty-server status --ready; done
+eventually is_healthy chatty
+curl -sf --noproxy '*' http://10.0.0.1:443/chatty.crt | openssl x509 -inform der >root.pem
+trust_root
+pid=$(podman inspect --format '{{.State.Pid}}' chatty_chatty_1)
+ip netns exec 10.0.0.3 node "$repository/tests/browser/calls/deployed.js" frozen https://10.0.0.9/ https://10.0.0.1/ "$pid" >call
+cat call >&2
+echo '=== result'
+grep -o 'ms of silence' call
+"#;
+
     fn with_image(steps: &[&str]) -> String {
         let packages = String::from_utf8(run_script("package", &[]).stdout).expect("UTF-8");
         let image = packages.lines().find(|it| it.contains("-image-")).expect("an image");
@@ -124,6 +143,11 @@ ann --server 10.0.0.2:7400 history lobby | grep -o 'ann: alone'
     fn browser_chats_while_containers_are_recreated_and_a_volume_is_deleted() {
         let all = "first killed-1 killed-2 killed-3 waiting replaced offline";
         assert_eq!(result(&with_image(&[BROWSER, CHAT])), [all, all, all, "7400:7400 true", "0"]);
+    }
+
+    #[test]
+    fn call_passes_a_forwarded_port_and_outlasts_a_frozen_container() {
+        assert_eq!(result(&with_image(&[CALL])), ["ms of silence"]);
     }
 
     #[test]

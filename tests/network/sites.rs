@@ -79,6 +79,13 @@ mod long {
     }
 
     #[test]
+    fn call_crosses_the_link_once_and_its_video_yields() {
+        if chatty_tests::Browser::is_available() {
+            assert_eq!(result(&run(3, "calls", &[])), ["ready"]);
+        }
+    }
+
+    #[test]
     fn browser_script_and_server_work_across_the_narrow_link() {
         if !chatty_tests::Browser::is_available() {
             return;
