@@ -61,6 +61,8 @@ const EPHEMERAL_EVENTS: Numbers = &[
     ("features/room/entry.rs INVITATION_EVENT", 25),
     ("features/timeline/signals.rs SIGNAL_EVENT", 26),
     ("history/positions.rs POSITION_EVENT", 27),
+    ("calls/mod.rs CALL_EVENT", 28),
+    ("calls/mod.rs DECLINED_EVENT", 29),
 ];
 /// The advice for lists that must not grow.
 const CLOSED: &str = "servers in use would not obey it, and nothing would keep them out: what is \

@@ -98,8 +98,15 @@ async fn a_bad_or_second_class_is_an_error() {
     }
 }
 
+/// Takes a datagram that has arrived, and returns whether there was one.
+fn is_held(connection: &Connection) -> bool {
+    let mut context = std::task::Context::from_waker(std::task::Waker::noop());
+    let read = std::pin::pin!(connection.read_datagram()).poll(&mut context);
+    matches!(read, std::task::Poll::Ready(Ok(_)))
+}
+
 #[tokio::test]
-async fn a_client_may_open_one_stream_and_send_no_datagrams() {
+async fn a_client_may_open_one_stream_and_fill_only_a_small_buffer_with_datagrams() {
     let authority = authority(1);
     let (endpoint, address) = server(&authority, 1);
     let client = Endpoint::client().unwrap();
@@ -107,7 +114,8 @@ async fn a_client_may_open_one_stream_and_send_no_datagrams() {
     let any = quinn::ClientConfig::new(trust(authority.fingerprint()).dial);
     let dialling = client.0.quinn.connect_with(any, address, ANY_SERVER).unwrap();
     let (dialled, accepted) = tokio::join!(dialling, soon(endpoint.accept()));
-    let (connection, _accepted) = (dialled.unwrap(), accepted.unwrap());
+    let Some(Accepted::Client { connection: at_server }) = accepted else { panic!("{accepted:?}") };
+    let connection = dialled.unwrap();
 
     let (mut first, _) = soon(connection.open_bi()).await.unwrap();
     let (mut taken, piece) = (0, [0; 4096]);
@@ -118,8 +126,15 @@ async fn a_client_may_open_one_stream_and_send_no_datagrams() {
     assert_eq!(taken, 64 << 10);
     assert!(!is_ready(connection.open_bi()), "a second stream makes the server hold its bytes");
     assert!(!is_ready(connection.open_uni()), "nobody at the server would read it");
-    let sent = connection.send_datagram(Bytes::from_static(b"?"));
-    assert_eq!(sent, Err(quinn::SendDatagramError::UnsupportedByPeer));
+
+    while at_server.stats().frame_rx.datagram < 100 {
+        soon(connection.send_datagram_wait(Bytes::from_static(&[0; 1000]))).await.unwrap();
+        tokio::task::yield_now().await;
+    }
+    connection.close(0_u32.into(), b"");
+    soon(at_server.closed()).await;
+    let held = (0..).take_while(|_| is_held(&at_server)).count();
+    assert!((1..=32).contains(&held), "the server holds {held} datagrams");
 }
 
 #[tokio::test]
