@@ -1,1 +1,0 @@
-import{p as a,q as b,r as c,s as d}from"./part-chunk-RAV2LCMU.js";import"./part-chunk-6ONF7FWK.js";import"./part-chunk-HB5JE64G.js";export{d as drawRegion,a as readImage,c as shrinkEmoji,b as shrinkPhoto};
