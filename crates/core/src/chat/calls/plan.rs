@@ -1,4 +1,4 @@
-//! Derives from the table what the media thread forwards, and what the neighbours are told.
+//! Derives from the table what the media thread forwards, and what is announced to the neighbours.
 
 use std::collections::{BTreeMap, BTreeSet};
 
