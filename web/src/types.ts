@@ -161,6 +161,7 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "in_thread": Action }
   | { "attention": AttentionAction }
   | { "people": PeopleAction }
+  | { "apps": AppAction }
   | { "call": CallAction }
   | { "rooms": RoomAction };
 
@@ -297,6 +298,69 @@ notifications: NotificationSettings,
 };
 
 export type Alignment = "start" | "center" | "end";
+
+export type AppAction = { "click": Click }
+  | { "click_confirmed": Click }
+  | { "dismiss": EntryId } | "load"
+  | { "create": [string, string, string] }
+  | { "change": [string, string, string] }
+  | { "add_to": [string, ConversationId] }
+  | { "replace_tokens": string }
+  | { "remove": string } | "close";
+
+export type AppButton = {
+/** What it says. */
+label: string,
+/** Whether it is the expected choice. */
+is_primary: boolean,
+/** Whether it is shown as a warning. */
+is_dangerous: boolean,
+/** What the user must confirm first. */
+question: string | null,
+/** What to do for a click. */
+click: Click,
+};
+
+export type AppEntry = {
+/** Whether only this user sees it. It is not stored. */
+is_private: boolean,
+/** Its buttons, each with the action for a click. */
+buttons: Array<AppButton>,
+};
+
+export type AppSummary = {
+/** Its account. */
+account: string,
+/** Its nickname. */
+name: string,
+/** Its commands, with their slashes and separated by spaces. */
+commands: string,
+/** Its request URL, if it is the user's own. */
+url: string,
+/** The name of its responsible user. */
+responsible: string,
+/** Whether that is this user. */
+is_own: boolean,
+/** Whether it is paused. */
+is_paused: boolean,
+/** Whether it has a socket. */
+is_connected: boolean,
+/** How many events were too old to be delivered. */
+missed: number,
+/** When it was last refused, and why. */
+refusal: [number, string] | null,
+};
+
+export type AppsState = {
+/** The apps, once an administrator has [asked for them](AppAction::Load). */
+apps: Array<AppSummary> | null,
+/** The status of the latest change. */
+status: RequestStatus,
+/** The variables of the app that has just got tokens, on a line each. */
+environment: string | null,
+/** The name of the app to which the draft would be sent. */
+draft_recipient: string | null,
+};
 
 export type AttentionAction = { "shown": Array<EntryId> }
   | { "open_activity": ActivityFilter } | "load_more_activity" | "close_activity"
@@ -466,6 +530,9 @@ is_owner: boolean,
 can_administer: boolean,
 /** Whether the user can invite people who have no account. */
 can_invite: boolean,
+};
+
+export type Click = { entry: EntryId, index: number, edit: string | null,
 };
 
 export type ComposerMode = { "edit": EntryId }
@@ -1212,6 +1279,8 @@ activity: ActivityState | null,
 rooms: RoomsState,
 /** The calls, if the view has [them](crate::View::with_calls). */
 calls: CallsState,
+/** The apps, if the view has [them](crate::View::with_apps). */
+apps: AppsState,
 };
 
 export type TextSpan = { "text": string }
@@ -1346,6 +1415,8 @@ target?: Author,
 /** Whom it names with `@`, under the nicknames that its text has. Other names after `@` mean nobody. Absent if that
  * is not recorded. */
 mentioned?: Array<Author>,
+/** Its buttons, if it has any or is an app's private reply. */
+app?: AppEntry,
 };
 
 export type Upload = {

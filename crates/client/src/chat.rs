@@ -16,6 +16,7 @@ mod pins;
 mod profiles;
 mod push;
 mod api_tokens;
+mod apps;
 mod removals;
 mod restrictions;
 mod messages;

@@ -146,8 +146,10 @@ impl ViewSession {
         cluster: &Cluster,
         options: Options,
     ) -> Result<Self, ConnectError> {
-        Self::start_with(cluster, options, |view| view.with_activity().with_profiles().with_calls())
-            .await
+        Self::start_with(cluster, options, |view| {
+            view.with_activity().with_profiles().with_calls().with_apps()
+        })
+        .await
     }
 
     async fn start_with(

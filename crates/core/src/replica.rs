@@ -10,6 +10,7 @@
 #[cfg(any(test, feature = "models"))]
 mod inspect;
 mod api;
+mod apps;
 mod audit;
 mod calls;
 mod erasure;

@@ -169,6 +169,7 @@ impl Machine {
         let mut view = View::new(view::Config { client, seed, landing, kept: drafts })
             .with_activity()
             .with_calls()
+            .with_apps()
             .with_offline_data(&offline);
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);

@@ -411,10 +411,17 @@ impl RunningServer {
             monitor.push_rejections.clone(),
         )?;
         let store = data.with_rosters(disk(store));
+        let apps = web.clone();
         let services = DriverServices {
             disk: Disk::start(store, search, &inbox_sender)?,
             attachments: files.clone(),
-            send_pushes: Box::new(move |replica| pushes.send_pending(replica)),
+            send_requests: Box::new(move |replica| {
+                pushes.send_pending(replica);
+                replica
+                    .poll_app_requests()
+                    .into_iter()
+                    .for_each(|request| apps.send_to_app(request));
+            }),
             links,
             media,
             cluster: state,

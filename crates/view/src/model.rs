@@ -10,6 +10,7 @@
 mod account;
 mod action;
 mod administration;
+mod apps;
 mod attention;
 mod author;
 mod call;
@@ -37,6 +38,7 @@ pub use account::{
 };
 pub use action::{Action, Viewport, Visibility};
 pub use administration::{AccountFilter, AccountList, AuditItem, AuditLog, ChatRole, ManagedUser};
+pub use apps::{AppAction, AppButton, AppEntry, AppSummary, AppsState, Click};
 pub use attention::{
     ActivityFilter, ActivityItem, ActivityKind, ActivityPanel, ActivityState, AttentionAction,
     DoNotDisturb, NotificationSettings, ThreadPreview, Urgency,

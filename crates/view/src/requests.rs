@@ -105,6 +105,10 @@ pub(crate) enum RequestPurpose {
     People(PeopleRequest),
     /// The offer of a media connection, with its number.
     Call(u32),
+    /// A command or a click, with its number.
+    Interaction(u64),
+    /// A change to an app.
+    ChangeApp,
     /// To organise rooms, or for the panel of pins and files.
     Organise(RoomRequest),
 }

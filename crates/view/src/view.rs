@@ -1,5 +1,6 @@
 //! The view: inputs in, outputs out, and [`View::snapshot`] for what is on the screen.
 
+mod apps;
 mod attention;
 mod calls;
 mod execute;
@@ -117,6 +118,7 @@ pub struct View {
     typists: Typists,
     push: Push,
     calls: calls::Calls,
+    apps: apps::Apps,
     outputs: VecDeque<Output>,
     /// `None` unless the front end works offline.
     cache: Option<Cache>,
@@ -147,6 +149,7 @@ impl View {
             typists: Typists::default(),
             push: Push::default(),
             calls: calls::Calls::default(),
+            apps: apps::Apps::default(),
             outputs: VecDeque::new(),
             cache: None,
             changed: true,
@@ -256,6 +259,7 @@ impl View {
         }
         self.messages.refresher.handle_timeout(now);
         self.changed |= self.typists.expire(now);
+        self.expire_interactions(now);
         self.drain();
     }
 
@@ -266,6 +270,7 @@ impl View {
             self.composer.deadline(),
             self.messages.refresher.deadline(),
             self.typists.deadline(),
+            self.apps.deadline(),
             self.attention.deadline(),
             self.people.deadline(&self.session),
             self.preferences.notifications.deadline(),

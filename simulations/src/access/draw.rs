@@ -96,6 +96,7 @@ pub(super) enum Need {
     Inviter,
     Administrator,
     Owner,
+    App,
 }
 
 /// How many audit entries a request leaves if it changes something.

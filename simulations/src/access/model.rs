@@ -199,6 +199,8 @@ pub(super) struct Model {
     pub(super) links: Pool<Link>,
     pub(super) admissions: BTreeMap<(RoomId, AccountId), Grant>,
     pub(super) webhooks: Pool<Webhook>,
+    /// Each app with its responsible user.
+    pub(super) apps: Pool<(AccountId, AccountId)>,
     pub(super) reset_links: Pool<Secret>,
     pub(super) personal_links: Pool<Secret>,
     pub(super) tickets: Vec<(FileTicket, Holder)>,
@@ -320,7 +322,15 @@ impl<'a> Knowledge<'a> {
     /// Why a credential must not work for now. API tokens need no second factor.
     pub(super) fn pause(self, holder: &Holder) -> Option<Inactivity> {
         let is_api = matches!(holder.kind, Kind::ApiToken(_));
-        self.inactivity(holder.account).filter(|it| !(is_api && *it == Inactivity::LacksFactor))
+        let own = self
+            .inactivity(holder.account)
+            .filter(|it| !(is_api && *it == Inactivity::LacksFactor));
+        own.or_else(|| {
+            let (_, (_, user)) = self.model.apps.iter().find(|(_, it)| it.0 == holder.account)?;
+            let is_refused =
+                |it| it == Inactivity::RefusedByProvider && !self.holds(Subject::Replaced(*user));
+            self.inactivity(*user).filter(|it| *it == Inactivity::Suspended || is_refused(*it))
+        })
     }
 
     /// Whether a credential was revoked, by itself, with its device or by a new password.

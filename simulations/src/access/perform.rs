@@ -1,11 +1,12 @@
 //! Sends a request with a credential, and adds what it did to the model.
 
 use chatty_core::chat::features::Feature;
-use chatty_core::chat::features::account::api_tokens::CreatedApiToken;
+use chatty_core::chat::features::account::api_tokens::{ApiTokenId, CreatedApiToken};
 use chatty_core::chat::features::account::app_passwords::AppPassword;
 use chatty_core::chat::features::account::gateway::StartGateway;
 use chatty_core::chat::features::account::login::{LoggedIn, Login};
 use chatty_core::chat::features::account::reset::ResetLink;
+use chatty_core::chat::features::apps::{AppCredentials, BOT_TOKEN_PREFIX};
 use chatty_core::chat::features::invite::{CreatedInvitation, PersonalInvitations, UseInvitation};
 use chatty_core::chat::features::members::profile::Profile;
 use chatty_core::chat::features::room::webhooks::CreatedWebhook;
@@ -184,13 +185,14 @@ impl Explorer {
             }
             Need::Inviter | Need::Administrator => known.has_chat_role(account),
             Need::Owner => known.is_owner(account),
+            Need::App => AccountId::is_app(account),
         };
         let (takes_anyone, takes_failed) = (self.dice.one_in(5), self.dice.one_in(8));
         let takes_limited = self.dice.flip();
         let candidates = self.model.credentials.iter().filter(|(_, it)| {
             (takes_anyone || has_role(it.holder.account))
                 && (takes_failed || !it.has_failed)
-                && (takes_limited || it.holder.kind.is_full())
+                && (takes_limited || need == Need::App || it.holder.kind.is_full())
         });
         let (id, _) = self.dice.pick(candidates)?;
         self.model.credentials.iter().position(|(other, _)| other == id)
@@ -405,6 +407,26 @@ impl Explorer {
                 && rooms.written_by(&RegisterKey::Member(room, creator)).is_none();
             let webhook = Webhook { secret, id: info.id, room, creator, is_by_identity };
             self.model.webhooks.push((id, webhook));
+        }
+        for AppCredentials { app, bot_token, .. } in reply.updates() {
+            let bytes = Secret::new(bot_token.reveal().trim_start_matches(BOT_TOKEN_PREFIX))
+                .bytes()
+                .unwrap_or_default();
+            let token = bytes.get(16..).and_then(<[u8]>::first_chunk).copied().unwrap_or_default();
+            let kind = Kind::ApiToken(ApiTokenId(u64::from_be_bytes(token)));
+            if self.model.apps.iter().all(|(_, it)| it.0 != app) {
+                self.model.apps.push((id, (app, by.account)));
+            }
+            let holder = Holder {
+                account: app,
+                kind,
+                devices: Vec::new(),
+                password: 0,
+                login: event,
+                created: event,
+            };
+            let index = self.add_credential(holder, bot_token.reveal().into());
+            self.attach_as(index, server, None);
         }
         self.collect_credentials(server, &by, reply, intent);
     }

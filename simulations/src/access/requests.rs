@@ -10,6 +10,7 @@ use chatty_core::chat::features::admin::{
     account_list::*, administrators::*, appoint::*, audit::*, census::*, chat_name::*,
     cluster_settings::*, free_name::*, health::*, identities::*, owner::*, roster::*, suspend::*,
 };
+use chatty_core::chat::features::apps::*;
 use chatty_core::chat::features::call::*;
 use chatty_core::chat::features::members::{
     activity::*, authors::*, away::*, lookup::*, member_list::*, profile::*,
@@ -44,6 +45,7 @@ use chatty_core::event::{Rank, Retention};
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::{CloseMode, Level, Mode, Send, Target, by_id};
 use chatty_core::time::Key;
+use chatty_core::types::button::Button;
 use chatty_core::types::call::{Sending, Viewing};
 use chatty_core::types::file::{Attachment, PieceHashes};
 use chatty_core::types::image::sample_gif;
@@ -377,6 +379,42 @@ generators! { d;
     Api Nothing CheckUpload => Self::new(FILE_BYTES);
     Chat Nothing StartTyping => Self::new(d.room);
 
+    // Apps.
+    Full Administrator CreateApp => Self::new(format!("app{}", d.number() % 100), AppSetup::parse("go", "https://app.invalid"));
+    Full Administrator ChangeApp => Self::new(d.own_app()?, AppSetup::parse("go", d.among(&["https://app.invalid", ""])));
+    Full Administrator ReplaceAppTokens => {
+        let app = d.own_app()?;
+        let known = d.explorer.model.credentials.iter().map(|(_, it)| &it.holder);
+        let known = known.filter(|it| it.account == app && d.explorer.cluster.knows(d.server, it.created));
+        for kind in Vec::from_iter(known.map(|it| it.kind)) {
+            let Kind::ApiToken(id) = kind else { continue };
+            d.sets(Subject::TokenRevoked(id), true);
+        }
+        Self::new(app)
+    };
+    Full Administrator RemoveApp => Self::new(d.app()?.0);
+    Stored Nothing ListApps => Self::default();
+    Stored Nothing UseCommand => Self::new(d.trigger(), d.app()?.0, d.room, "go".into(), String::new());
+    Stored Nothing ClickButton => {
+        let Explorer { dice, model, .. } = &mut *d.explorer;
+        let message = dice.pick(model.messages.iter().filter(|(_, it)| it.identity.account.is_app()))?.1.identity;
+        Self::new(d.trigger(), ButtonSource::Message(message, None), 0)
+    };
+    Api App SendAsApp => Self::new(d.target(), d.text(), None, false, vec![Button::default()]);
+    Api App EditAsApp => {
+        let (Explorer { dice, model, .. }, me) = (&mut *d.explorer, d.me);
+        let message = dice.pick(model.messages.iter().filter(|(_, it)| it.identity.account == me))?.1;
+        Self::new(message.identity, d.canary(Canary::Message(message)), vec![Button::default()])
+    };
+    Api App ReplyPrivately => Self::new(d.user, d.room, d.mid, "hello".into(), Vec::new());
+    Api App AcknowledgeInteraction => Self::new(d.user, 1);
+    Api App SaveAppSocket => {
+        let mut socket = AppSocket::default();
+        socket.is_open = d.flip();
+        Self::new(socket, d.flip())
+    };
+    Api App NoteAppRefusal => Self::new("views.open: unknown_method".into());
+
     // Calls.
     Stored Nothing WatchCalls => Self::default();
     Stored Nothing JoinCall => Self::new(d.room, d.number() as u32, None, Sending::new(true, d.flip(), d.flip()), 1, String::new());
@@ -509,6 +547,29 @@ generators! { d;
 }
 
 impl Draw<'_> {
+    /// An app and its responsible user.
+    fn app(&mut self) -> Option<(AccountId, AccountId)> {
+        let Explorer { dice, model, .. } = &mut *self.explorer;
+        Some(dice.pick(&model.apps)?.1)
+    }
+
+    /// An app. Only its responsible user may succeed.
+    fn own_app(&mut self) -> Option<AccountId> {
+        let (app, user) = self.app()?;
+        if user != self.me {
+            self.need = Need::App;
+        }
+        Some(app)
+    }
+
+    fn trigger(&self) -> Trigger {
+        Trigger::new(
+            1,
+            self.explorer.cluster.servers.configs[self.server].me.slot.clone(),
+            self.now_ms() + INTERACTION_MS,
+        )
+    }
+
     fn switch(&mut self) -> Switch {
         self.among(&[Switch::On, Switch::Off])
     }

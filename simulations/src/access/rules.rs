@@ -105,6 +105,7 @@ impl Knowledge<'_> {
             Need::Inviter => is_full && self.can_invite(account),
             Need::Administrator => is_full && self.has_chat_role(account),
             Need::Owner => is_owner,
+            Need::App => account.is_app(),
         }
     }
 
@@ -225,7 +226,11 @@ impl Draw<'_> {
         let mut webhooks = known.model.webhooks.iter();
         let webhook = webhooks.find(|(id, _)| Some(*id) == self.intent.webhook);
         objections.extend(webhook.and_then(|(id, it)| known.webhook_objection(*id, it)));
-        let default = if self.need == Need::Nothing { Entries::AtMostOne } else { Entries::One };
+        let default = if matches!(self.need, Need::Nothing | Need::App) {
+            Entries::AtMostOne
+        } else {
+            Entries::One
+        };
         Expectation {
             name,
             session,

@@ -1,6 +1,7 @@
 //! The interactive front ends: the terminal client and the web app.
 
 mod api;
+mod apps;
 mod browser;
 pub mod file_urls;
 mod irc_clients;

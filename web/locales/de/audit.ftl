@@ -87,3 +87,8 @@ audit-server-removal-started = { $actor } hat begonnen, einen Server zu entferne
 audit-server-moved = { $actor } hat Adresse oder Standort eines Servers geändert
 audit-cluster-recovered = { $actor } hat den Chat nach dem Verlust von Servern wiederhergestellt
 audit-keys-replaced = { $actor } hat die Schlüssel der Server ersetzt
+
+audit-app-created = { $actor } hat die App { $target } erstellt
+audit-app-changed = { $actor } hat die App { $target } geändert
+audit-app-tokens-replaced = { $actor } hat die Token der App { $target } ersetzt
+audit-app-removed = { $actor } hat die App { $target } entfernt

@@ -427,3 +427,17 @@ health-roster-conflict = Die Server haben sich in zwei Gruppen gespalten.
 health-settings-differ = Die Einstellungen von { $server } weichen von denen der anderen Server ab.
 health-upgrade-needed = { $server } braucht ein Update.
 health-search-index-behind = Der Suchindex von { $server } ist im Rückstand.
+
+app-has-no-role = eine App kann keine Rolle haben
+app-paused = diese App ist pausiert, weil das Konto der verantwortlichen Person nicht aktiv ist
+no-such-app = diese App gibt es nicht
+no-such-app-command = diese App hat diesen Befehl nicht
+app-commands-invalid = eine App kann bis zu { $max } Befehle aus a bis z, Ziffern, - und _ haben
+app-url-invalid = eine Anfrage-URL beginnt mit https:// und enthält keine Leerzeichen
+app-responsible-only = das kann nur { $nick }; um die App zu übernehmen, entferne sie und erstelle sie neu
+app-needs-address = Apps brauchen eine Webadresse, und kein Server hat eine; sie lässt sich im Abschnitt [web] von server.toml festlegen
+limit-apps = dieser Chat hat die Grenze von { $max } Apps erreicht; entferne eine
+app-interrupted = die Verbindung wurde unterbrochen; prüfe, ob es ausgeführt wurde, bevor du es erneut versuchst
+app-not-connected = { $name } ist nicht verbunden, daher wurde nichts gesendet
+app-not-in-room = diese App ist nicht mehr in diesem Raum
+button-changed = diese Nachricht hat sich geändert; lies sie noch einmal, bevor du klickst

@@ -452,3 +452,11 @@ view-help-help-messages = Upload, Bearbeiten, Antwort, Suche
 view-help-help-ops = Befehle für Moderatoren
 view-help-help-owner = Einladungen und Inhaberbefehle
 view-help-help-also = Befehle aus irssi, WeeChat, Slack
+
+view-author-app = { $nick } (App)
+view-no-such-button = Keine Nachricht hier hat diese Schaltfläche. Gib /click und ihre Beschriftung ein.
+view-app-command-usage = Nenne die App und einen ihrer Befehle: /app NAME BEFEHL.
+view-button-changed = Diese Nachricht hat sich geändert. Lies sie noch einmal, bevor du klickst.
+view-button-confirm = { $question } Wiederhole es zur Bestätigung.
+view-app-offline = Du bist nicht verbunden, daher wurde nichts gesendet.
+view-app-timeout = { $name } hat nicht rechtzeitig geantwortet. Die App hat es vielleicht schon ausgeführt, holt es aber nicht nach.

@@ -87,3 +87,8 @@ audit-server-removal-started = { $actor } started removing a server
 audit-server-moved = { $actor } changed a server's address or site
 audit-cluster-recovered = { $actor } recovered the chat after servers were lost
 audit-keys-replaced = { $actor } replaced the servers' keys
+
+audit-app-created = { $actor } created the app { $target }
+audit-app-changed = { $actor } changed the app { $target }
+audit-app-tokens-replaced = { $actor } replaced the tokens of the app { $target }
+audit-app-removed = { $actor } removed the app { $target }

@@ -476,3 +476,17 @@ health-roster-conflict = The servers have split into two groups.
 health-settings-differ = The settings of { $server } differ from those of the other servers.
 health-upgrade-needed = { $server } needs an upgrade.
 health-search-index-behind = The search index of { $server } is behind.
+
+app-has-no-role = an app can't have a role
+app-paused = this app is paused, because the account of its responsible user is not active
+no-such-app = there is no such app
+no-such-app-command = that app has no such command
+app-commands-invalid = an app can have up to { $max } commands, made of a to z, digits, - and _
+app-url-invalid = a request URL starts with https:// and has no spaces
+app-responsible-only = only { $nick } can do that; to take the app over, remove it and create it again
+app-needs-address = apps need a web address, and no server has one; the operator can set one in the [web] section of server.toml
+limit-apps = this chat has reached the limit of { $max } apps; remove one
+app-interrupted = the connection was interrupted; check whether it has run before you try again
+app-not-connected = { $name } is not connected, so nothing was sent to it
+app-not-in-room = that app is no longer in this room
+button-changed = that message has changed; read it again before you click

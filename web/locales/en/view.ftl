@@ -470,3 +470,11 @@ view-help-help-messages = upload, edit, reply and search
 view-help-help-ops = commands for room moderators
 view-help-help-owner = invitations and owner commands
 view-help-help-also = irssi, WeeChat, Slack commands
+
+view-author-app = { $nick } (app)
+view-no-such-button = No message here has that button. Type /click and its label.
+view-app-command-usage = Name the app and one of its commands: /app NAME COMMAND.
+view-button-changed = That message has changed. Read it again before you click.
+view-button-confirm = { $question } Do it again to confirm.
+view-app-offline = You are not connected, so nothing was sent.
+view-app-timeout = { $name } didn't answer in time. It may have done it already, but won't do it later.

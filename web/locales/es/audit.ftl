@@ -87,3 +87,8 @@ audit-server-removal-started = { $actor } empezó a quitar un servidor
 audit-server-moved = { $actor } cambió la dirección o la sede de un servidor
 audit-cluster-recovered = { $actor } recuperó el chat tras la pérdida de servidores
 audit-keys-replaced = { $actor } reemplazó las claves de los servidores
+
+audit-app-created = { $actor } creó la app { $target }
+audit-app-changed = { $actor } cambió la app { $target }
+audit-app-tokens-replaced = { $actor } reemplazó los tokens de la app { $target }
+audit-app-removed = { $actor } eliminó la app { $target }

@@ -451,3 +451,17 @@ health-roster-conflict = Los servidores se dividieron en dos grupos.
 health-settings-differ = Los ajustes de { $server } difieren de los de los demás servidores.
 health-upgrade-needed = Hay que actualizar { $server }.
 health-search-index-behind = El índice de búsqueda de { $server } está atrasado.
+
+app-has-no-role = una app no puede tener un rol
+app-paused = esta app está en pausa porque la cuenta de su responsable no está activa
+no-such-app = esa app no existe
+no-such-app-command = esa app no tiene ese comando
+app-commands-invalid = una app puede tener hasta { $max } comandos, formados por a-z, dígitos, - y _
+app-url-invalid = una URL de solicitud empieza por https:// y no tiene espacios
+app-responsible-only = solo { $nick } puede hacerlo; para hacerte cargo de la app, elimínala y créala de nuevo
+app-needs-address = las apps necesitan una dirección web y ningún servidor tiene una; el operador puede definirla en la sección [web] de server.toml
+limit-apps = este chat ha alcanzado el límite de { $max } apps; elimina una
+app-interrupted = se interrumpió la conexión; comprueba si se ejecutó antes de volver a intentarlo
+app-not-connected = { $name } no tiene conexión, así que no se le envió nada
+app-not-in-room = esa app ya no está en esta sala
+button-changed = ese mensaje ha cambiado; vuelve a leerlo antes de hacer clic

@@ -461,3 +461,11 @@ view-help-help-messages = subir, editar, responder y buscar
 view-help-help-ops = comandos para moderadores
 view-help-help-owner = invitaciones y comandos del propietario
 view-help-help-also = comandos de irssi, WeeChat y Slack
+
+view-author-app = { $nick } (app)
+view-no-such-button = Ningún mensaje de aquí tiene ese botón. Escribe /click y su texto.
+view-app-command-usage = Indica la app y uno de sus comandos: /app NOMBRE COMANDO.
+view-button-changed = Ese mensaje ha cambiado. Vuelve a leerlo antes de hacer clic.
+view-button-confirm = { $question } Repítelo para confirmar.
+view-app-offline = No tienes conexión, así que no se envió nada.
+view-app-timeout = { $name } no respondió a tiempo. Puede que ya lo haya hecho, pero no lo hará más tarde.

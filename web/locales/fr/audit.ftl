@@ -87,3 +87,8 @@ audit-server-removal-started = { $actor } a lancé le retrait d’un serveur
 audit-server-moved = { $actor } a modifié l’adresse ou le site d’un serveur
 audit-cluster-recovered = { $actor } a rétabli le chat après la perte de serveurs
 audit-keys-replaced = { $actor } a remplacé les clés des serveurs
+
+audit-app-created = { $actor } a créé l’application { $target }
+audit-app-changed = { $actor } a modifié l’application { $target }
+audit-app-tokens-replaced = { $actor } a remplacé les jetons de l’application { $target }
+audit-app-removed = { $actor } a supprimé l’application { $target }

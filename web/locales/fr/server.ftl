@@ -431,3 +431,17 @@ health-roster-conflict = Les serveurs se sont scindés en deux groupes.
 health-settings-differ = Les paramètres de { $server } diffèrent de ceux des autres serveurs.
 health-upgrade-needed = { $server } doit être mis à jour.
 health-search-index-behind = L’index de recherche de { $server } est en retard.
+
+app-has-no-role = une application ne peut pas avoir de rôle
+app-paused = cette application est en pause, car le compte de son responsable n’est pas actif
+no-such-app = cette application n’existe pas
+no-such-app-command = cette application n’a pas cette commande
+app-commands-invalid = une application peut avoir jusqu’à { $max } commandes, composées de a à z, de chiffres, de - et de _
+app-url-invalid = une URL de requête commence par https:// et ne contient pas d’espaces
+app-responsible-only = seul { $nick } peut le faire ; pour reprendre l’application, supprimez-la et recréez-la
+app-needs-address = les applications ont besoin d’une adresse web et aucun serveur n’en a ; l’opérateur peut en définir une dans la section [web] de server.toml
+limit-apps = ce chat a atteint la limite de { $max } applications ; supprimez-en une
+app-interrupted = la connexion a été interrompue ; vérifiez si l’action a eu lieu avant de réessayer
+app-not-connected = { $name } n’est pas connectée, rien ne lui a donc été envoyé
+app-not-in-room = cette application n’est plus dans ce salon
+button-changed = ce message a changé ; relisez-le avant de cliquer

@@ -468,3 +468,11 @@ view-help-help-messages = joindre, modifier, répondre, chercher
 view-help-help-ops = commandes des modérateurs
 view-help-help-owner = invitations, commandes du propriétaire
 view-help-help-also = commandes irssi, WeeChat, Slack
+
+view-author-app = { $nick } (appli)
+view-no-such-button = Aucun message ici n’a ce bouton. Tapez /click et son libellé.
+view-app-command-usage = Indiquez l’application et l’une de ses commandes : /app NOM COMMANDE.
+view-button-changed = Ce message a changé. Relisez-le avant de cliquer.
+view-button-confirm = { $question } Recommencez pour confirmer.
+view-app-offline = Vous n’êtes pas connecté, rien n’a donc été envoyé.
+view-app-timeout = { $name } n’a pas répondu à temps. L’action a peut-être déjà eu lieu, mais elle n’aura pas lieu plus tard.

@@ -87,3 +87,8 @@ audit-server-removal-started = { $actor }がサーバーの削除を開始しま
 audit-server-moved = { $actor }がサーバーのアドレスまたは拠点を変更しました
 audit-cluster-recovered = { $actor }がサーバーの喪失後にチャットを復旧しました
 audit-keys-replaced = { $actor }がサーバーの鍵を交換しました
+
+audit-app-created = { $actor }がアプリ{ $target }を作成しました
+audit-app-changed = { $actor }がアプリ{ $target }を変更しました
+audit-app-tokens-replaced = { $actor }がアプリ{ $target }のトークンを再発行しました
+audit-app-removed = { $actor }がアプリ{ $target }を削除しました

@@ -439,3 +439,17 @@ health-roster-conflict = サーバーが2つのグループに分断されてい
 health-settings-differ = { $server } の設定が他のサーバーと異なります。
 health-upgrade-needed = { $server } のアップデートが必要です。
 health-search-index-behind = { $server } の検索インデックスの更新が遅れています。
+
+app-has-no-role = アプリに役割は設定できません
+app-paused = 責任者のアカウントが有効でないため、このアプリは一時停止中です
+no-such-app = そのアプリはありません
+no-such-app-command = そのアプリにそのコマンドはありません
+app-commands-invalid = アプリのコマンドは{ $max }個までで、a〜z、数字、-、_が使えます
+app-url-invalid = リクエストURLはhttps://で始まり、空白を含みません
+app-responsible-only = この操作は{ $nick }だけが行えます。引き継ぐには、アプリを削除して作り直してください
+app-needs-address = アプリにはウェブアドレスが必要ですが、どのサーバーにもありません。運用者がserver.tomlの[web]セクションで設定できます
+limit-apps = アプリの数が上限の{ $max }に達しました。1つ削除してください
+app-interrupted = 接続が中断されました。再試行する前に、実行済みかどうか確認してください
+app-not-connected = { $name }は接続されていないため、送信されませんでした
+app-not-in-room = そのアプリはこのルームにもういません
+button-changed = メッセージが変更されました。読み直してからクリックしてください

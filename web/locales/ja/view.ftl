@@ -437,3 +437,11 @@ view-help-help-messages = アップロード、編集、返信、検索
 view-help-help-ops = モデレーター用のコマンド
 view-help-help-owner = 招待とオーナー用のコマンド
 view-help-help-also = irssi、WeeChat、Slackのコマンド
+
+view-author-app = { $nick }（アプリ）
+view-no-such-button = そのボタンのあるメッセージはありません。/click に続けてラベルを入力してください。
+view-app-command-usage = アプリとそのコマンドを指定してください：/app 名前 コマンド
+view-button-changed = メッセージが変更されました。読み直してからクリックしてください。
+view-button-confirm = { $question } もう一度実行すると確定します。
+view-app-offline = 接続されていないため、送信されませんでした。
+view-app-timeout = { $name }が時間内に応答しませんでした。すでに実行された可能性はありますが、後から実行されることはありません。

@@ -210,17 +210,24 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     handle: typeof composer,
     onMount: () => void,
   ) => (
-    <Composer
-      {...{ handle, id, conversation, session, onMount }}
-      isInThread={handle === threadComposer}
-      canBeUrgent={activity !== null && handle === composer}
-      redraw={draw}
-      onSent={() => (handle === threadComposer ? draw() : scrollToEnd())}
-      onKeys={() => setOpen({ kind: "shortcuts" })}
-      onAttach={(source) => files.pick(source, handle === threadComposer)}
-      onPassword={(intent) => setOpen({ kind: "account", intent })}
-      onEmptyEdit={(entry) => setOpen({ kind: "delete_message", entry, beside: new DOMRect() })}
-    />
+    <>
+      {snapshot.apps.draft_recipient !== null && handle === composer && (
+        <p class="app-recipient" role="status">
+          {t("apps-recipient", { name: snapshot.apps.draft_recipient })}
+        </p>
+      )}
+      <Composer
+        {...{ handle, id, conversation, session, onMount }}
+        isInThread={handle === threadComposer}
+        canBeUrgent={activity !== null && handle === composer}
+        redraw={draw}
+        onSent={() => (handle === threadComposer ? draw() : scrollToEnd())}
+        onKeys={() => setOpen({ kind: "shortcuts" })}
+        onAttach={(source) => files.pick(source, handle === threadComposer)}
+        onPassword={(intent) => setOpen({ kind: "account", intent })}
+        onEmptyEdit={(entry) => setOpen({ kind: "delete_message", entry, beside: new DOMRect() })}
+      />
+    </>
   );
   const banners = <Banners {...{ snapshot, notifications, outageMs }} />;
   const memberList = conversation !== null && "room" in conversation.id && (

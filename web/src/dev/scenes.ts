@@ -75,6 +75,7 @@ function initialState(): State {
     },
     rooms: { status: "done", defaults: [] },
     calls: { is_enabled: false, attachment: 1, calls: [], connection: null },
+    apps: { apps: [], status: "done", environment: null, draft_recipient: null },
     account: initialAccount(),
     people: {
       is_supported: true,

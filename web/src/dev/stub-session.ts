@@ -140,11 +140,11 @@ export class StubSession implements ChatSession {
     const end = entries.findIndex(({ id }) => id === last) + 1 || entries.length;
     const start = Math.max(0, end - count);
     const firstUnread = entries.findIndex((entry) => entry.is_first_unread);
-    const { me, chat, connection, servers, problems, push, search, activity, rooms, calls, ...rest } =
+    const { me, chat, connection, servers, problems, push, search, activity, rooms, calls, apps, ...rest } =
       this.state;
     const { offers_password, identity_offer, renewal, sites_away, clock_ms, uploads, upload_checks } = rest;
     return structuredClone({
-      ...{ me, chat, connection, servers, problems, push, search, activity, rooms, calls },
+      ...{ me, chat, connection, servers, problems, push, search, activity, rooms, calls, apps },
       ...{ offers_password, identity_offer, renewal, sites_away, clock_ms, uploads, upload_checks },
       conversations: Object.values(this.state.conversations).map((one) => {
         const { id, name, is_private, is_favourite, is_archived, group, can_add_people } = one;

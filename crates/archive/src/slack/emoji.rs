@@ -37,6 +37,18 @@ pub(crate) fn by_name(name: &str) -> Option<&'static str> {
     Some(with_tones(emoji, tones).unwrap_or(emoji))
 }
 
+/// An emoji's name, with any skin tone.
+pub(super) fn name_of(text: &str) -> Option<String> {
+    let emoji = emojis::get(text)?;
+    let base = emoji.skin_tones().and_then(|mut all| all.next()).unwrap_or(emoji);
+    let is_slacks =
+        |name: &&str| BY_SLACK_NAME.get(name).is_none_or(|it| emojis::get(it) == Some(base));
+    let name =
+        base.shortcodes().find(is_slacks).map_or_else(|| snake_case(base.name()), str::to_owned);
+    let tone = SKIN_TONES.iter().position(|tone| text.contains(*tone));
+    Some(tone.map_or_else(|| name.clone(), |at| format!("{name}{TONE_PREFIX}{}", at + 2)))
+}
+
 /// A name without its skin tones, and their numbers.
 pub(super) fn split_tones(name: &str) -> (&str, &str) {
     name.split_once(TONE_PREFIX).unwrap_or((name, ""))

@@ -1,6 +1,7 @@
 //! Slack's formats. Webhook payloads and exported messages have the same shape.
 //!
 //! - `mrkdwn.rs`: its markup
+//! - `to_mrkdwn.rs`: chatty's Markdown in that markup
 //! - `layout.rs`: blocks and attachments
 //! - `rich_text.rs`: the blocks of its editor
 //! - `files.rs`: the text that describes a file
@@ -13,13 +14,34 @@ mod files;
 mod layout;
 mod mrkdwn;
 mod rich_text;
+mod to_mrkdwn;
+
+use std::collections::BTreeMap;
 
 use serde_json::Value;
+pub use to_mrkdwn::to_mrkdwn;
 
 /// Flattens a message's `text`, `blocks` and `attachments` to chatty's Markdown. It ignores what it
 /// doesn't understand, so the result may be empty. It may also be longer than a message.
 pub fn payload_text(payload: &Value) -> String {
     mrkdwn::Converter::new(&mrkdwn::Names::default()).message(payload)
+}
+
+/// Like [`payload_text`], with the names of the users and channels whose IDs occur in it.
+pub fn payload_text_with(payload: &Value, names: &BTreeMap<String, String>) -> String {
+    let names =
+        mrkdwn::Names { users: names.clone(), channels: names.clone(), emoji: BTreeMap::new() };
+    mrkdwn::Converter::new(&names).message(payload)
+}
+
+/// The reaction with one of Slack's names. Any other name is taken for a custom emoji.
+pub fn reaction_named(name: &str) -> String {
+    emoji::by_name(name).map_or_else(|| format!(":{name}:"), str::to_owned)
+}
+
+/// The reverse of [`reaction_named`].
+pub fn reaction_name(reaction: &str) -> String {
+    emoji::name_of(reaction).unwrap_or_else(|| reaction.trim_matches(':').to_owned())
 }
 
 /// A field's text. Empty if it is missing or not a string.

@@ -85,6 +85,8 @@ pub(crate) struct Chat {
     pub(crate) public_urls: Vec<String>,
     pub(crate) pushes: Pushes,
     pub(crate) calls: calls::Calls,
+    /// The commands and clicks that the driver is to send to request URLs.
+    pub(crate) app_requests: Vec<features::apps::AppRequest>,
     /// What the request that is being executed may record.
     pub(crate) audit_filter: Option<AuditFilter>,
     /// Ephemeral events to broadcast at the end of the tick.
@@ -123,6 +125,7 @@ impl Chat {
             problems: Problems::default(),
             salts: Salts::default(),
             calls: calls::Calls::default(),
+            app_requests: Vec::new(),
             site_batch: SiteBatch::default(),
             public_urls: Vec::new(),
             audit_filter: None,

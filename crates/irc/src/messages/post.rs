@@ -195,7 +195,7 @@ impl Author {
             account: user.account,
             source: names::source(&plain_name(name, user.account), user.account),
             login: user.login.as_deref().map(names::nick),
-            is_bot: user.profile.bot || user.account.is_webhook(),
+            is_bot: user.profile.bot || user.account.is_bot(),
         }
     }
 

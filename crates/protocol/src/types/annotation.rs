@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::button::Button;
 use crate::types::event::{Change, Event, Identity, Merge};
 use crate::types::id::{AccountId, EventId, Mid};
 use crate::types::mentioned::MentionedUsers;
@@ -83,9 +84,9 @@ impl Event {
         Some((message.in_room(self.room), change.nick, annotation))
     }
 
-    /// Whom an edit names. That follows its annotation.
+    /// Whom an edit names, and its buttons. They follow its annotation.
     #[doc(hidden)]
-    pub fn mentioned_in_edit(&self) -> MentionedUsers {
+    pub fn edit_trailer(&self) -> (MentionedUsers, Vec<Button>) {
         let value = self.change().map(|change| change.value).unwrap_or_default();
         postcard::from_bytes::<(Annotation, _)>(&value).map(|(_, it)| it).unwrap_or_default()
     }

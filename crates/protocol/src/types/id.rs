@@ -333,6 +333,21 @@ impl AccountId {
         is_uuid_v8(self.0, b'w')
     }
 
+    /// A new app. The ID holds its time.
+    pub const fn of_app(unix_ms: u64, random: u128) -> Self {
+        Self(uuid_v8(((unix_ms as u128) << 80) | (random & ((1 << 80) - 1)), b'a'))
+    }
+
+    /// Whether it was made by [`Self::of_app`].
+    pub const fn is_app(self) -> bool {
+        is_uuid_v8(self.0, b'a')
+    }
+
+    /// Whether it is a webhook or an app.
+    pub const fn is_bot(self) -> bool {
+        self.is_webhook() || self.is_app()
+    }
+
     /// When it was created, in Unix milliseconds.
     pub const fn made_ms(self) -> u64 {
         uuid_v7_ms(self.0)

@@ -11,6 +11,7 @@ use chatty_derive::{Fields, update};
 use serde::{Deserialize, Serialize};
 
 use crate::types::attention::{self, Attention};
+use crate::types::button::Button;
 use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
 use crate::types::file::Attachment;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
@@ -102,6 +103,10 @@ pub struct Extras {
     /// Whether it notifies the users whom it mentions with `@`, or its recipient, until they acknowledge it.
     #[serde(skip)]
     pub is_urgent: bool,
+    /// Its buttons, if an app sends it.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub buttons: Vec<Button>,
 }
 
 impl Extras {
@@ -134,6 +139,9 @@ pub struct Edit {
     /// Whom it names. It is encoded at the end of the message or the update.
     #[serde(skip)]
     pub mentioned: MentionedUsers,
+    /// The buttons that replace the message's. They follow whom it names.
+    #[serde(skip)]
+    pub buttons: Vec<Button>,
 }
 
 impl Edit {
@@ -236,6 +244,9 @@ pub struct MessageDetails {
     /// Whom its current text names. If that is recorded, it follows the attention.
     #[serde(skip)]
     pub mentioned: MentionedUsers,
+    /// Its current buttons. If it has any, they follow whom it names.
+    #[serde(skip)]
+    pub buttons: Vec<Button>,
 }
 
 impl MessageDetails {
@@ -251,13 +262,15 @@ impl MessageDetails {
             tags: String::new(),
             attention,
             mentioned: MentionedUsers::UNRECORDED,
+            buttons: Vec::new(),
         }
     }
 
     /// The details of a new message that may have a file.
     pub fn with_extras(salt: [u8; 16], extras: Extras) -> Self {
         let attention = Attention { is_thread_only: extras.is_thread_only, ..Attention::default() };
-        Self { file: extras.file, tags: extras.tags, attention, ..Self::new(salt, extras.reply) }
+        let Extras { file, tags, buttons, .. } = extras;
+        Self { file, tags, attention, buttons, ..Self::new(salt, extras.reply) }
     }
 
     /// The message's text without its file's label.
@@ -272,7 +285,8 @@ impl MessageDetails {
         let mut bytes = postcard::to_extend(&(mentions, access, manner, self), body.encode())
             .unwrap_or_default();
         bytes.extend(self.file.iter().flat_map(to_bytes));
-        let has_attention = self.attention != Attention::default() || self.mentioned.is_recorded();
+        let has_trailer = self.mentioned.is_recorded() || !self.buttons.is_empty();
+        let has_attention = self.attention != Attention::default() || has_trailer;
         if !self.tags.is_empty() || has_attention {
             bytes.push(0);
             bytes.extend_from_slice(self.tags.as_bytes());
@@ -281,8 +295,8 @@ impl MessageDetails {
             bytes.push(attention::SEPARATOR);
             bytes.extend(to_bytes(&self.attention));
         }
-        if self.mentioned.is_recorded() {
-            bytes.extend(to_bytes(&self.mentioned));
+        if has_trailer {
+            bytes.extend(to_bytes(&(&self.mentioned, &self.buttons)));
         }
         bytes
     }
@@ -342,33 +356,33 @@ pub struct MessageUpdate {
     pub(crate) access: Vec<EventId>,
 }
 
-/// An update, followed by whom its edit names.
+/// An update, followed by whom its edit names and its buttons.
 #[derive(Serialize, Deserialize)]
 struct EncodedUpdate {
     fields: (Identity, Annotations, Option<UpdateCause>, Vec<EventId>),
-    #[serde(deserialize_with = "super::trailing", skip_serializing_if = "is_unrecorded")]
-    mentioned: MentionedUsers,
+    #[serde(deserialize_with = "super::trailing", skip_serializing_if = "is_empty")]
+    trailer: (MentionedUsers, Vec<Button>),
 }
 
-const fn is_unrecorded(mentioned: &MentionedUsers) -> bool {
-    !mentioned.is_recorded()
+const fn is_empty((mentioned, buttons): &(MentionedUsers, Vec<Button>)) -> bool {
+    !mentioned.is_recorded() && buttons.is_empty()
 }
 
 impl From<MessageUpdate> for EncodedUpdate {
     fn from(MessageUpdate { message, mut annotations, cause, access }: MessageUpdate) -> Self {
-        let mentioned = annotations.edit.as_mut().map(|edit| std::mem::take(&mut edit.mentioned));
-        Self {
-            fields: (message, annotations, cause, access),
-            mentioned: mentioned.unwrap_or_default(),
-        }
+        let take = |edit: &mut Edit| {
+            (std::mem::take(&mut edit.mentioned), std::mem::take(&mut edit.buttons))
+        };
+        let trailer = annotations.edit.as_mut().map(take);
+        Self { fields: (message, annotations, cause, access), trailer: trailer.unwrap_or_default() }
     }
 }
 
 impl From<EncodedUpdate> for MessageUpdate {
-    fn from(EncodedUpdate { fields, mentioned }: EncodedUpdate) -> Self {
+    fn from(EncodedUpdate { fields, trailer }: EncodedUpdate) -> Self {
         let (message, mut annotations, cause, access) = fields;
         if let Some(edit) = &mut annotations.edit {
-            edit.mentioned = mentioned;
+            (edit.mentioned, edit.buttons) = trailer;
         }
         Self { message, annotations, cause, access }
     }
@@ -438,12 +452,13 @@ impl Event {
             details.tags.push_str(str::from_utf8(tags).unwrap_or_default());
             let attention = parts.next().and_then(|bytes| postcard::take_from_bytes(bytes).ok());
             (details.attention, rest) = attention.unwrap_or_default();
-            details.mentioned = postcard::from_bytes(rest).unwrap_or_default();
+            (details.mentioned, details.buttons) = postcard::from_bytes(rest).unwrap_or_default();
         }
         let text = details.caption(text);
         if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
             text.clone_into(&mut edit.text);
             edit.mentioned.clone_from(&details.mentioned);
+            edit.buttons.clone_from(&details.buttons);
         }
         details
     }
@@ -486,7 +501,8 @@ impl Event {
             // They may repeat the old text.
             details.tags.clear();
             let edit = details.annotations.as_ref().and_then(|it| it.edit.as_ref());
-            details.mentioned = edit.map(|edit| edit.mentioned.clone()).unwrap_or_default();
+            (details.mentioned, details.buttons) =
+                edit.map(|edit| (edit.mentioned.clone(), edit.buttons.clone())).unwrap_or_default();
             *text = new_text;
         }
         Self { body: details.encode_after(&body, &besides), ..*self }
@@ -565,6 +581,7 @@ mod tests {
             time_ms: 6,
             text: text.into(),
             mentioned: MentionedUsers::UNRECORDED,
+            buttons: Vec::new(),
         };
         Annotations { edit: Some(edit), ..Annotations::default() }
     }

@@ -4,6 +4,7 @@ pub mod activity;
 pub mod annotation;
 pub mod attention;
 pub mod audit;
+pub mod button;
 pub mod call;
 pub mod strings;
 pub mod event;

@@ -65,4 +65,6 @@ pub enum Selection {
         /// The maximum number of messages.
         limit: u32,
     },
+    /// The messages whose IDs are from the first to the second. Both must be of the same millisecond.
+    WithIds(Mid, Mid),
 }

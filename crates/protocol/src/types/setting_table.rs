@@ -101,6 +101,8 @@ settings! {
         "Where push services can reach you. Without it, they get the web app's address.";
     PUSH_EXTRA_HOSTS = "push.extra_hosts", Hosts, "", None,
         "Further push services that users can subscribe with, even on a private network.";
+    APPS_PRIVATE_HOSTS = "apps.private_hosts", Hosts, "", None,
+        "The hosts on a private network that the request URLs of apps can name, also without HTTPS.";
     SITE_AWAY_HOURS = "sites.away_hours", Number(0, 87_600), "168", None,
         "How long a site may be away before `chatty health` fails. 0 means no limit.";
     BACKUP_FOLDER = "backup.folder", Folder, "", None,

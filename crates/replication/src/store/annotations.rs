@@ -233,8 +233,11 @@ impl<'a, V: View> AnnotationReader<'a, V> {
         };
         Ok(event.and_then(|event| match event.annotation()?.2.kind {
             AnnotationKind::Edit { text, .. } => {
-                let mentioned = event.mentioned_in_edit();
-                Some(EditFields { mid: event.mid, time_ms: event.wall_ms, text, mentioned }.build())
+                let (mentioned, buttons) = event.edit_trailer();
+                Some(
+                    EditFields { mid: event.mid, time_ms: event.wall_ms, text, mentioned, buttons }
+                        .build(),
+                )
             }
             _ => None,
         }))

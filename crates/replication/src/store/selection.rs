@@ -35,13 +35,13 @@ pub(super) fn select<V: View>(
         Selection::These(messages) => {
             (entries_of(view, messages.iter().map(|message| message.in_room(room)))?, false)
         }
-        Selection::WithId(mid) => {
+        Selection::WithIds(mid, last) | Selection::WithId(mid @ last) => {
             let (last_room, account) = (RoomId::new(u128::MAX), AccountId::new(u128::MAX));
             let before = mid.bits().checked_sub(1).map(Mid::new);
             let before = before.map(|mid| Identity { room: last_room, account, mid });
             let found = view.identities(before.as_ref(), mid.unix_ms(), SAME_ID_MAX)?;
             let found = found.into_iter().map(|(identity, _)| identity);
-            (entries_of(view, found.filter(|of| of.mid == *mid && of.room == room))?, false)
+            (entries_of(view, found.filter(|of| of.mid <= *last && of.room == room))?, false)
         }
         Selection::After { key, limit } => {
             forward_page(view, room, Timeline::whole(room), *key, bounded(limit), fits)?

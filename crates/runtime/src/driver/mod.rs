@@ -87,14 +87,14 @@ impl Clock {
     }
 }
 
-/// Starts sending the replica's new push notifications.
-type SendPushes = Box<dyn FnMut(&mut Replica) + Send + Sync>;
+/// Starts sending the replica's new push notifications and requests to apps.
+type SendRequests = Box<dyn FnMut(&mut Replica) + Send + Sync>;
 
 /// The parts of a server that its driver controls or reports to.
 pub struct DriverServices {
     pub disk: Disk,
     pub attachments: Files,
-    pub send_pushes: SendPushes,
+    pub send_requests: SendRequests,
     pub links: Links,
     pub media: chatty_media::Media,
     pub cluster: watch::Sender<ClusterState>,
@@ -111,7 +111,7 @@ pub struct Driver {
     disk: Disk,
     attachments: Files,
     passwords: PasswordWorker,
-    send_pushes: SendPushes,
+    send_requests: SendRequests,
     links: Links,
     media: chatty_media::Media,
     /// What the other tasks know of the cluster, and what hellos announce.
@@ -186,7 +186,7 @@ impl Driver {
         let DriverServices {
             disk,
             attachments,
-            send_pushes,
+            send_requests,
             links,
             media,
             cluster,
@@ -202,7 +202,7 @@ impl Driver {
             disk,
             attachments,
             passwords,
-            send_pushes,
+            send_requests,
             links,
             media,
             cluster,
@@ -325,7 +325,7 @@ impl Driver {
             self.on_output(output);
         }
         self.deliver();
-        (self.send_pushes)(&mut self.replica);
+        (self.send_requests)(&mut self.replica);
         if let Some((plan, offers)) = self.replica.poll_media() {
             self.media.set_plan(plan, offers);
         }

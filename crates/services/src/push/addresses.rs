@@ -1,4 +1,4 @@
-//! Keeps pushes away from private networks, whatever a push service's name resolves to.
+//! Keeps pushes and requests to apps away from private networks, whatever a name resolves to.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -30,7 +30,7 @@ const NOT_PUBLIC: [&str; 17] = [
 ];
 
 /// The resolved addresses that may be contacted. A host that the operator listed may have any.
-pub(super) fn allowed(
+pub(crate) fn allowed(
     resolved: impl Iterator<Item = SocketAddr>,
     is_listed: bool,
 ) -> Vec<SocketAddr> {

@@ -7,7 +7,7 @@
 //! - `http`: the request and the meaning of its response
 //! - `addresses`: which IP addresses may be contacted
 
-mod addresses;
+pub(crate) mod addresses;
 mod encrypt;
 mod http;
 mod payload;

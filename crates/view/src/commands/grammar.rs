@@ -472,3 +472,8 @@ fn perhaps_a_password() -> String {
                                   NAME PASS. To send it as a message, start with two slashes."
     )
 }
+
+/// Whether a word after a slash is one of chatty's commands, or might precede a password.
+pub(crate) fn is_built_in(word: &str) -> bool {
+    table::canonical_command(word).is_some() || is_irc_login(word)
+}

@@ -71,6 +71,8 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         stands_for: None,
         has_unsaved_text: false,
         mentioned: details.mentioned,
+        buttons: details.buttons,
+        private: None,
     })
 }
 
@@ -125,6 +127,7 @@ impl RawEntry {
         if let Some(edit) = edit {
             self.set_text(&edit.text);
             self.mentioned.clone_from(&edit.mentioned);
+            self.buttons.clone_from(&edit.buttons);
             (self.edit, self.is_edited) = (Some(edit.mid), edit.edited_ms().is_some());
         }
         let is_same =
@@ -141,6 +144,7 @@ impl RawEntry {
             self.text.clone_from(&other.text);
             self.markup.clone_from(&other.markup);
             self.mentioned.clone_from(&other.mentioned);
+            self.buttons.clone_from(&other.buttons);
         }
     }
 

@@ -11,9 +11,11 @@ use std::sync::Arc;
 
 use chatty_protocol::client::Ticket;
 use chatty_protocol::event::Identity;
+use chatty_protocol::features::apps::PrivateReply;
 use chatty_protocol::id::{AccountId, Mid};
 use chatty_protocol::time::Key;
 use chatty_protocol::types::attention::Attention;
+use chatty_protocol::types::button::Button;
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::mentioned::MentionedUsers;
 use chatty_protocol::types::message::{MessageRef, Reaction, Reply};
@@ -74,6 +76,9 @@ pub(crate) struct RawEntry {
     pub(crate) has_unsaved_text: bool,
     /// Whom its text names with `@`.
     pub(crate) mentioned: MentionedUsers,
+    pub(crate) buttons: Vec<Button>,
+    /// The private reply that it shows.
+    pub(crate) private: Option<Box<PrivateReply>>,
 }
 
 /// The loaded entries of one conversation.

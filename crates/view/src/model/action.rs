@@ -138,6 +138,8 @@ pub enum Action {
     Attention(AttentionAction),
     /// Concerns profiles, the directory or custom emoji.
     People(PeopleAction),
+    /// Does something with an app.
+    Apps(super::AppAction),
     /// Does something about a call.
     Call(super::CallAction),
     /// Organises rooms, or uses the panel of pins and files.

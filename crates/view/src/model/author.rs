@@ -38,6 +38,8 @@ impl Author {
 pub const fn author_tag(account: AccountId) -> Option<&'static str> {
     if account.is_webhook() {
         Some("bot")
+    } else if account.is_app() {
+        Some("app")
     } else if account.is_imported() {
         Some("imported")
     } else {
@@ -50,6 +52,8 @@ pub const fn author_tag(account: AccountId) -> Option<&'static str> {
 pub fn author_label(account: AccountId, nick: &str) -> String {
     if account.is_webhook() {
         tr!("view-author-bot", "{nick} (bot)", nick = bare(nick))
+    } else if account.is_app() {
+        tr!("view-author-app", "{nick} (app)", nick)
     } else if account.is_imported() {
         tr!("view-author-imported", "{nick} (imported)", nick = bare(nick))
     } else {

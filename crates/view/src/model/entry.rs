@@ -88,6 +88,10 @@ pub struct TimelineEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "ts", ts(optional))]
     pub mentioned: Option<Vec<Author>>,
+    /// Its buttons, if it has any or is an app's private reply.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub app: Option<super::AppEntry>,
     /// Its text with the markup left in and its file's label, if it has either, for the released types.
     #[serde(skip)]
     pub(crate) unformatted: Option<Vec<Span>>,

@@ -53,6 +53,8 @@ pub struct Snapshot {
     pub rooms: RoomsState,
     /// The calls, if the view has [them](crate::View::with_calls).
     pub calls: super::CallsState,
+    /// The apps, if the view has [them](crate::View::with_apps).
+    pub apps: super::AppsState,
 }
 
 /// The state of the connection to the cluster.

@@ -48,6 +48,7 @@ impl View {
                 self.files.tickets.renew();
                 self.rooms.panel.reload();
                 self.watch_calls();
+                self.load_apps();
                 self.resume_after_login();
                 self.account.login_step.on_attached(
                     &mut self.composer,
@@ -165,6 +166,7 @@ impl View {
             && !self.rooms.panel.on_update(update, &mut self.conversations)
             && !self.push.on_update(update)
             && !self.on_call_update(update)
+            && !self.on_app_update(update)
             && !self.route_message_update(update)
         {
             self.account.on_update(update, &mut self.session);

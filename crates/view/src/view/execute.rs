@@ -45,6 +45,11 @@ impl View {
             Action::Rooms(action) => self.act_on_rooms(action),
             Action::People(action) => self.people.act(action, &mut self.session),
             Action::SetDraft(text) => {
+                if text.starts_with('/')
+                    && !self.composer.draft(&self.conversations).starts_with('/')
+                {
+                    self.load_apps();
+                }
                 self.typists.on_draft_typed(
                     &text,
                     &self.composer,
@@ -89,6 +94,7 @@ impl View {
                 self.preferences.mute(conv, Switch::Off, &mut self.conversations, &mut self.session)
             }
             Action::TestPush => self.push.send_test(&mut self.session),
+            Action::Apps(action) => self.act_on_app(action),
             Action::Call(action) => self.act_on_call(action),
             Action::LoadPushKey => self.push.load_key(),
             Action::SubscribePush(endpoint, p256dh, auth) => {

@@ -45,6 +45,7 @@ impl View {
             clock_ms: self.session.clock_ms(),
             push: self.push.render(&self.session),
             calls: self.render_calls(),
+            apps: self.render_apps(),
             uploads: self.files.render_uploads(),
             upload_checks: self.files.uploads.checks().to_vec(),
             activity: self.render_activity(),
@@ -260,6 +261,7 @@ impl View {
             rich_text: entry.markup.as_ref().and_then(|markup| markup.rich_spans(matcher)),
             unformatted,
             pending,
+            app: super::apps::render_entry(entry),
             file: self.files.render(conv, entry, &self.session),
             ..TimelineEntry::default()
         };
@@ -296,6 +298,7 @@ impl View {
             rooms.map(|(_, c)| c.name.as_str()),
             self.conversations.completion_names(&self.session).into_iter(),
         );
+        found.extend(self.apps.complete(before));
         if self.session.has_activity() && crate::commands::grammar::password_at(before).is_none() {
             found.extend(self.attention.rules.complete(before, &self.conversations));
         }

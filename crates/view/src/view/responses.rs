@@ -241,6 +241,7 @@ impl View {
                 self.account.on_directory(list.rooms);
                 self.account.mark_default_rooms(self.rooms.defaults());
             }
+            (RequestPurpose::ChangeApp, _) => self.on_app_changed(None),
             (RequestPurpose::Organise(purpose), answer) => {
                 self.on_room_response(ticket, conv, purpose, Ok(&answer))
             }
@@ -517,6 +518,8 @@ impl View {
             }
             RequestPurpose::Restrictions if is_too_old => return,
             RequestPurpose::Background => return,
+            RequestPurpose::Interaction(id) => return self.on_interaction_refused(id, failure),
+            RequestPurpose::ChangeApp => return self.on_app_changed(Some(failure)),
             RequestPurpose::Call(attempt) => return self.calls.on_refused(attempt, failure),
             RequestPurpose::People(purpose) => {
                 return self.people.on_response(

@@ -95,6 +95,9 @@ impl View {
         if self.composer.awaits().is_some() && input != ParsedInput::Quit {
             return self.composer.submit_ahead();
         }
+        if self.submit_to_app(active, &draft) {
+            return;
+        }
         if let ParsedInput::Text(_) | ParsedInput::Marked(..) = input
             && let Some(reason) = self.conversations.read_only_reason(active)
         {

@@ -26,7 +26,7 @@ export const handleBeside = (profile: Profile | null): string | null =>
   profile?.name && profile.is_name_ambiguous ? `@${profile.nick}` : null;
 
 export const tagText = (tag: string): string =>
-  tag === "bot" ? t("people-tag-bot") : t("people-tag-imported");
+  tag === "bot" ? t("people-tag-bot") : tag === "app" ? t("apps-tag") : t("people-tag-imported");
 
 /** An imported author needs a tag only if the name could be someone else's, or until that is known. */
 export const shownTag = ({ tag }: PersonRef, profile: Profile | null): string | null =>

@@ -12,6 +12,7 @@ export const ADMIN_PAGES = [
   "default_rooms",
   "settings",
   "servers",
+  "apps",
   "audit",
 ] as const;
 

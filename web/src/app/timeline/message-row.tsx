@@ -16,6 +16,7 @@ import {
   type RowHighlight,
   isMessage,
 } from "../messages/message-actions";
+import { AppButtons } from "../messages/app-buttons";
 import { Reactions } from "../messages/reactions";
 import { Acknowledgements, UrgentTag } from "../messages/urgency";
 import { ThreadSummary } from "../thread/thread-summary";
@@ -168,6 +169,9 @@ export class MessageRow extends Component<Props, State> {
         )}
         {part !== "heading" && (
           <>
+            {entry.app && (
+              <AppButtons app={entry.app} entry={entry.id} tabIndex={tabIndex} act={actions.act} />
+            )}
             <Reactions entry={entry} actions={actions} tabIndex={tabIndex} />
             {summary(tabIndex)}
             {entry.is_pinned && (

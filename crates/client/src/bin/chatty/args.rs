@@ -163,6 +163,9 @@ pub enum Command {
         #[arg(long = "revoke", alias = "take-back", value_name = "ID", value_parser = device)]
         take_back: Option<DeviceId>,
     },
+    /// Create, list, change or remove apps, such as bots that were written for Slack.
+    #[command(subcommand)]
+    App(crate::commands::apps::AppCommand),
     /// Create, list or revoke tokens for the HTTP API.
     #[command(subcommand)]
     Token(crate::commands::tokens::TokenCommand),

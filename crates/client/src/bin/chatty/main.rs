@@ -144,6 +144,7 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         Some(Command::Identity(command)) => commands::identities::run(context, command).await,
         Some(Command::Admin(command)) => commands::administrators::run(context, command).await,
         Some(Command::Audit(arguments)) => commands::audit::run(context, arguments).await,
+        Some(Command::App(command)) => commands::apps::run(context, command).await,
         Some(Command::Token(command)) => commands::tokens::run(context, command).await,
         Some(Command::DeleteAccount(arguments)) => {
             commands::delete_account::run(context, arguments).await

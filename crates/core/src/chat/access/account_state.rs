@@ -42,7 +42,7 @@ impl Inactivity {
     pub(crate) const fn stops(self, scope: Scope) -> bool {
         match scope {
             Scope::Anonymous | Scope::Visitor | Scope::Guest | Scope::Login | Scope::App => true,
-            Scope::ApiToken => !matches!(self, Self::LacksFactor),
+            Scope::ApiToken | Scope::Bot => !matches!(self, Self::LacksFactor),
             // A room's alerts must not stop because someone has left or is on holiday.
             Scope::Webhook => matches!(self, Self::Suspended | Self::RefusedByProvider),
         }
@@ -92,6 +92,14 @@ pub(crate) fn check_active(
         Inactivity::RefusedByProvider => bug!(RefusedUsersWebhookPosts),
         Inactivity::Suspended | Inactivity::LacksFactor | Inactivity::SignOnExpired => false,
     };
+    let is_inactive = |(user, _)| check_active(rooms, now_ms, user, Scope::Webhook).is_err();
+    if rooms.app(account).is_some_and(is_inactive) {
+        let reason = text!(
+            "app-paused",
+            "this app is paused, because the account of its responsible user is not active"
+        );
+        return Err((Why::Forbidden, reason));
+    }
     let mut states = Inactivity::ALL.into_iter().filter(|it| it.stops(scope) && !is_ignored(*it));
     states.try_for_each(|state| state.check(rooms, now_ms, account))
 }

@@ -342,7 +342,8 @@ pub(crate) fn removal_of(
         Some((_, Membership::Kicked { by, reason })) => {
             Some(Removal { by: by.clone(), reason: reason.clone(), ban: None })
         }
-        _ => None,
+        // That user could read the room with the app's token.
+        _ => removal_of(rooms, now_ms, rooms.app(account)?.0, room),
     }
 }
 

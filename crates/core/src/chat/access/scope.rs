@@ -23,6 +23,8 @@ pub(crate) enum Scope {
     /// An app password or an IRC certificate.
     App,
     ApiToken,
+    /// The token of an app.
+    Bot,
     Webhook,
 }
 
@@ -31,7 +33,12 @@ impl Scope {
     pub(crate) const fn is_full(self) -> bool {
         match self {
             Self::Guest | Self::Login => true,
-            Self::Anonymous | Self::Visitor | Self::App | Self::ApiToken | Self::Webhook => false,
+            Self::Anonymous
+            | Self::Visitor
+            | Self::App
+            | Self::ApiToken
+            | Self::Bot
+            | Self::Webhook => false,
         }
     }
 }
@@ -87,7 +94,7 @@ impl Credential {
 
     pub(crate) fn scope(self, rooms: &Rooms, account: AccountId) -> Scope {
         if self.api_token.is_some() {
-            return Scope::ApiToken;
+            return if account.is_app() { Scope::Bot } else { Scope::ApiToken };
         }
         if self.login.is_none() {
             return if account.is_of_visitor() { Scope::Visitor } else { Scope::Guest };

@@ -9,6 +9,7 @@
 //! `docs/internals/adding-a-feature.md` walks through an example.
 
 pub mod admin;
+pub mod apps;
 pub mod call;
 pub mod members;
 pub mod moderation;

@@ -34,7 +34,8 @@ impl Scopes {
     pub(crate) const ACCOUNT: Self = Self::FULL.and(Scope::App);
     pub(crate) const CHAT: Self = Self::ACCOUNT.and(Scope::Visitor);
     /// For what the HTTP API offers.
-    pub(crate) const API: Self = Self::CHAT.and(Scope::ApiToken);
+    pub(crate) const API: Self = Self::CHAT.and(Scope::ApiToken).and(Scope::Bot);
+    pub(crate) const BOT: Self = Self(0).and(Scope::Bot);
 
     pub(crate) const fn and(self, scope: Scope) -> Self {
         Self(self.0 | 1 << scope as u8)

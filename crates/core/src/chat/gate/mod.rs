@@ -114,6 +114,8 @@ pub(crate) fn check_credential(
     if !rooms.is_account_deleted(account) {
         if let Some(token) = credential.api_token {
             api_tokens::check(rooms, account, token)?;
+        } else if account.is_app() {
+            return Err((Why::BadToken, "an app can only use its own tokens".into()));
         } else if let Err(reason) = rooms.accepts_token(account, credential.login.as_ref()) {
             let reason = logout_reason(rooms, account, credential.login.as_ref(), reason);
             return Err((Why::BadToken, reason));
@@ -192,6 +194,9 @@ impl RequestContext<'_> {
     /// Checks that a user can be given a role. Only administrators learn why not.
     pub(crate) fn require_eligible(&self, user: AccountId) -> Result<(), Refusal> {
         let (rooms, now_ms) = (self.rooms(), self.clock_ms());
+        if user.is_app() {
+            return Err((Why::Forbidden, text!("app-has-no-role", "an app can't have a role")));
+        }
         if !access::is_removed(rooms, now_ms, user) {
             return Ok(());
         }
@@ -221,9 +226,12 @@ fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal 
         return (Why::Invalid, "send this before attaching, on a new connection".into());
     }
     let reason = match scope {
+        _ if allowed == Scopes::BOT && scope != Scope::ApiToken => "only an app can do that".into(),
         Scope::Anonymous | Scope::Webhook => "attach first".into(),
         Scope::Visitor => "you need an account for that; register first".into(),
-        Scope::ApiToken => "an API token can only read and post; log in to do that".into(),
+        Scope::ApiToken | Scope::Bot => {
+            "an API token can only read and post; log in to do that".into()
+        }
         Scope::Guest | Scope::Login => {
             text!("devices-need-login", "register first, to use your account on other devices")
         }

@@ -71,8 +71,11 @@ impl Chat {
         Ok(Credential { device, ..credential })
     }
 
-    /// Ends those of an account's sessions that the gate would not admit now.
+    /// Ends the sessions of an account and its apps that the gate would not admit now.
     pub(crate) fn review_sessions(&mut self, node: &mut Node, now_ms: u64, account: AccountId) {
+        for app in Vec::from_iter(self.rooms.apps_of(account)) {
+            self.review_sessions(node, now_ms, app);
+        }
         for id in Vec::from_iter(self.sessions.index.of(account)) {
             let Some(credential) = self.sessions.credential(id) else { continue };
             match check_credential(&self.rooms, now_ms, account, credential) {

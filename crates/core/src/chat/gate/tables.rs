@@ -6,13 +6,14 @@ use super::{Access, Audit, ChatRank, Needs};
 use crate::chat::access::{self, Inactivity, Scope};
 use crate::chat::features::*;
 
-const SCOPES: [(Scope, &str); 6] = [
+const SCOPES: [(Scope, &str); 7] = [
     (Scope::Anonymous, "none"),
     (Scope::Visitor, "visitor"),
     (Scope::Guest, "guest"),
     (Scope::Login, "login"),
     (Scope::App, "app"),
     (Scope::ApiToken, "API"),
+    (Scope::Bot, "bot"),
 ];
 
 fn row<R>(name: &str, access: Access<R>) -> [String; 4] {

@@ -7,6 +7,7 @@ use chatty_protocol::features::account::notifications::NotificationPreferences;
 use chatty_protocol::features::account::settings::{Setting, Switch};
 use chatty_protocol::features::admin::identities::{IdentityContact, IdentityProfile};
 use chatty_protocol::features::admin::suspend::Term;
+use chatty_protocol::features::apps::{AppSetup, AppSocket};
 use chatty_protocol::features::profiles::UserStatus;
 use chatty_protocol::features::room::policy::{Door, Listing, Writers};
 use chatty_protocol::features::timeline::pins::Place;
@@ -328,6 +329,14 @@ registers! {
     CONVERSATION = 80 since 6, revokes Nothing, notifies [] {
         /// The accounts from which a group conversation's ID is derived.
         conversation_members(room: RoomId) at (room, 0) => BTreeSet<AccountId>, First;
+    }
+    APP = 81 since 6, revokes Nothing, notifies [] {
+        /// Its responsible user, who never changes, and its setup.
+        app(id: AccountId) at (cluster(), id.bits()) => (AccountId, AppSetup), Last;
+    }
+    APP_STATE = 82 since 6, revokes Nothing, notifies [] {
+        app_socket(id: AccountId) at (own(id), 0) => AppSocket, Last;
+        app_refusal(id: AccountId) at (own(id), 1) => &'a str, Last;
     }
 }
 

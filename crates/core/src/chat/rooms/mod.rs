@@ -14,6 +14,7 @@
 //! - `simulation_accessors.rs`: accessors for simulations only
 
 mod administrators;
+mod apps;
 pub(crate) mod authors;
 pub(crate) mod bans;
 pub(crate) mod cluster_settings;

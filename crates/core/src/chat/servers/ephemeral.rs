@@ -3,6 +3,7 @@
 //! Each kind has a number that is never reused. A server skips the kinds that it does not know.
 
 use crate::chat::features::account::{approval, positions};
+use crate::chat::features::apps;
 use crate::chat::features::room::entry;
 use crate::chat::features::timeline::{signals, typing};
 use crate::chat::history::positions::POSITION_EVENT;
@@ -61,6 +62,7 @@ impl Chat {
             }
             calls::CALL_EVENT => self.calls.receive(node, server_name, &event),
             calls::DECLINED_EVENT => calls::show_declined(self, node, event.room, event.account),
+            apps::APP_EVENT => apps::deliver(self, node, now, &event),
             problems::PROBLEMS_EVENT => self.problems.receive(server_name, &event),
             NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(server_name, &event),
             PROFILE_EVENT => GatewayContext::new(self, node, now).on_profile(&event),

@@ -15,6 +15,7 @@ fn edited(entry: &Line, text: &str) -> MessageUpdate {
         time_ms: 1,
         text: text.into(),
         mentioned: Default::default(),
+        buttons: Vec::new(),
     });
     MessageUpdate::new(entry.identity().unwrap(), Annotations { edit, ..Annotations::default() })
 }

@@ -150,6 +150,10 @@ actions! {
     TokenRevoked = "token-revoked", Integrations, "{actor} revoked an API token";
     WebhookCreated = "webhook-created", Integrations, "{actor} created the webhook {target} in {room}";
     WebhookRevoked = "webhook-revoked", Integrations, "{actor} revoked the webhook {target} in {room}";
+    AppCreated = "app-created", Integrations, "{actor} created the app {target}";
+    AppChanged = "app-changed", Integrations, "{actor} changed the app {target}";
+    AppTokensReplaced = "app-tokens-replaced", Integrations, "{actor} replaced the tokens of the app {target}";
+    AppRemoved = "app-removed", Integrations, "{actor} removed the app {target}";
     RoomRenamed = "room-renamed", Rooms, "{actor} renamed {room}";
     RoomAccessChanged = "room-access-changed", Rooms, "{actor} changed who can join, find or post in {room}";
     RoomRetentionChanged = "room-retention-changed", Rooms, "{actor} changed how long {room} keeps messages";

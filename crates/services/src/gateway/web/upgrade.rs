@@ -79,6 +79,11 @@ pub(super) fn upgrade_to_irc(
     Ok(switch_protocols(accepted, subprotocol.map(Subprotocol::name)))
 }
 
+/// The response that accepts a WebSocket without a subprotocol.
+pub(super) fn accept_plain(headers: &HeaderMap) -> Result<HttpResponse, &'static str> {
+    Ok(switch_protocols(accept(headers, None)?, None))
+}
+
 /// The first IRC subprotocol that the client offers.
 pub(super) fn irc_subprotocol(headers: &HeaderMap) -> Option<Subprotocol> {
     list(headers, SEC_WEBSOCKET_PROTOCOL)

@@ -70,7 +70,7 @@ where
     close(open(stream).await, ended).await;
 }
 
-async fn open<S>(stream: S) -> WebSocketStream<S>
+pub(super) async fn open<S>(stream: S) -> WebSocketStream<S>
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {

@@ -4,6 +4,7 @@ pub(crate) mod accounts;
 pub(crate) mod activity;
 pub(crate) mod admin;
 pub(crate) mod administrators;
+pub(crate) mod apps;
 pub(crate) mod audit;
 pub(crate) mod delete_account;
 pub(crate) mod download;

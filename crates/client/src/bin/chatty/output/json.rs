@@ -121,7 +121,7 @@ impl<'a> MessageObject<'a> {
             }),
             replies: Some(message.replies).filter(|replies| *replies > 0),
             file: message.file.as_ref().map(|file| FileObject::new(file, message.caption())),
-            bot: message.account.is_webhook(),
+            bot: message.account.is_bot(),
             imported: message.account.is_imported(),
             thread_only: attention.is_thread_only,
             room_mention: attention

@@ -12,6 +12,7 @@ pub use chatty_protocol::features::account::api_tokens::{
 };
 
 use crate::bugs::bug;
+use crate::chat::features::apps::{APP_TOKEN_PREFIX, BOT_TOKEN_PREFIX};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
@@ -38,7 +39,7 @@ fn register(rooms: &Rooms, account: AccountId, id: ApiTokenId) -> Option<Option<
 }
 
 /// An account's working tokens.
-fn active(rooms: &Rooms, account: AccountId) -> impl Iterator<Item = ApiToken> {
+pub(crate) fn active(rooms: &Rooms, account: AccountId) -> impl Iterator<Item = ApiToken> {
     rooms.features(API_TOKEN, RoomId::own(account)).filter_map(move |(subkey, ..)| {
         let id = ApiTokenId::of_subkey(subkey);
         check(rooms, account, id).ok()?;
@@ -75,22 +76,35 @@ pub(crate) fn check(
     Err((Why::BadToken, reason))
 }
 
-fn seal(key: &TokenKey, account: AccountId, id: ApiTokenId) -> Secret {
+/// What the tokens of users and of apps start with.
+pub const PREFIXES: [&str; 3] = [API_TOKEN_PREFIX, BOT_TOKEN_PREFIX, APP_TOKEN_PREFIX];
+
+pub(crate) fn seal(key: &TokenKey, prefix: &str, account: AccountId, id: ApiTokenId) -> Secret {
     let mut bytes = [&account.to_bytes()[..], &id.0.to_be_bytes()].concat();
     bytes.extend(key.sign("chatty 1 API tokens", &bytes).to_be_bytes());
-    Secret::new(format!("{API_TOKEN_PREFIX}{}", Secret::of(&bytes).reveal()))
+    Secret::new(format!("{prefix}{}", Secret::of(&bytes).reveal()))
 }
 
 /// The account and ID in a token, or `None` if this cluster did not sign it.
 pub(crate) fn open(key: &TokenKey, token: &[u8]) -> Option<(AccountId, ApiTokenId)> {
-    let encoded = str::from_utf8(token).ok()?.strip_prefix(API_TOKEN_PREFIX)?;
+    let text = str::from_utf8(token).ok()?;
+    let (prefix, encoded) =
+        PREFIXES.into_iter().find_map(|it| Some((it, text.strip_prefix(it)?)))?;
     let bytes = Secret::new(encoded).bytes()?;
     let (account, rest) = bytes.split_first_chunk()?;
     let account = AccountId::from_bytes(*account);
     let id = ApiTokenId(u64::from_be_bytes(*rest.first_chunk()?));
     // `blake3::Hash` compares in constant time.
-    let expected = blake3::hash(seal(key, account, id).reveal().as_bytes());
+    let expected = blake3::hash(seal(key, prefix, account, id).reveal().as_bytes());
     (expected == blake3::hash(token)).then_some((account, id))
+}
+
+/// The ID of the token that a request creates. A retry yields the same one on any server.
+pub(crate) fn new_id(context: &RequestContext<'_>) -> ApiTokenId {
+    let seed = context.new_secret();
+    ApiTokenId::of_subkey(
+        context.token_key().sign("chatty 1 API token IDs", seed.reveal().as_bytes()),
+    )
 }
 
 impl FeatureHandler for CreateApiToken {
@@ -114,16 +128,13 @@ impl FeatureHandler for CreateApiToken {
             return Err((Why::Invalid, reason));
         }
         let account = context.account();
-        // A retry yields the same token on any server.
-        let seed = context.new_secret();
-        let id = context.token_key().sign("chatty 1 API token IDs", seed.reveal().as_bytes());
-        let id = ApiTokenId::of_subkey(id);
+        let id = new_id(context);
         if let Some(stored) = register(context.rooms(), account, id) {
             let revoked = || {
                 (Why::Conflict, text!("token-already-revoked", "that token was already revoked"))
             };
             let info = stored.ok_or_else(revoked)?.info(id);
-            let secret = seal(context.token_key(), account, id);
+            let secret = seal(context.token_key(), API_TOKEN_PREFIX, account, id);
             context.answer(Item::Fact(CreatedApiToken::new(info, secret).to_fact()));
             context.done();
             return Ok(());

@@ -30,8 +30,11 @@ pub(super) fn photo_of(rooms: &Rooms, account: AccountId) -> Option<ImageId> {
 }
 
 impl FeatureHandler for SetPhoto {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::ACCOUNT.and(Scope::ApiToken), Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT.and(Scope::ApiToken).and(Scope::Bot),
+        Needs::Nothing,
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         cost::WRITE

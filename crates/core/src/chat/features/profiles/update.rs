@@ -140,8 +140,11 @@ fn write_field<T: Serialize + for<'a> Deserialize<'a> + Default + PartialEq>(
 }
 
 impl FeatureHandler for UpdateProfile {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::ACCOUNT.and(Scope::ApiToken), Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT.and(Scope::ApiToken).and(Scope::Bot),
+        Needs::Nothing,
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         cost::WRITE

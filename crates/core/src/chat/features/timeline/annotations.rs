@@ -20,17 +20,21 @@ use crate::types::annotation::{
     AnnotationKind, EMOJI_BYTES_MAX, check_reaction, custom_emoji_name,
 };
 use crate::types::attention::ACKNOWLEDGEMENT;
+use crate::types::button::Button;
 use crate::types::event::{Identity, TEXT_BYTES_MAX};
 use crate::types::id::Mid;
 use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, Reaction};
 use crate::wire::session::{Why, validate_text};
 
-fn authorize_edit(request: &EditMessage, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-    context.authorize_conversation(request.message.room, Permission::Say).map_err(
+pub(crate) fn authorize_edit(
+    message: Identity,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    context.authorize_conversation(message.room, Permission::Say).map_err(
         // `CannotWrite` tells a client to give up on a message, which this is not.
         |(code, reason)| (if code == Why::CannotWrite { Why::Forbidden } else { code }, reason),
     )?;
-    if context.rooms().is_author(context.account(), request.message.account) {
+    if context.rooms().is_author(context.account(), message.account) {
         return Ok(());
     }
     Err((Why::Forbidden, text!("edit-own-only", "you can only edit your own messages")))
@@ -39,7 +43,9 @@ fn authorize_edit(request: &EditMessage, context: &mut RequestContext<'_>) -> Re
 impl FeatureHandler for EditMessage {
     const ACCESS: Access<Self> = Access::new(
         Scopes::API,
-        Needs::Rule("The author, if they can post", authorize_edit),
+        Needs::Rule("The author, if they can post", |request, context| {
+            authorize_edit(request.message, context)
+        }),
         Audit::None,
     );
 
@@ -52,14 +58,22 @@ impl FeatureHandler for EditMessage {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let Some(details) = find(context, self.message)? else { return Ok(()) };
-        // A file's caption may be empty.
-        let labelled = details.file.map(|file| file.text_with(&self.text));
-        validate_text(labelled.as_ref().unwrap_or(&self.text))
-            .map_err(|reason| (Why::Invalid, reason))?;
-        let salt = context.chat.salts.next();
-        context.annotate(self.message, AnnotationKind::Edit { text: self.text.clone(), salt })
+        edit(context, self.message, &self.text, &[])
     }
+}
+
+pub(crate) fn edit(
+    context: &mut RequestContext<'_>,
+    message: Identity,
+    text: &str,
+    buttons: &[Button],
+) -> Result<(), Refusal> {
+    let Some(details) = find(context, message)? else { return Ok(()) };
+    // A file's caption may be empty.
+    let labelled = details.file.map(|file| file.text_with(text));
+    validate_text(labelled.as_deref().unwrap_or(text)).map_err(|reason| (Why::Invalid, reason))?;
+    let salt = context.chat.salts.next();
+    context.annotate_with(message, AnnotationKind::Edit { text: text.to_owned(), salt }, buttons)
 }
 
 fn authorize_deletion(
@@ -233,6 +247,7 @@ impl FeatureHandler for ClearReaction {
                 mid,
                 self.message,
                 AnnotationKind::Reaction { emoji: emoji.clone(), added: false },
+                &[],
             )?;
         }
         context.rerun_when_durable();
@@ -247,7 +262,7 @@ fn bare(emoji: &str) -> String {
 
 /// Looks up the message that a request refers to. `None` means that the request runs again after a
 /// disk read.
-fn find(
+pub(crate) fn find(
     context: &mut RequestContext<'_>,
     message: Identity,
 ) -> Result<Option<MessageDetails>, Refusal> {

@@ -9,7 +9,7 @@
 use super::attach::Admitted;
 use crate::chat::Chat;
 use crate::chat::access::{Credential, Permission};
-use crate::chat::features::account::api_tokens::{self, API_TOKEN_PREFIX};
+use crate::chat::features::account::api_tokens;
 use crate::chat::features::cost;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
 use crate::chat::sessions::{OpenRoom, Session, Sessions};
@@ -20,7 +20,7 @@ use crate::wire::session::{Attach, Direct, Why};
 
 /// Whether an attach presents an API token. A session token starts with the cluster's random ID.
 pub(super) fn has_api_token(attach: &Attach) -> bool {
-    attach.token.starts_with(API_TOKEN_PREFIX.as_bytes())
+    api_tokens::PREFIXES.iter().any(|prefix| attach.token.starts_with(prefix.as_bytes()))
 }
 
 impl Session {

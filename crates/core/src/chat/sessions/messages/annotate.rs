@@ -11,6 +11,7 @@ use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
 use crate::types::annotation::{Annotation, AnnotationKind};
+use crate::types::button::Button;
 use crate::types::event::{BODY_BYTES_MAX, Identity};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::mentioned::MentionedUsers;
@@ -74,8 +75,18 @@ impl RequestContext<'_> {
         message: Identity,
         kind: AnnotationKind,
     ) -> Result<(), Refusal> {
+        self.annotate_with(message, kind, &[])
+    }
+
+    /// Like [`Self::annotate`], for an edit that has buttons.
+    pub(crate) fn annotate_with(
+        &mut self,
+        message: Identity,
+        kind: AnnotationKind,
+        buttons: &[Button],
+    ) -> Result<(), Refusal> {
         self.check_annotation(message.room)?;
-        self.annotate_as(self.account(), self.mid.unwrap_or_default(), message, kind)?;
+        self.annotate_as(self.account(), self.mid.unwrap_or_default(), message, kind, buttons)?;
         self.rerun_when_settled();
         Ok(())
     }
@@ -87,6 +98,7 @@ impl RequestContext<'_> {
         mid: Mid,
         message: Identity,
         kind: AnnotationKind,
+        buttons: &[Button],
     ) -> Result<(), Refusal> {
         let (Self { chat, node, now, id, lookup, .. }, room) = (self, message.room);
         chat.begin_using_annotations(node, *now, account)?;
@@ -109,8 +121,9 @@ impl RequestContext<'_> {
         };
         let annotation = Annotation { author: message.account, peer, access, kind };
         let mut change = annotation.to_change(chat.nick_of(account), message.mid);
-        let trailer = to_bytes(&mentioned);
-        if mentioned.is_recorded() && change.encode().len() + trailer.len() < BODY_BYTES_MAX {
+        let trailer = to_bytes(&(&mentioned, buttons));
+        let fits = change.encode().len() + trailer.len() < BODY_BYTES_MAX;
+        if (mentioned.is_recorded() && fits) || !buttons.is_empty() {
             change.value.extend(trailer);
         }
         let key = node

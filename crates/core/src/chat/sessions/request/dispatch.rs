@@ -14,6 +14,7 @@ use crate::chat::access::Scope;
 use crate::chat::features;
 use crate::chat::features::account::gateway::{Quit, Synchronize};
 use crate::chat::features::account::login::{Login, LoginWithCode};
+use crate::chat::features::apps::SendAsApp;
 use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::tagged::SendTagged;
@@ -312,7 +313,11 @@ const fn message_id(request: &Request) -> Option<Mid> {
         Request::Feature(feature_request)
             if matches!(
                 feature_request.number,
-                SendReply::NUMBER | SendFile::NUMBER | SendTagged::NUMBER | SendMessage::NUMBER
+                SendReply::NUMBER
+                    | SendFile::NUMBER
+                    | SendTagged::NUMBER
+                    | SendMessage::NUMBER
+                    | SendAsApp::NUMBER
             ) =>
         {
             Some(feature_request.mid)

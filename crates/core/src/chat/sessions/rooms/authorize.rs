@@ -164,7 +164,8 @@ impl Chat {
         reason: &ClosedWhy,
     ) {
         let now_ms = node.clock.client_time_ms(now);
-        for account in accounts {
+        let apps = Vec::from_iter(accounts.iter().flat_map(|user| self.rooms.apps_of(*user)));
+        for account in accounts.into_iter().chain(apps) {
             let authorized = self.check_access(now_ms, account, room, Permission::Watch);
             if authorized.is_err() && !bug!(StrangersStay) {
                 if let Err(denied) = self.check_access(now_ms, account, room, Permission::Join) {

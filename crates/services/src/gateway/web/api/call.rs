@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use chatty_core::chat::features::account::api_tokens::API_TOKEN_PREFIX;
+use chatty_core::chat::features::account::api_tokens::PREFIXES;
 use chatty_core::chat::features::durability::ChangeStatus;
 use chatty_core::chat::features::room::naming::FindRoom;
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
@@ -62,7 +62,8 @@ fn bearer_token(head: &Parts) -> Result<Vec<u8>, ApiError> {
     match value.and_then(|value| value.split_once(' ')).map(|(scheme, rest)| (scheme, rest.trim()))
     {
         Some((scheme, token))
-            if scheme.eq_ignore_ascii_case("bearer") && token.starts_with(API_TOKEN_PREFIX) =>
+            if scheme.eq_ignore_ascii_case("bearer")
+                && PREFIXES.iter().any(|prefix| token.starts_with(prefix)) =>
         {
             Ok(token.into())
         }
@@ -162,7 +163,15 @@ impl Call {
     }
 
     pub(super) async fn feature(&mut self, feature: impl Feature) -> Result<Vec<Item>, Rejection> {
-        let mid = self.new_mid()?;
+        self.feature_as(self.new_mid()?, feature).await
+    }
+
+    /// Like [`Self::feature`], with the ID of its change or its message.
+    pub(super) async fn feature_as(
+        &mut self,
+        mid: Mid,
+        feature: impl Feature,
+    ) -> Result<Vec<Item>, Rejection> {
         in_time(self.session.call_feature(mid, &feature)).await
     }
 

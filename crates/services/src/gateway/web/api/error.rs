@@ -37,13 +37,13 @@ pub(super) fn is_temporary(status: StatusCode) -> bool {
 #[schemars(rename = "Error")]
 pub(super) struct ApiError {
     #[serde(skip)]
-    status: StatusCode,
+    pub(super) status: StatusCode,
     /// A keyword for programs, such as `no-such-room`.
-    code: &'static str,
+    pub(super) code: &'static str,
     /// What went wrong and what to do, for people.
-    reason: String,
+    pub(super) reason: String,
     #[serde(skip)]
-    retry_ms: u32,
+    pub(super) retry_ms: u32,
 }
 
 impl ApiError {

@@ -49,11 +49,26 @@ pub(super) async fn upload(
     query: UploadQuery,
     body: RequestBody,
 ) -> Result<Json<Receipt>, ApiError> {
+    let to = Destination::of(&mut call, query.reply_to, query.reply_to_author).await?;
+    let mut extras = Extras::new(to.reply, None);
+    (extras.is_thread_only, extras.is_urgent) = (query.thread_only.0, query.urgent.0);
+    let caption = query.caption.map(|Text(caption)| caption).unwrap_or_default();
+    receive(call, body, to, query.name.map(|Text(name)| name), &caption, extras).await
+}
+
+/// Posts the file in a request's body.
+pub(super) async fn receive(
+    mut call: Call,
+    body: RequestBody,
+    to: Destination,
+    name: Option<String>,
+    caption: &str,
+    mut extras: Extras,
+) -> Result<Json<Receipt>, ApiError> {
     let reason = "an upload needs a Content-Length";
     let size = body.declared_len();
     let size =
         size.ok_or_else(|| ApiError::new(StatusCode::LENGTH_REQUIRED, "length-required", reason))?;
-    let to = Destination::of(&mut call, query.reply_to, query.reply_to_author).await?;
     call.feature(CheckUpload::new(size)).await.map_err(|rejection| match rejection.cause {
         Why::Full => ApiError::too_large(rejection.reason),
         _ => rejection.into(),
@@ -61,7 +76,7 @@ pub(super) async fn upload(
     let permit = call.gateway.admit_file_request(call.from).await?;
     let mut spool = call.gateway.0.transfers.files().spool(size).await?;
     let mut file = FileBody::open(&call.head.headers, body).await?;
-    let name = query.name.map(|Text(name)| name).or(file.name.take());
+    let name = name.or(file.name.take());
     let name = name.ok_or_else(|| ApiError::invalid("the query needs the file's `name`"))?;
     loop {
         call.deadline.extend();
@@ -72,29 +87,27 @@ pub(super) async fn upload(
         }
         spool.append(piece).await?;
     }
-    let caption = query.caption.map(|Text(caption)| caption).unwrap_or_default();
     let attachment = spool.attachment(&name);
-    let text = attachment.text_with(&caption);
-    let mut extras = Extras::new(to.reply, Some(attachment));
-    (extras.is_thread_only, extras.is_urgent) = (query.thread_only.0, query.urgent.0);
+    let text = attachment.text_with(caption);
+    extras.file = Some(Box::new(attachment));
     // Once the message is posted, its file must follow even if the client has left.
     let posted = tokio::spawn(async move {
         let _permit = permit;
-        post(call, to, &spool, &text, &extras).await
+        post(&mut call, to, &spool, &text, &extras).await
     });
     posted.await.map_err(|_| ApiError::unavailable("the server is stopping; try another one"))?
 }
 
-async fn post(
-    mut call: Call,
+pub(super) async fn post(
+    call: &mut Call,
     to: Destination,
     spool: &Spool,
     text: &str,
     extras: &Extras,
 ) -> Result<Json<Receipt>, ApiError> {
-    let mut sent = to.post(&mut call, text, extras).await?;
+    let mut sent = to.post(call, text, extras).await?;
     let message = Identity { room: sent.room, account: call.account(), mid: sent.mid };
-    let status = store(&mut call, message, spool).await;
+    let status = store(call, message, spool).await;
     // With a key, a retry completes the file. Without one, it would post another message.
     if status.is_err() && to.key.is_none() {
         _ = call.feature(DeleteMessage::new(message)).await;
@@ -125,7 +138,7 @@ async fn store(
     Ok(transfer.poll().await?)
 }
 
-async fn ticket(call: &mut Call, message: Identity) -> Result<String, ApiError> {
+pub(super) async fn ticket(call: &mut Call, message: Identity) -> Result<String, ApiError> {
     let items = call.feature(GetFileTickets::new(message.room, vec![message.into()])).await?;
     let access = updates::<FileTickets>(&items).find_map(|mut tickets| tickets.files.pop());
     access.map(|access| access.ticket).ok_or_else(ApiError::unexpected)

@@ -1,5 +1,6 @@
 //! Sending, editing, deleting and reacting to messages.
 
+use chatty_core::chat::features::apps::SendAsApp;
 use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use chatty_core::chat::features::timeline::files::SendFile;
 use chatty_core::chat::features::timeline::read_messages::Selection;
@@ -70,6 +71,8 @@ pub(super) struct Destination {
     pub(super) conversation: Conversation,
     pub(super) reply: Option<Reply>,
     pub(super) key: Option<IdempotencyKey>,
+    /// The message's ID, if it has been promised.
+    pub(super) id: Option<Mid>,
 }
 
 impl Destination {
@@ -85,12 +88,12 @@ impl Destination {
             let (parent, message) = call.find_message(&conversation, mid, author).await?;
             reply = Some(Reply::to(parent.into(), message.event.details().reply));
         }
-        Ok(Self { conversation, reply, key })
+        Ok(Self { conversation, reply, key, id: None })
     }
 
     /// The ID that an earlier attempt used, or else a new one.
     async fn mid(&self, call: &mut Call) -> Result<Mid, ApiError> {
-        let Some(key) = self.key else { return Ok(call.new_mid()?) };
+        let Some(key) = self.key else { return Ok(self.id.map_or_else(|| call.new_mid(), Ok)?) };
         let now_ms = call.now_ms();
         let candidates = key.candidates(now_ms).map(|mid| MessageRef::new(call.account(), mid));
         let items = call.select(&self.conversation, Selection::These(candidates.into())).await?;
@@ -129,6 +132,16 @@ impl Destination {
         extras: &Extras,
     ) -> Result<Vec<Item>, Rejection> {
         let (to, text) = (self.conversation.target.clone(), text.to_owned());
+        if !extras.buttons.is_empty() {
+            let message = SendAsApp::new(
+                to,
+                text,
+                extras.reply,
+                extras.is_thread_only,
+                extras.buttons.clone(),
+            );
+            return call.feature_as(mid, message).await;
+        }
         call.request(|request| {
             let send = Send { request, to, mid, text, level: Level::Replicated };
             match (&extras.file, extras.reply) {

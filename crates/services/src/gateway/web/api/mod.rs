@@ -7,6 +7,7 @@
 //! - `rooms`, `history`, `activity`, `messages`, `files`, `events`: the handlers
 //! - `objects`: messages and changes as JSON
 //! - `cursor`: the event stream's position
+//! - `slack`: the subset of Slack's API, for apps
 
 mod routes;
 mod users;
@@ -26,6 +27,7 @@ mod multipart;
 mod events;
 mod objects;
 mod cursor;
+mod slack;
 
 use hyper::body::Incoming;
 use hyper::header::{ALLOW, HeaderValue};
@@ -76,6 +78,10 @@ async fn dispatch(
     }
     let forbidden = |reason| ApiError::new(StatusCode::FORBIDDEN, "forbidden", reason);
     gateway.site().allowed.host(&head.headers, caller.local).map_err(forbidden)?;
+    let from = origin::client_address(caller.from, &head.headers, &gateway.0.web.trusted_proxies);
+    if slack::has_route(head.uri.path()) {
+        return Ok(slack::respond(gateway, head, body, (from, caller.exposure), deadline).await);
+    }
     let path = head.uri.path().strip_prefix(BASE).unwrap_or_default();
     if path == DESCRIPTION {
         if head.method != Method::GET {
@@ -94,7 +100,6 @@ async fn dispatch(
         return Ok(method_not_allowed(&methods.join(", ")));
     };
     let (route, path) = matching.swap_remove(index);
-    let from = origin::client_address(caller.from, &head.headers, &gateway.0.web.trusted_proxies);
     let call = Call::open(gateway.clone(), head, path, from, deadline).await?;
     (route.handler)(call, body).await
 }

@@ -51,7 +51,7 @@ pub(super) struct Message {
     replies: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<File>,
-    /// Present if a webhook posted it.
+    /// Present if a webhook or an app posted it.
     #[serde(skip_serializing_if = "Not::not")]
     bot: bool,
     /// Present if its author is a user of another chat, from which it was imported.
@@ -158,7 +158,7 @@ impl Message {
             thread_author: reply.map(|reply| reply.root.author.to_string()),
             replies: Some(state.replies).filter(|replies| *replies > 0),
             file,
-            bot: event.actor.is_webhook(),
+            bot: event.actor.is_bot(),
             imported: event.actor.is_imported(),
             thread_only: attention.is_thread_only,
             room_mention: attention

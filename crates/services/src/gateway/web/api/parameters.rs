@@ -194,3 +194,9 @@ pub(super) struct MessageQuery {
     /// The message's `account`. Needed only if several authors used its ID.
     pub(super) author: Option<Account>,
 }
+
+impl std::fmt::Display for UserPosition {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{:032x}{}", self.0.account.bits(), hex::encode(self.0.key.as_bytes()))
+    }
+}

@@ -6,7 +6,6 @@ use chatty_core::chat::features::profiles::{
     UpdateProfile, UserProfile, UserStatus,
 };
 use chatty_core::session::{Level, Target, Why};
-use chatty_core::types::strings::hex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -88,8 +87,7 @@ pub(super) async fn list(
     let (words, after) = (query.q.map(|it| it.0).unwrap_or_default(), query.after.map(|it| it.0));
     let response = call.feature(SearchPeople::new(words, after, limit(query.limit))).await?;
     let page: PeoplePage = updates(&response).next().ok_or_else(ApiError::unexpected)?;
-    let next =
-        page.next.map(|it| format!("{:032x}{}", it.account.bits(), hex::encode(it.key.as_bytes())));
+    let next = page.next.map(|next| UserPosition(next).to_string());
     Ok(Json(Users { users: page.profiles.into_iter().map(User::from).collect(), next }))
 }
 

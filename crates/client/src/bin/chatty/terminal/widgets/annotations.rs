@@ -1,6 +1,8 @@
 //! What is shown around a message: the quote above it, and its acknowledgements, reactions and thread below.
 
-use chatty_view::{Action, AttentionAction, Author, Quote, ReactionSummary, TimelineEntry};
+use chatty_view::{
+    Action, AppAction, AttentionAction, Author, Quote, ReactionSummary, TimelineEntry,
+};
 
 use super::activity::button;
 use super::conversation_list;
@@ -91,7 +93,7 @@ fn names(people: &[Author]) -> String {
     people.iter().map(name).collect::<Vec<_>>().join(", ")
 }
 
-/// A message's reactions, and its reply count if it has no [`thread_row`]. A click toggles a reaction or opens
+/// A message's buttons and reactions, and its reply count if it has no [`thread_row`]. A click toggles a reaction or opens
 /// the thread.
 pub fn reaction_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row<'static>> {
     let reactions = entry.reactions.iter().map(|reaction| {
@@ -102,8 +104,19 @@ pub fn reaction_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Ro
         let label = count(entry.reply_count.into(), "reply", "replies");
         (label, theme.accent, Action::OpenThread(entry.id))
     });
+    let buttons = entry.app.iter().flat_map(|app| &app.buttons).map(|button| {
+        let style = if button.is_dangerous { theme.alert } else { theme.accent };
+        (
+            format!("[{}]", chatty_client::sanitize::one_line(&button.label)),
+            style,
+            Action::Apps(AppAction::Click(button.click)),
+        )
+    });
+    let private = entry.app.iter().filter(|app| app.is_private).map(|_| {
+        ("Only you can see this".to_owned(), theme.dim, Action::Apps(AppAction::Dismiss(entry.id)))
+    });
     let mut rows: Vec<Row<'static>> = Vec::new();
-    for (label, style, action) in reactions.chain(replies) {
+    for (label, style, action) in buttons.chain(private).chain(reactions).chain(replies) {
         let item =
             StyledSpan::new(truncate(&label, width), style).clickable(ClickTarget::Act(action));
         let needed = text_width(GAP) + text_width(&item.text);

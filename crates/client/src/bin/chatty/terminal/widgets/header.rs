@@ -78,6 +78,9 @@ pub fn draw_conversation(
     if active.is_private && list == ListVisibility::Visible {
         notes.push(vec![StyledSpan::new("private", theme.dim)]);
     }
+    if let Some(app) = &screen.apps.draft_recipient {
+        notes.insert(0, vec![StyledSpan::new(format!("sends to the app {app}"), theme.accent)]);
+    }
     if let Some(call) = screen.calls.calls.iter().find(|call| call.conversation == active.id) {
         notes
             .push(vec![StyledSpan::new(format!("{} in a call", call.members.len()), theme.accent)]);

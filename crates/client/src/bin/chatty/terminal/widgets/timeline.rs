@@ -517,4 +517,6 @@ fn continues(before: &TimelineEntry, entry: &TimelineEntry) -> bool {
         && entry.kind == EntryKind::Message
         && who(before) == who(entry)
         && entry.quote.is_none()
+        && before.app.is_none()
+        && entry.app.is_none()
 }

@@ -34,14 +34,14 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
     let changes = [
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 60,
         62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107, 112, 118, 123, 127, 128, 132,
-        133, 136, 137, 142, 143, 144, 146, 153, 156, 157, 160, 165, 177, 178,
+        133, 136, 137, 142, 143, 144, 146, 153, 156, 157, 160, 165, 177, 178, 182, 183, 184, 185,
     ];
     let expected = [
         (
             1,
             BTreeSet::from([
                 26, 27, 33, 43, 48, 54, 56, 67, 74, 75, 76, 93, 95, 102, 110, 125, 126, 129, 134,
-                141, 151, 164, 173, 176, 180,
+                141, 151, 164, 173, 176, 180, 189, 191, 192, 193, 194,
             ]),
         ),
         (5, BTreeSet::from([109, 124])),
@@ -51,6 +51,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
                 2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 65, 69, 73,
                 77, 78, 80, 81, 83, 84, 86, 94, 97, 105, 106, 108, 111, 113, 114, 116, 117, 119,
                 120, 121, 122, 130, 131, 135, 145, 150, 154, 155, 161, 162, 170, 174, 179, 181,
+                186, 187, 188, 190,
             ]),
         ),
         (20, BTreeSet::from(changes)),
@@ -68,7 +69,7 @@ fn long_responses_are_declared() {
         long[&true],
         BTreeSet::from([
             2, 3, 4, 16, 20, 24, 29, 30, 44, 49, 51, 65, 69, 73, 77, 83, 84, 86, 97, 98, 105, 106,
-            108, 111, 114, 116, 120, 121, 130, 131, 135, 146, 161, 162, 163, 170, 174
+            108, 111, 114, 116, 120, 121, 130, 131, 135, 146, 161, 162, 163, 170, 174, 186
         ])
     );
 }
@@ -100,13 +101,17 @@ fn every_text_field_has_a_length_limit() {
     let expected = [
         ("device name", BTreeSet::from([152, 154, 157])),
         ("emoji", BTreeSet::from([47, 113])),
-        ("name, text", BTreeSet::from([48, 94, 125])),
+        ("name, text", BTreeSet::from([48, 94, 125, 189])),
         ("name, text, list of tags", BTreeSet::from([93])),
         ("name, text, name, name", BTreeSet::from([53])),
         ("push endpoint", BTreeSet::from([57, 58, 115])),
         ("query", BTreeSet::from([51])),
         ("query, name", BTreeSet::from([51])),
-        ("text", BTreeSet::from([45, 141])),
+        ("text", BTreeSet::from([45, 141, 190, 191])),
+        ("URL", BTreeSet::from([183])),
+        ("name, URL", BTreeSet::from([182])),
+        ("command, text", BTreeSet::from([187])),
+        ("state", BTreeSet::from([193, 194])),
         ("link", BTreeSet::from([18, 20, 31, 164, 165])),
         ("link, text", BTreeSet::from([67, 129])),
         ("link, password, device name", BTreeSet::from([41])),

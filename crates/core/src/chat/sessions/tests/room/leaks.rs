@@ -41,6 +41,7 @@ use crate::chat::features::admin::identities::{AssignIdentity, ListIdentities};
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::admin::roster::GetRoster;
 use crate::chat::features::admin::suspend::{Suspend, Term};
+use crate::chat::features::apps::*;
 use crate::chat::features::call::{
     DeclineCall, JoinCall, LeaveCall, TestCall, UpdateCall, WatchCalls,
 };
@@ -246,6 +247,47 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &DeleteMessage::new(own)),
         numbered_request(n, &React::new(message, "👍".into(), true)),
         numbered_request(n, &StartTyping::new(room)),
+        numbered_request(n, &CreateApp::new("bot".into(), AppSetup::default())),
+        numbered_request(n, &ChangeApp::new(eve.account, AppSetup::default())),
+        numbered_request(n, &ReplaceAppTokens::new(eve.account)),
+        numbered_request(n, &RemoveApp::new(eve.account)),
+        numbered_request(n, &ListApps::default()),
+        numbered_request(
+            n,
+            &UseCommand::new(
+                Trigger::new(1, eve.server.clone(), u64::MAX),
+                eve.account,
+                room,
+                "go".into(),
+                String::new(),
+            ),
+        ),
+        numbered_request(
+            n,
+            &ClickButton::new(
+                Trigger::new(1, eve.server.clone(), u64::MAX),
+                ButtonSource::Message(message, None),
+                0,
+            ),
+        ),
+        numbered_request(
+            n,
+            &SendAsApp::new(
+                crate::wire::session::Target::Room(name()),
+                "a".into(),
+                None,
+                false,
+                Vec::new(),
+            ),
+        ),
+        numbered_request(n, &EditAsApp::new(message, "a".into(), Vec::new())),
+        numbered_request(
+            n,
+            &ReplyPrivately::new(eve.account, room, message.mid, "a".into(), Vec::new()),
+        ),
+        numbered_request(n, &AcknowledgeInteraction::new(eve.account, 1)),
+        numbered_request(n, &SaveAppSocket::new(AppSocket::default(), true)),
+        numbered_request(n, &NoteAppRefusal::new(String::new())),
         numbered_request(n, &WatchCalls::default()),
         numbered_request(n, &JoinCall::new(room, 1, None, Default::default(), 1, String::new())),
         numbered_request(n, &TestCall::new(1, String::new())),

@@ -1,0 +1,150 @@
+//! `app` and its subcommands.
+
+use chatty_client::sanitize::{one_line, rfc3339};
+use chatty_client::{AppCredentials, AppInfo, AppSetup};
+use clap::Subcommand;
+use serde_json::json;
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::run::CommandContext;
+use crate::output::clock::format_time;
+use crate::output::printer;
+
+#[derive(Debug, Subcommand)]
+pub enum AppCommand {
+    /// Create an app, and print its variables once.
+    ///
+    /// You are responsible for it: only you can change it, and it is paused while you are suspended.
+    Create {
+        /// Its nickname.
+        name: String,
+        /// One of its commands, such as /deploy. You can repeat this.
+        #[arg(long)]
+        command: Vec<String>,
+        /// Where commands and clicks are sent if it doesn't use Socket Mode.
+        #[arg(long, default_value = "", hide_default_value = true)]
+        url: String,
+    },
+    /// List the apps. Administrators also see whether each is connected, and what it was last refused.
+    List,
+    /// Add an app to rooms, so that it gets their messages.
+    Add {
+        /// The app.
+        name: String,
+        /// The rooms.
+        #[arg(required = true)]
+        rooms: Vec<String>,
+    },
+    /// Replace an app's commands or its request URL.
+    Change {
+        /// The app.
+        name: String,
+        /// One of its commands. You can repeat this, and "" removes all.
+        #[arg(long)]
+        command: Option<Vec<String>>,
+        /// Its request URL, or "" for none.
+        #[arg(long)]
+        url: Option<String>,
+    },
+    /// End an app's tokens, and print new ones.
+    ReplaceTokens {
+        /// The app.
+        name: String,
+    },
+    /// Remove an app. Its messages stay.
+    Remove {
+        /// The app.
+        name: String,
+    },
+}
+
+pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
+    let find = async |name: &str| {
+        let found = chat
+            .apps()
+            .await?
+            .into_iter()
+            .find(|app| app.name.to_lowercase() == name.to_lowercase());
+        found.ok_or_else(|| {
+            Trouble::Say(format!("there is no app {name:?}; `chatty app list` shows them"))
+        })
+    };
+    let done = |kind: &str, name: &str, text: &str| {
+        context.out.print(&json!({ "type": kind, "name": name }), |_| text.to_owned())
+    };
+    match command {
+        AppCommand::Create { name, command, url } => print_credentials(
+            context,
+            &chat.create_app(name, AppSetup::parse(&command.join(" "), url)).await?,
+        ),
+        AppCommand::ReplaceTokens { name } => {
+            print_credentials(context, &chat.replace_app_tokens(find(name).await?.app).await?)
+        }
+        AppCommand::List => {
+            let apps = chat.apps().await?;
+            if apps.is_empty() {
+                printer::note("There are no apps.");
+            }
+            apps.iter().try_for_each(|app| print_app(context, app))
+        }
+        AppCommand::Add { name, rooms } => {
+            let app = find(name).await?.app;
+            for room in rooms {
+                chat.add_app(app, room).await?;
+            }
+            done("added", name, "The app was added.")
+        }
+        AppCommand::Change { name, command, url } => {
+            let AppInfo { app, commands, details, .. } = find(name).await?;
+            let url = url.clone().or(details.map(|details| details.url)).unwrap_or_default();
+            chat.change_app(
+                app,
+                AppSetup::parse(&command.as_ref().unwrap_or(&commands).join(" "), &url),
+            )
+            .await?;
+            done("changed", name, "The app was changed.")
+        }
+        AppCommand::Remove { name } => {
+            chat.remove_app(find(name).await?.app).await?;
+            done("removed", name, "The app was removed.")
+        }
+    }
+}
+
+fn print_credentials(
+    context: &CommandContext,
+    credentials: &AppCredentials,
+) -> Result<(), Trouble> {
+    let object = json!({
+        "account": credentials.app.to_string(), "api_url": credentials.api_url, "bot_token": credentials.bot_token.reveal(),
+        "app_token": credentials.app_token.reveal(), "signing_secret": credentials.signing_secret.reveal(),
+    });
+    context.out.print(&object, |_| credentials.environment())?;
+    printer::note("Keep these secret. They are not shown again.");
+    Ok(())
+}
+
+fn print_app(context: &CommandContext, app: &AppInfo) -> Result<(), Trouble> {
+    let commands = Vec::from_iter(app.commands.iter().map(|command| format!("/{command}")));
+    let mut object =
+        json!({ "name": app.name, "account": app.app.to_string(), "commands": commands });
+    let mut parts = vec![[std::slice::from_ref(&app.name), &commands].concat().join(" ")];
+    if let Some(details) = &app.details {
+        let state = match (details.is_paused, details.is_connected) {
+            (true, _) => "paused",
+            (false, true) => "connected",
+            (false, false) => "not connected",
+        };
+        (object["responsible"], object["state"], object["missed"]) =
+            (details.responsible.as_str().into(), state.into(), details.missed.into());
+        parts.extend([state.to_owned(), format!("created by {}", details.responsible)]);
+        parts.extend((details.missed > 0).then(|| format!("missed {} events", details.missed)));
+        if let Some((ms, text)) = &details.refusal {
+            object["refused"] = json!({ "time": rfc3339(*ms), "error": text });
+            parts.push(format!("last refused {} ({text})", format_time(*ms)));
+        }
+    }
+    context.out.print(&object, |_| one_line(&parts.join(", ")))
+}

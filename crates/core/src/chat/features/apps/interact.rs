@@ -1,0 +1,285 @@
+//! Commands, clicks and private replies. They go to all servers at once, and each passes them to its own sessions.
+//!
+//! Links buffer through short outages, so a command or a click has a deadline, which the app's server checks.
+
+use serde::{Deserialize, Serialize};
+
+use super::own::check_buttons;
+use super::*;
+use crate::chat::Chat;
+use crate::chat::access::{Permission, Scope, check_active};
+use crate::chat::features::account::api_tokens;
+use crate::chat::features::account::settings::ignores;
+use crate::chat::features::timeline::annotations;
+use crate::chat::features::{FeatureHandler, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::types::event::TEXT_BYTES_MAX;
+use crate::types::setting_table::APPS_PRIVATE_HOSTS;
+use crate::types::time::Now;
+use crate::types::to_bytes;
+use crate::wire::frame::RawEphemeral;
+
+/// The number of the ephemeral event whose payload is a [`Delivery`] for its account.
+pub(crate) const APP_EVENT: u16 = 30;
+/// The most requests to URLs that one tick can start.
+const REQUESTS_MAX: usize = 256;
+
+/// A command or a click for an app that has a request URL and no socket.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct AppRequest {
+    /// Its URL.
+    pub url: String,
+    /// The value of the setting `apps.private_hosts`.
+    pub private_hosts: String,
+    /// Its bot token.
+    pub token: Secret,
+    /// Its signing secret.
+    pub signing_secret: Secret,
+    /// What to send.
+    pub interaction: Interaction,
+}
+
+#[derive(Serialize, Deserialize)]
+enum Delivery {
+    ToApp(Interaction),
+    Handled(InteractionHandled),
+    Reply(PrivateReply),
+}
+
+fn send(context: &mut RequestContext<'_>, account: AccountId, delivery: &Delivery) {
+    let event = RawEphemeral {
+        account,
+        room: RoomId::cluster(),
+        number: APP_EVENT,
+        what: to_bytes(delivery),
+    };
+    deliver(context.chat, context.node, context.now, &event);
+    context.chat.ephemeral_outbox.push(event);
+}
+
+pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEphemeral) {
+    let sessions = Vec::from_iter(chat.sessions.taking_direct(event.account));
+    match postcard::from_bytes(&event.what) {
+        Ok(Delivery::ToApp(interaction))
+            if node.clock.client_time_ms(now) <= interaction.deadline_ms =>
+        {
+            chat.send_update(node, sessions, &interaction);
+        }
+        Ok(Delivery::Handled(handled)) => chat.send_update(node, sessions, &handled),
+        Ok(Delivery::Reply(reply)) => chat.send_update(node, sessions, &reply),
+        _ => {}
+    }
+}
+
+fn require_can_post(
+    context: &RequestContext<'_>,
+    app: AccountId,
+    room: RoomId,
+) -> Result<(), Refusal> {
+    // A direct conversation doesn't exist before its first message.
+    if room == RoomId::direct(app, context.account()) {
+        return Ok(());
+    }
+    // `CannotWrite` tells a client to give up on a message, which this is not.
+    let plain =
+        |(code, reason)| (if code == Why::CannotWrite { Why::Forbidden } else { code }, reason);
+    context.authorize_conversation(room, Permission::Say).map_err(plain)
+}
+
+fn start(
+    context: &mut RequestContext<'_>,
+    trigger: &Trigger,
+    app: AccountId,
+    room: RoomId,
+    input: InteractionInput,
+) -> Result<(), Refusal> {
+    let (rooms, now_ms) = (context.rooms(), context.clock_ms());
+    let (_, setup) = require(rooms, app)?;
+    check_active(rooms, now_ms, app, Scope::Bot).map_err(|_| not_connected(context, app))?;
+    if trigger.server != context.node.config.me.slot || now_ms > trigger.deadline_ms {
+        let reason = text!(
+            "app-interrupted",
+            "the connection was interrupted; check whether it has run before you try again"
+        );
+        return Err((Why::Expired, reason));
+    }
+    let (socket, deadline_ms) =
+        (socket(rooms, context.node, app), trigger.deadline_ms.min(now_ms + INTERACTION_MS));
+    let interaction =
+        Interaction::new(trigger.id, deadline_ms, socket.id, context.account(), room, input);
+    if socket.is_open {
+        send(context, app, &Delivery::ToApp(interaction));
+    } else {
+        let can_send = !setup.url.is_empty() && context.chat.app_requests.len() < REQUESTS_MAX;
+        let token = api_tokens::active(rooms, app)
+            .max_by_key(|token| token.created_ms)
+            .filter(|_| can_send);
+        let (key, id) = (context.token_key(), token.ok_or_else(|| not_connected(context, app))?.id);
+        let request = AppRequest {
+            url: setup.url,
+            private_hosts: rooms.cluster_setting(APPS_PRIVATE_HOSTS).unwrap_or_default(),
+            token: api_tokens::seal(key, BOT_TOKEN_PREFIX, app, id),
+            signing_secret: signing_secret(key, app, id),
+            interaction,
+        };
+        context.chat.app_requests.push(request);
+    }
+    context.done();
+    Ok(())
+}
+
+fn not_connected(context: &RequestContext<'_>, app: AccountId) -> Refusal {
+    (
+        Why::Conflict,
+        text!(
+            "app-not-connected",
+            "{name} is not connected, so nothing was sent to it",
+            name = context.nick_of(app)
+        ),
+    )
+}
+
+impl FeatureHandler for UseCommand {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::Rule("Can post", |request, context| {
+            require_can_post(context, request.app, request.room)
+        }),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let command = TextField { what: "command", text: &self.command, max: COMMAND_BYTES_MAX };
+        vec![command, TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX }]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if !require(context.rooms(), self.app)?.1.commands.contains(&self.command) {
+            return Err((
+                Why::Unknown,
+                text!("no-such-app-command", "that app has no such command"),
+            ));
+        }
+        let input = InteractionInput::Command(self.command.clone(), self.text.clone());
+        start(context, &self.trigger, self.app, self.room, input)
+    }
+}
+
+fn app_and_room(source: &ButtonSource) -> (AccountId, RoomId) {
+    match source {
+        ButtonSource::Message(message, _) => (message.account, message.room),
+        ButtonSource::Private(reply) => (reply.app, reply.room),
+        _ => (AccountId::default(), RoomId::cluster()),
+    }
+}
+
+fn seal(key: &TokenKey, user: AccountId, reply: &PrivateReply) -> u128 {
+    key.sign(
+        "chatty 1 private replies",
+        &to_bytes(&(user, reply.app, reply.room, reply.id, &reply.buttons)),
+    )
+}
+
+impl FeatureHandler for ClickButton {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::Rule("Can post", |request, context| {
+            let (app, room) = app_and_room(&request.source);
+            require_can_post(context, app, room)
+        }),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let ((app, room), index) = (app_and_room(&self.source), usize::from(self.index));
+        let input = match &self.source {
+            ButtonSource::Message(message, seen) => {
+                let Some(details) = annotations::find(context, *message)? else { return Ok(()) };
+                let edit = details.annotations.and_then(|state| state.edit).map(|edit| edit.mid);
+                let button = details.buttons.get(index).filter(|_| edit == *seen);
+                // An app that was removed from a private room must not learn who is in it.
+                let is_in = context
+                    .chat
+                    .check_access(context.clock_ms(), app, room, Permission::Read)
+                    .is_ok()
+                    || room == RoomId::direct(app, context.account());
+                if !is_in {
+                    return Err((
+                        Why::Forbidden,
+                        text!("app-not-in-room", "that app is no longer in this room"),
+                    ));
+                }
+                button.map(|button| InteractionInput::Click((*message).into(), button.clone()))
+            }
+            ButtonSource::Private(reply)
+                if reply.seal == seal(context.token_key(), context.account(), reply) =>
+            {
+                reply
+                    .buttons
+                    .get(index)
+                    .map(|button| InteractionInput::PrivateClick(reply.id, button.clone()))
+            }
+            _ => None,
+        };
+        let changed = (
+            Why::Conflict,
+            text!("button-changed", "that message has changed; read it again before you click"),
+        );
+        start(context, &self.trigger, app, room, input.ok_or(changed)?)
+    }
+}
+
+impl FeatureHandler for ReplyPrivately {
+    const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX }]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_buttons(&self.buttons)?;
+        let app = context.account();
+        let mut reply = PrivateReply::new(
+            app,
+            context.nick_of(app),
+            self.room,
+            self.id,
+            self.text.clone(),
+            self.buttons.clone(),
+            0,
+        );
+        reply.seal = seal(context.token_key(), self.user, &reply);
+        if !ignores(context.rooms(), self.user, app) {
+            send(context, self.user, &Delivery::Reply(reply));
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for AcknowledgeInteraction {
+    const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        send(context, self.user, &Delivery::Handled(InteractionHandled::new(self.id)));
+        context.done();
+        Ok(())
+    }
+}

@@ -1,0 +1,265 @@
+//! Creating, changing, listing and removing apps.
+
+use super::*;
+use crate::chat::access::{Scope, check_active};
+use crate::chat::features::account::api_tokens;
+use crate::chat::features::admin::audit::Draft;
+use crate::chat::features::{FeatureHandler, RequestContext, Tell as _, TextField, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::registers::values::StoredApiToken;
+use crate::types::audit::AuditAction;
+use crate::wire::session::{Item, validate_nick};
+
+const RESPONSIBLE: &str = "Its responsible user, while they are an administrator";
+
+fn setup_texts(setup: &AppSetup) -> Vec<TextField<'_>> {
+    let commands = setup.commands.iter().map(|text| TextField {
+        what: "command",
+        text,
+        max: COMMAND_BYTES_MAX,
+    });
+    commands.chain([TextField { what: "URL", text: &setup.url, max: URL_BYTES_MAX }]).collect()
+}
+
+fn check_setup(setup: &AppSetup) -> Result<(), Refusal> {
+    let is_allowed =
+        |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || matches!(c, '-' | '_');
+    let is_command = |command: &String| !command.is_empty() && command.chars().all(is_allowed);
+    let rest = ["https://", "http://"].iter().find_map(|scheme| setup.url.strip_prefix(scheme));
+    let is_url =
+        rest.is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|it| it.is_ascii_graphic()));
+    let reason = if setup.commands.len() > COMMANDS_MAX || !setup.commands.iter().all(is_command) {
+        text!(
+            "app-commands-invalid",
+            "an app can have up to {max} commands, made of a to z, digits, - and _",
+            max = COMMANDS_MAX
+        )
+    } else if !setup.url.is_empty() && !is_url {
+        text!("app-url-invalid", "a request URL starts with https:// and has no spaces")
+    } else {
+        return Ok(());
+    };
+    Err((Why::Invalid, reason))
+}
+
+fn require_responsible(app: AccountId, context: &RequestContext<'_>) -> Result<(), Refusal> {
+    context.require_rank(ChatRank::Administrator)?;
+    let (user, _) = require(context.rooms(), app)?;
+    if user == context.account() {
+        return Ok(());
+    }
+    let reason = text!(
+        "app-responsible-only",
+        "only {nick} can do that; to take the app over, remove it and create it again",
+        nick = context.nick_of(user)
+    );
+    Err((Why::Forbidden, reason))
+}
+
+fn api_url(context: &RequestContext<'_>) -> Result<String, Refusal> {
+    let (origins, _) = context.chat.listeners.webhook_origins();
+    let reason = text!(
+        "app-needs-address",
+        "apps need a web address, and no server has one; the operator can set one in the [web] section of server.toml"
+    );
+    origins.first().map(|origin| format!("{origin}/api/")).ok_or((Why::Forbidden, reason))
+}
+
+fn new_token(context: &RequestContext<'_>) -> Option<StoredApiToken> {
+    Some(StoredApiToken { name: String::new(), created_ms: context.clock_ms(), login: None })
+}
+
+/// Responds with the token that this request has created.
+fn answer_credentials(context: &mut RequestContext<'_>, app: AccountId) -> Result<(), Refusal> {
+    let (key, id) = (context.token_key(), api_tokens::new_id(context));
+    api_tokens::check(context.rooms(), app, id).map_err(|(_, reason)| (Why::Conflict, reason))?;
+    let [bot_token, app_token] =
+        [BOT_TOKEN_PREFIX, APP_TOKEN_PREFIX].map(|prefix| api_tokens::seal(key, prefix, app, id));
+    let credentials = AppCredentials::new(
+        app,
+        api_url(context)?,
+        bot_token,
+        app_token,
+        signing_secret(key, app, id),
+    );
+    context.answer(Item::Fact(credentials.to_fact()));
+    context.done();
+    Ok(())
+}
+
+/// The account that this request creates. A retry yields the same one on any server.
+fn new_account(context: &RequestContext<'_>) -> AccountId {
+    let random =
+        context.token_key().sign("chatty 1 app IDs", context.new_secret().reveal().as_bytes());
+    AccountId::of_app(context.mid.unwrap_or_default().unix_ms(), random)
+}
+
+impl FeatureHandler for CreateApp {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Administrator),
+        Audit::One(&[AuditAction::AppCreated]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        [TextField::name(&self.name)].into_iter().chain(setup_texts(&self.setup)).collect()
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        validate_nick(&self.name).map_err(|error| (Why::Invalid, error))?;
+        check_setup(&self.setup)?;
+        api_url(context)?;
+        context.node.check_feature(APP).map_err(|error| (Why::Forbidden, error))?;
+        if all(context.rooms()).count() >= APPS_MAX {
+            return Err((
+                Why::Full,
+                text!(
+                    "limit-apps",
+                    "this chat has reached the limit of {max} apps; remove one",
+                    max = APPS_MAX
+                ),
+            ));
+        }
+        let (user, app) = (context.account(), new_account(context));
+        context.chat.require_free_nick(context.node, app, &self.name)?;
+        context.audit(Draft::new(AuditAction::AppCreated, user).target(app));
+        // The name and the token are of no use until the last write, and a retry writes the same ones.
+        context.write_nick_of(app, &self.name)?;
+        context.write_own_of(app, registers::registered_name(app), &self.name.as_str())?;
+        context.write_own_of(
+            app,
+            registers::api_token(app, api_tokens::new_id(context)),
+            &new_token(context),
+        )?;
+        context.change(registers::app(app), &(user, self.setup.clone()))?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        answer_credentials(context, new_account(context))
+    }
+}
+
+impl FeatureHandler for ChangeApp {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rule(RESPONSIBLE, |request, context| require_responsible(request.app, context)),
+        Audit::One(&[AuditAction::AppChanged]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        setup_texts(&self.setup)
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_setup(&self.setup)?;
+        let user = context.account();
+        context.audit(Draft::new(AuditAction::AppChanged, user).target(self.app));
+        context.change(registers::app(self.app), &(user, self.setup.clone()))?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for ReplaceAppTokens {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rule(RESPONSIBLE, |request, context| require_responsible(request.app, context)),
+        Audit::One(&[AuditAction::AppTokensReplaced]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (app, id) = (self.app, api_tokens::new_id(context));
+        api_url(context)?;
+        context.audit(Draft::new(AuditAction::AppTokensReplaced, context.account()).target(app));
+        for old in
+            Vec::from_iter(api_tokens::active(context.rooms(), app).filter(|token| token.id != id))
+        {
+            context.write_own_of(app, registers::api_token(app, old.id), &None)?;
+        }
+        context.change(registers::api_token(app, id), &new_token(context))?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        answer_credentials(context, self.app)
+    }
+}
+
+impl FeatureHandler for RemoveApp {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Administrator),
+        Audit::One(&[AuditAction::AppRemoved]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        require(context.rooms(), self.app)?;
+        context.audit(Draft::new(AuditAction::AppRemoved, context.account()).target(self.app));
+        context.change(registers::account_deletion(self.app), &())?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for ListApps {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let describe = |app| {
+            let (user, setup) = context.rooms().app(app)?;
+            let details = (context.chat_rank() >= ChatRank::Administrator)
+                .then(|| details(context, app, user, &setup));
+            Some(AppInfo::new(app, context.nick_of(app), setup.commands, details))
+        };
+        let mut apps = Vec::from_iter(all(context.rooms()).filter_map(describe));
+        apps.sort_by(|a, b| a.name.cmp(&b.name));
+        context.answer(Item::Fact(AppList::new(apps).to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+fn details(
+    context: &RequestContext<'_>,
+    app: AccountId,
+    user: AccountId,
+    setup: &AppSetup,
+) -> AppDetails {
+    let (rooms, mut details) = (context.rooms(), AppDetails::default());
+    let socket = socket(rooms, context.node, app);
+    (details.responsible, details.is_own) = (context.nick_of(user), user == context.account());
+    // A URL may contain a secret.
+    details.url = if details.is_own { setup.url.clone() } else { String::new() };
+    details.is_paused = check_active(rooms, context.clock_ms(), app, Scope::Bot).is_err();
+    (details.is_connected, details.missed) = (socket.is_open, socket.missed);
+    let refusal = registers::app_refusal(app);
+    details.refusal = rooms.get(refusal).map(|text| (rooms.written_ms(refusal), text.to_owned()));
+    details
+}

@@ -1,0 +1,49 @@
+//! Apps. Each is an account whose only credentials are API tokens, with a user who is responsible for it.
+//!
+//! That user knows its tokens, so it is paused while they are inactive, and kept out of the rooms from which they are
+//! removed. Nobody else can get tokens for it: they would read its private rooms. Others can only remove it.
+//!
+//! - `manage.rs`: what administrators do
+//! - `interact.rs`: commands, clicks and private replies, which are never stored
+//! - `own.rs`: the other requests of an app
+
+mod interact;
+mod manage;
+mod own;
+
+pub use chatty_protocol::features::apps::*;
+pub use interact::AppRequest;
+pub(crate) use interact::{APP_EVENT, deliver};
+
+use crate::chat::features::Refusal;
+use crate::chat::features::account::api_tokens::ApiTokenId;
+use crate::chat::registers::{self, APP};
+use crate::chat::rooms::Rooms;
+use crate::node::Node;
+use crate::text;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::secret::Secret;
+use crate::types::token::TokenKey;
+use crate::wire::session::Why;
+
+fn require(rooms: &Rooms, app: AccountId) -> Result<(AccountId, AppSetup), Refusal> {
+    rooms.app(app).ok_or_else(|| (Why::Unknown, text!("no-such-app", "there is no such app")))
+}
+
+fn all(rooms: &Rooms) -> impl Iterator<Item = AccountId> {
+    let apps = rooms.features(APP, RoomId::cluster()).map(|(id, ..)| AccountId::new(id));
+    apps.filter(|app| !rooms.is_account_deleted(*app))
+}
+
+pub(crate) fn socket(rooms: &Rooms, node: &Node, app: AccountId) -> AppSocket {
+    let mut socket = rooms.get(registers::app_socket(app)).unwrap_or_default();
+    let writer = rooms.written_by(&registers::app_socket(app).raw()).map(|key| key.origin);
+    let mut running = node.links.values().map(|peer| peer.origin).chain([node.own_log().origin]);
+    socket.is_open &= running.any(|origin| Some(origin) == writer);
+    socket
+}
+
+fn signing_secret(key: &TokenKey, app: AccountId, token: ApiTokenId) -> Secret {
+    let seed = [&app.to_bytes()[..], &token.0.to_be_bytes()].concat();
+    Secret::new(format!("{:032x}", key.sign("chatty 1 signing secrets", &seed)))
+}

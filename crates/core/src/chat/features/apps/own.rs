@@ -1,0 +1,110 @@
+//! An app's messages with buttons, and what it records about its connection.
+
+use super::*;
+use crate::chat::access::Permission;
+use crate::chat::features::timeline::annotations::{authorize_edit, edit};
+use crate::chat::features::timeline::replies::message_texts;
+use crate::chat::features::{FeatureHandler, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::types::button::{self, BUTTONS_BYTES_MAX, BUTTONS_MAX, Button};
+use crate::types::event::TEXT_BYTES_MAX;
+use crate::types::message::Extras;
+use crate::wire::session::Level;
+
+/// How long the same refusal is not recorded again, and how long no other one is.
+const REFUSAL_PAUSES_MS: (u64, u64) = (600_000, 1000);
+
+pub(super) fn check_buttons(buttons: &[Button]) -> Result<(), Refusal> {
+    let reason =
+        format!("a message can have {BUTTONS_MAX} buttons, of {BUTTONS_BYTES_MAX} bytes together");
+    if button::fit(buttons) { Ok(()) } else { Err((Why::Invalid, reason.into())) }
+}
+
+impl FeatureHandler for SendAsApp {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::BOT, Needs::PerRoom(Permission::Say), Audit::None);
+
+    fn cost(&self) -> u64 {
+        1
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        message_texts(&self.to, &self.text)
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_buttons(&self.buttons)?;
+        let mut extras = Extras::new(self.reply, None);
+        extras.is_thread_only = self.is_thread_only && self.reply.is_some();
+        extras.buttons.clone_from(&self.buttons);
+        context.send_message(self.to.clone(), self.text.clone(), Level::Replicated, extras);
+        Ok(())
+    }
+}
+
+impl FeatureHandler for EditAsApp {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::BOT,
+        Needs::Rule("The author, if they can post", |request, context| {
+            authorize_edit(request.message, context)
+        }),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX }]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_buttons(&self.buttons)?;
+        edit(context, self.message, &self.text, &self.buttons)
+    }
+}
+
+impl FeatureHandler for SaveAppSocket {
+    const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "state", text: &self.socket.cursor, max: STATE_BYTES_MAX }]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let app = context.account();
+        if self.takes_over || socket(context.rooms(), context.node, app).id == self.socket.id {
+            context.write_own_of(app, registers::app_socket(app), &self.socket)?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for NoteAppRefusal {
+    const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::LOOKUP
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "state", text: &self.text, max: STATE_BYTES_MAX }]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (rooms, app) = (context.rooms(), context.account());
+        let (register, (same_ms, other_ms)) = (registers::app_refusal(app), REFUSAL_PAUSES_MS);
+        let pause_ms = if rooms.get(register) == Some(&self.text) { same_ms } else { other_ms };
+        if context.clock_ms() >= rooms.written_ms(register) + pause_ms {
+            context.write_own_of(app, registers::app_refusal(app), &self.text.as_str())?;
+        }
+        context.done();
+        Ok(())
+    }
+}

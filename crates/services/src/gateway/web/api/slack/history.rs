@@ -1,0 +1,126 @@
+//! The methods that read messages. A cursor is the position at which the next page starts.
+
+use chatty_core::chat::features::timeline::read_messages::Selection;
+use chatty_core::session::{Line, PAGE_LINES_MAX};
+use chatty_core::types::time::{Hlc, Key};
+use serde_json::json;
+
+use super::super::call::{Call, Conversation, inspect, into_page};
+use super::super::parameters::Position;
+use super::ids::{self, find_channel, find_message};
+use super::{Arguments, Client, Outcome, SlackError, objects};
+
+/// The most replies of a thread that are read. Its pages start with the oldest, and the store's with the newest.
+const REPLIES_MAX: usize = 10_000;
+
+fn cursor(arguments: &Arguments) -> Result<Option<Key>, SlackError> {
+    let cursor =
+        arguments.text("cursor").map(|text| Position::try_from(text).map(|Position(key)| key));
+    cursor.transpose().map_err(|_| {
+        SlackError::new("invalid_cursor", "use the `next_cursor` of the previous page")
+    })
+}
+
+/// The positions between which `oldest`, `latest` and `inclusive` select messages. Both are excluded.
+async fn bounds(
+    call: &mut Call,
+    conversation: &Conversation,
+    arguments: &Arguments,
+) -> Result<(Key, Key), SlackError> {
+    let mut bounds = [Key::MIN, Key::MAX];
+    for (bound, (name, code, outwards)) in bounds
+        .iter_mut()
+        .zip([("oldest", "invalid_ts_oldest", -1), ("latest", "invalid_ts_latest", 1)])
+    {
+        let Some(ts) = arguments.text(name) else { continue };
+        let ms =
+            ids::unix_ms(&ts).ok_or_else(|| SlackError::new(code, "that is not a timestamp"))?;
+        // A message's position may be later than its timestamp.
+        *bound = match find_message(call, conversation, &ts).await {
+            Ok((_, entry)) if arguments.flag("inclusive") => {
+                Key { seq: entry.key().seq.saturating_add_signed(outwards), ..entry.key() }
+            }
+            Ok((_, entry)) => entry.key(),
+            Err(SlackError(error)) if error.code == "message_not_found" => {
+                Key { hlc: Hlc::at_ms(ms), ..Key::MIN }
+            }
+            Err(error) => return Err(error),
+        };
+    }
+    Ok(bounds.into())
+}
+
+async fn page(
+    client: &Client,
+    call: &Call,
+    conversation: &Conversation,
+    entries: &[Line],
+    has_more: bool,
+) -> Outcome {
+    let (app, room) = (call.account(), conversation.id);
+    let name = inspect(&call.gateway, move |replica| replica.conversation_name(app, room)).await?;
+    let messages = Vec::from_iter(
+        entries.iter().filter_map(|entry| objects::message(&entry.event, &client.origin, &name)),
+    );
+    let next = entries.last().filter(|_| has_more).map(|entry| entry.key().to_string());
+    Ok(
+        json!({ "messages": messages, "has_more": has_more, "response_metadata": { "next_cursor": next.unwrap_or_default() } }),
+    )
+}
+
+pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
+    let conversation = find_channel(call, &arguments.required("channel")?).await?;
+    let (oldest, latest) = bounds(call, &conversation, arguments).await?;
+    let (mut key, limit) = (cursor(arguments)?.unwrap_or(latest), arguments.limit(PAGE_LINES_MAX));
+    let (mut entries, mut has_more) = (Vec::new(), true);
+    // A page of the store also has joins and topics.
+    while has_more && entries.len() < limit as usize {
+        let found =
+            into_page(call.select(&conversation, Selection::RoomBefore { key, limit }).await?)?;
+        key = found.lines.first().map_or(Key::MIN, Line::key);
+        has_more = found.more && key > oldest;
+        entries.extend(
+            found
+                .lines
+                .into_iter()
+                .rev()
+                .filter(|entry| entry.key() > oldest && entry.identity().is_some()),
+        );
+    }
+    has_more |= entries.len() > limit as usize;
+    entries.truncate(limit as usize);
+    page(client, call, &conversation, &entries, has_more).await
+}
+
+pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
+    let conversation = find_channel(call, &arguments.required("channel")?).await?;
+    let (message, mut first) = find_message(call, &conversation, &arguments.required("ts")?)
+        .await
+        .map_err(|SlackError(error)| {
+            if error.code == "message_not_found" {
+                SlackError::new("thread_not_found", error.reason)
+            } else {
+                SlackError(error)
+            }
+        })?;
+    let root = first.event.details().reply.map_or_else(|| message.into(), |reply| reply.root);
+    if root.mid != message.mid {
+        first = find_message(call, &conversation, &ids::ts(root.mid)).await?.1;
+    }
+    let ((oldest, latest), cursor) =
+        (bounds(call, &conversation, arguments).await?, cursor(arguments)?);
+    let (after, mut before, mut entries) = (cursor.unwrap_or(oldest), Some(latest), Vec::new());
+    while before.is_some() && entries.len() < REPLIES_MAX {
+        let found = into_page(
+            call.select(&conversation, Selection::Thread { root, before, limit: PAGE_LINES_MAX })
+                .await?,
+        )?;
+        before = found.lines.first().map(Line::key).filter(|key| found.more && *key > after);
+        entries.extend(found.lines.into_iter().rev().filter(|entry| entry.key() > after));
+    }
+    entries.extend(cursor.is_none().then_some(first));
+    entries.reverse();
+    let limit = arguments.limit(PAGE_LINES_MAX) as usize;
+    page(client, call, &conversation, &entries[..limit.min(entries.len())], entries.len() > limit)
+        .await
+}

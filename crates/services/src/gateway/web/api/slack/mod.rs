@@ -1,0 +1,222 @@
+//! The subset of Slack's Web API and Socket Mode that apps use. See `docs/integrate/apps.md`.
+//!
+//! - `arguments`, `error`, `ids`: how a call and its result are written
+//! - `chat`, `directory`, `history`, `uploads`: the methods
+//! - `content`, `objects`: messages from and for an app
+//! - `socket`, `events`: Socket Mode
+//! - `interactions`, `request_url`: commands, clicks and the responses to them
+//! - `links`: the URLs that stand for a token
+
+mod arguments;
+mod chat;
+mod content;
+mod directory;
+mod error;
+mod events;
+mod history;
+mod ids;
+mod interactions;
+mod links;
+mod objects;
+mod request_url;
+mod socket;
+mod uploads;
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use chatty_core::chat::features::apps::NoteAppRefusal;
+use hyper::header::{AUTHORIZATION, HOST, HeaderName};
+use hyper::http::request::Parts;
+use hyper::{Request, StatusCode};
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+
+use super::call::Call;
+use super::input::RequestBody;
+use super::output::json_response;
+use super::{ApiError, PREFIX};
+use crate::gateway::web::assets::set_header;
+use crate::gateway::web::deadline::Deadline;
+use crate::gateway::web::files::StreamedResponse;
+use crate::gateway::web::{Exposure, WebGateway, origin};
+use arguments::Arguments;
+use error::SlackError;
+use links::{Link, Purpose};
+
+/// Python's client doesn't retry, so a call waits this long for a rate limit or a server that is not ready.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// Errbot takes a token without this header for one of a classic app.
+const SCOPES: &str = "app_mentions:read,channels:history,channels:read,chat:write,commands,files:write,im:history,reactions:write,users:read";
+
+type Outcome = Result<Value, SlackError>;
+
+/// Who is calling, and at which address.
+#[derive(Clone)]
+struct Client {
+    gateway: WebGateway,
+    token: String,
+    /// Such as `https://chat.example.org`.
+    origin: String,
+    from: IpAddr,
+    deadline: Deadline,
+}
+
+/// A method's name has a dot, and the routes of the HTTP API have a version.
+pub(super) fn has_route(path: &str) -> bool {
+    let first =
+        path.strip_prefix(PREFIX).and_then(|rest| rest.split('/').next()).unwrap_or_default();
+    first.contains('.') || first == links::FOLDER
+}
+
+/// How long to wait before a refused request is repeated, if that is worth it.
+fn pause_after(error: &ApiError, until: Instant) -> Option<Duration> {
+    let pause = Duration::from_millis(error.retry_ms.clamp(20, 1000).into());
+    (super::error::is_temporary(error.status) && Instant::now() + pause < until).then_some(pause)
+}
+
+impl Client {
+    fn head(&self) -> Result<Parts, SlackError> {
+        let request =
+            Request::builder().header(AUTHORIZATION, format!("Bearer {}", self.token)).body(());
+        Ok(request
+            .map_err(|_| SlackError::new("invalid_auth", "that is not a token"))?
+            .into_parts()
+            .0)
+    }
+
+    async fn open(&self) -> Result<Call, SlackError> {
+        let until = Instant::now() + PATIENCE;
+        loop {
+            let (gateway, deadline) = (self.gateway.clone(), self.deadline.clone());
+            match Call::open(gateway, self.head()?, Default::default(), self.from, deadline).await {
+                Ok(call) if call.account().is_app() => return Ok(call),
+                Ok(_) => {
+                    return Err(SlackError::new(
+                        "not_allowed_token_type",
+                        "use a token from `chatty app create`",
+                    ));
+                }
+                Err(error) => sleep(pause_after(&error, until).ok_or(error)?).await,
+            }
+        }
+    }
+}
+
+pub(super) async fn respond(
+    gateway: &WebGateway,
+    mut head: Parts,
+    body: RequestBody,
+    (from, exposure): (IpAddr, Exposure),
+    deadline: Deadline,
+) -> StreamedResponse {
+    let is_secure = exposure == Exposure::Encrypted || origin::is_forwarded(&head.headers);
+    let host = head.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
+    let origin = format!("{}://{host}", if is_secure { "https" } else { "http" });
+    let client = Client { gateway: gateway.clone(), token: String::new(), origin, from, deadline };
+    let route = head.uri.path().strip_prefix(PREFIX).unwrap_or_default().to_owned();
+    let outcome = match route.split_once('/') {
+        Some((links::FOLDER, sealed)) => {
+            match Link::open(client, sealed.trim_end_matches('/')).await {
+                Ok((client, Purpose::Socket)) => {
+                    return socket::upgrade(client, &mut head)
+                        .unwrap_or_else(SlackError::into_response);
+                }
+                Ok((client, Purpose::Upload(id, name))) => {
+                    uploads::receive(&client, head, body, id, name).await
+                }
+                Ok((client, Purpose::Response(place))) => {
+                    interactions::respond_at_url(&client, &head, body, place).await
+                }
+                Err(error) => Err(error),
+            }
+            .map_err(SlackError::with_status)
+        }
+        _ => call_method(client, &route, &head, body).await,
+    };
+    let mut response = outcome.map_or_else(SlackError::into_response, |mut value| {
+        value["ok"] = true.into();
+        json_response(&value)
+    });
+    set_header(&mut response, HeaderName::from_static("x-oauth-scopes"), SCOPES);
+    response
+}
+
+async fn call_method(mut client: Client, method: &str, head: &Parts, body: RequestBody) -> Outcome {
+    let arguments = Arguments::read(head, body).await;
+    let header =
+        head.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.split_once(' '));
+    let token = header.map(|(_, token)| token.trim().to_owned());
+    client.token = match token.or_else(|| arguments.as_ref().ok()?.text("token")) {
+        Some(token) => token,
+        None => {
+            return Err(arguments
+                .err()
+                .unwrap_or_else(|| SlackError::new("not_authed", "send a token")));
+        }
+    };
+    let (mut call, until) = (client.open().await?, Instant::now() + PATIENCE);
+    let outcome = match arguments {
+        Err(error) => Err(error),
+        Ok(arguments) => loop {
+            match dispatch(&client, &mut call, method, &arguments).await {
+                // Only this refusal is certain to have changed nothing.
+                Err(SlackError(error)) if error.status == StatusCode::TOO_MANY_REQUESTS => {
+                    sleep(pause_after(&error, until).ok_or(SlackError(error))?).await;
+                }
+                outcome => break outcome,
+            }
+        },
+    };
+    note_refusal(&mut call, method, outcome).await
+}
+
+/// Programs such as Alertmanager hide errors, so administrators get to see the last one.
+async fn note_refusal(call: &mut Call, what: &str, outcome: Outcome) -> Outcome {
+    if let Err(SlackError(error)) = &outcome {
+        // The reason might name a private room.
+        let what = String::from_iter(what.chars().take(64));
+        _ = call.feature(NoteAppRefusal::new(format!("{what}: {}", error.code))).await;
+    }
+    outcome
+}
+
+async fn dispatch(
+    client: &Client,
+    call: &mut Call,
+    method: &str,
+    arguments: &Arguments,
+) -> Outcome {
+    match method {
+        "auth.test" => Ok(directory::identity(client, call)),
+        "team.info" => directory::team(client, call).await,
+        "apps.connections.open" => {
+            let url = Link::make(client, Purpose::Socket).await?;
+            Ok(json!({ "url": url.replacen("http", "ws", 1) }))
+        }
+        "chat.postMessage" => chat::post_message(call, arguments).await,
+        "chat.postEphemeral" => chat::post_ephemeral(call, arguments).await,
+        "chat.update" => chat::update(call, arguments).await,
+        "chat.delete" => chat::delete(call, arguments).await,
+        "reactions.add" => chat::react(call, arguments, true).await,
+        "reactions.remove" => chat::react(call, arguments, false).await,
+        "users.info" => directory::user(call, arguments).await,
+        "users.list" => directory::users(call, arguments).await,
+        "users.conversations" => directory::conversations(call, arguments, true).await,
+        "conversations.list" => directory::conversations(call, arguments, false).await,
+        "conversations.info" => {
+            directory::conversation(call, &arguments.required("channel")?).await
+        }
+        "conversations.members" => directory::members(call, arguments).await,
+        "conversations.open" => directory::open(call, arguments).await,
+        "conversations.join" => directory::join(call, arguments).await,
+        "conversations.history" => history::history(client, call, arguments).await,
+        "conversations.replies" => history::replies(client, call, arguments).await,
+        "files.getUploadURLExternal" => uploads::begin(client, call, arguments).await,
+        "files.completeUploadExternal" => uploads::complete(call, arguments).await,
+        _ => Err(SlackError::new(
+            "unknown_method",
+            "chatty doesn't have this method; its manual lists those that it has",
+        )),
+    }
+}

@@ -1,0 +1,115 @@
+//! Sends a command or a click to an app's request URL, signed as Slack does.
+
+use std::net::Ipv4Addr;
+use std::sync::LazyLock;
+use std::time::{Duration, SystemTime};
+
+use bytes::Bytes;
+use chatty_core::chat::features::apps::{AppRequest, INTERACTION_MS};
+use chatty_core::types::push::Authority;
+use chatty_core::types::strings::hex;
+use http_body_util::{BodyExt as _, Full, Limited};
+use hyper::body::Incoming;
+use hyper::header::{CONTENT_TYPE, HOST};
+use hyper::{Request, Response, Uri};
+use ring::hmac;
+use serde_json::{Value, json};
+
+use super::{Client, Outcome, SlackError, interactions, note_refusal};
+use crate::gateway::web::WebGateway;
+use crate::gateway::web::deadline::Deadline;
+use crate::push::addresses;
+use crate::system::http_client::{Tls, connect, exchange};
+
+const RESPONSE_BYTES_MAX: usize = 256 << 10;
+static TLS: LazyLock<Tls> = LazyLock::new(Tls::default);
+
+impl WebGateway {
+    pub(crate) fn send_to_app(&self, request: AppRequest) {
+        let (token, origin) =
+            (request.token.reveal().to_owned(), self.site().origin.clone().unwrap_or_default());
+        let limit = Duration::from_millis(INTERACTION_MS);
+        let client = Client {
+            gateway: self.clone(),
+            token,
+            origin,
+            from: Ipv4Addr::LOCALHOST.into(),
+            deadline: Deadline::after(limit),
+        };
+        self.0.runtime.spawn(async move {
+            let sent = tokio::time::timeout(limit, send(&client, &request)).await;
+            match sent.unwrap_or_else(|_| Err(SlackError::new("operation_timeout", ""))) {
+                Ok(response) => {
+                    interactions::acknowledge(&client, &request.interaction, response).await
+                }
+                failure => {
+                    note_refusal(&mut client.open().await?, "request URL", failure).await.map(drop)
+                }
+            }
+        });
+    }
+}
+
+fn form(payload: &Value) -> String {
+    let mut form = form_urlencoded::Serializer::new(String::new());
+    if payload["command"].is_null() {
+        return form.append_pair("payload", &payload.to_string()).finish();
+    }
+    for (key, value) in payload.as_object().into_iter().flatten() {
+        form.append_pair(key, &value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+    }
+    form.finish()
+}
+
+fn unreachable(error: impl ToString) -> SlackError {
+    SlackError::new("unreachable", error.to_string())
+}
+
+async fn send(client: &Client, request: &AppRequest) -> Outcome {
+    let url: Uri = request.url.parse().map_err(unreachable)?;
+    let (host, is_secure) = (url.host().unwrap_or_default(), url.scheme_str() == Some("https"));
+    let port = url.port_u16().unwrap_or(if is_secure { 443 } else { 80 });
+    let mut listed = request.private_hosts.split(',').filter_map(Authority::parse);
+    let is_listed = listed.any(|it| it.host.eq_ignore_ascii_case(host) && it.port == port);
+    let allowed = addresses::allowed(
+        tokio::net::lookup_host((host, port)).await.map_err(unreachable)?,
+        is_listed,
+    );
+    if allowed.is_empty() || !(is_secure || is_listed) {
+        return Err(SlackError::new("host_not_in_apps.private_hosts", ""));
+    }
+
+    let body = form(&interactions::payload(client, &request.interaction).await?);
+    let seconds = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+    let key = hmac::Key::new(hmac::HMAC_SHA256, request.signing_secret.reveal().as_bytes());
+    let signature =
+        hex::encode(hmac::sign(&key, format!("v0:{seconds}:{body}").as_bytes()).as_ref());
+    let post = Request::post(url.path_and_query().map_or("/", |path| path.as_str()))
+        .header(HOST, url.authority().map_or(host, |authority| authority.as_str()))
+        .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
+        .header("x-slack-request-timestamp", seconds)
+        .header("x-slack-signature", format!("v0={signature}"))
+        .body(Full::new(Bytes::from(body)))
+        .map_err(unreachable)?;
+    let stream = connect(allowed).await.map_err(unreachable)?;
+    if is_secure {
+        exchange(TLS.handshake(host, stream).await.map_err(unreachable)?, post, read)
+            .await
+            .map_err(unreachable)?
+    } else {
+        exchange(stream, post, read).await.map_err(unreachable)?
+    }
+}
+
+async fn read(response: Response<Incoming>) -> Outcome {
+    if !response.status().is_success() {
+        return Err(SlackError::new("dispatch_failed", response.status().to_string()));
+    }
+    let body = Limited::new(response.into_body(), RESPONSE_BYTES_MAX)
+        .collect()
+        .await
+        .map_err(unreachable)?
+        .to_bytes();
+    let json = serde_json::from_slice(&body).ok().filter(Value::is_object);
+    Ok(json.unwrap_or_else(|| json!({ "text": String::from_utf8_lossy(&body) })))
+}
