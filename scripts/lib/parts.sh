@@ -110,11 +110,13 @@ need_prometheus() { need_unpacked 'tests of monitoring' prometheus promtool; }
 
 need_alertmanager() { need_unpacked 'tests of webhooks' prometheus-alertmanager; }
 
-need_bolt() {
-  local tools=$PWD/target/tools/bolt
-  [[ -d $tools/slack_bolt ]] && return
-  need pip3 python3-pip 'installs Bolt' && pip3 install -q --target "$tools" 'slack_bolt==1.31.2'
+need_python_packages() { # FOLDER REQUIREMENT…
+  local tools=$PWD/target/tools/$1
+  [[ -d $tools ]] && return
+  need pip3 python3-pip "installs $1" && pip3 install -q --target "$tools" "${@:2}"
 }
+
+need_bolt() { need_python_packages bolt 'slack_bolt==1.31.2'; }
 
 # Reports a missing prerequisite. Tests that need it are skipped and count as passed.
 untried() { # NAME WHAT

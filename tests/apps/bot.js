@@ -8,9 +8,10 @@ const app = new App({
   socketMode: true,
 });
 
-app.message(/^echo (.*)/, ({ message, context, say }) =>
-  say({ text: `echoed ${context.matches[1]}`, thread_ts: message.ts }),
-);
+app.message(/^echo (.*)/, ({ message, context, say }) => {
+  console.log(`heard ${context.matches[1]}`);
+  return say({ text: `echoed ${context.matches[1]}`, thread_ts: message.ts });
+});
 
 app.event("app_mention", async ({ event, client, say }) => {
   const [{ channel }, seen] = [event, []];

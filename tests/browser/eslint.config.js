@@ -11,6 +11,7 @@ export default [
     "calls/*.js",
     "AnalyserNode AudioContext GainNode HTMLAudioElement HTMLMediaElement RTCPeerConnection",
   ),
+  globals("apps.js", "document MutationObserver performance"),
   globals("bench-page.js", "MutationObserver document navigator performance requestAnimationFrame window"),
   // Parts of the driver run in a page or a service worker.
   globals("driver.js", "clearInterval clearTimeout crypto location navigator self setInterval setTimeout"),

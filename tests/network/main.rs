@@ -8,6 +8,7 @@ use std::process::{Command, Stdio};
 
 use chatty_tests::{CodeBlock, code_blocks, programs, repository};
 
+mod apps;
 mod calls;
 mod containers;
 mod failover;

@@ -13,10 +13,12 @@ const JARGON = /cluster|\bguests?\b|\bs[123]\b|127\.0\.0\.1|(^|\s)\/[a-z]+/i;
 export class Checker {
   problems = [];
   #prefix;
+  #jargon;
 
   /** `prefix` starts the names of screenshots. */
-  constructor(prefix) {
+  constructor(prefix, jargon = JARGON) {
     this.#prefix = prefix;
+    this.#jargon = jargon;
   }
 
   report(screen, what, found) {
@@ -30,7 +32,7 @@ export class Checker {
     this.report(
       screen,
       "not plain words",
-      texts.filter((text) => JARGON.test(text)),
+      texts.filter((text) => this.#jargon.test(text)),
     );
     if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
     this.report(screen, "axe", await page.evaluate(axe_violations));

@@ -1,7 +1,7 @@
 //! Apps, with Slack's own libraries. The programs are in `tests/apps`.
 
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::process::{Child, Command};
+use std::process::{Child, Command, Stdio};
 
 use chatty_tests::{
     LONG, Terminal, TestCluster, TestUser, eventually, http_request, repository, text,
@@ -266,6 +266,29 @@ mod long {
         }
         team.echo("last");
         assert_eq!(team.count("echoed"), 53);
+    }
+
+    #[test]
+    fn replay_has_nothing_from_a_private_room_that_the_app_has_lost() {
+        let team = Team::new();
+        team.ann.ok(&["join", "den"]);
+        team.ann.ok(&["room", "den", "--invited"]);
+        team.ann.ok(&["app", "add", "deploy", "den"]);
+        let first = team.start("node", "bot.js");
+        team.echo("first");
+        drop(first);
+        team.ann.send("den", "echo secret before");
+        team.ann.ok(&["kick", "den", "deploy"]);
+        team.ann.send("den", "echo secret after");
+        team.ann.send("ops", "echo missed");
+        team.cluster.wait_converged();
+
+        let mut bot = Bot(team.command("node", "bot.js").stdout(Stdio::piped()).spawn().unwrap());
+        let output = bot.0.stdout.take().unwrap();
+        team.wait_for("echoed missed", 1);
+        drop(bot);
+        let heard = std::io::read_to_string(output).unwrap();
+        assert!(heard.contains("heard missed") && !heard.contains("secret"), "{heard}");
     }
 
     #[test]
