@@ -1,11 +1,11 @@
-apps-title = Apps
+apps-admin-title = Apps
 apps-tag = App
 apps-private = Nur du kannst das sehen.
 apps-dismiss = Ausblenden
 apps-recipient = Dieser Befehl geht an die App { $name }.
 apps-hint = Eine App ist ein Programm mit eigenem Konto, etwa ein für Slack geschriebener Bot. Sie liest die Räume, in denen sie ist.
-apps-create = App erstellen
-apps-name = Name
+apps-admin-create = App erstellen
+apps-admin-name = Name
 apps-commands = Befehle, etwa /deploy
 apps-url = Anfrage-URL, falls sie keinen Socket Mode nutzt
 apps-secrets = Gib der App diese Variablen. Sie werden nicht noch einmal angezeigt.

@@ -1,11 +1,11 @@
-apps-title = Apps
+apps-admin-title = Apps
 apps-tag = app
 apps-private = Only you can see this.
 apps-dismiss = Dismiss
 apps-recipient = This command goes to the app { $name }.
 apps-hint = An app is a program with its own account, such as a bot that was written for Slack. It reads the rooms that it is in.
-apps-create = Create an app
-apps-name = Name
+apps-admin-create = Create an app
+apps-admin-name = Name
 apps-commands = Commands, such as /deploy
 apps-url = Request URL, unless it uses Socket Mode
 apps-secrets = Give these variables to the app. They are not shown again.

@@ -1,11 +1,11 @@
-apps-title = Apps
+apps-admin-title = Apps
 apps-tag = app
 apps-private = Solo tú puedes ver esto.
 apps-dismiss = Descartar
 apps-recipient = Este comando se envía a la app { $name }.
 apps-hint = Una app es un programa con cuenta propia, como un bot escrito para Slack. Lee las salas en las que está.
-apps-create = Crear una app
-apps-name = Nombre
+apps-admin-create = Crear una app
+apps-admin-name = Nombre
 apps-commands = Comandos, como /deploy
 apps-url = URL de solicitud, si no usa Socket Mode
 apps-secrets = Pasa estas variables a la app. No se volverán a mostrar.

@@ -1,11 +1,11 @@
-apps-title = Applications
+apps-admin-title = Applications
 apps-tag = appli
 apps-private = Vous seul voyez ceci.
 apps-dismiss = Masquer
 apps-recipient = Cette commande est envoyée à l’application { $name }.
 apps-hint = Une application est un programme doté de son propre compte, comme un bot écrit pour Slack. Elle lit les salons dont elle est membre.
-apps-create = Créer une application
-apps-name = Nom
+apps-admin-create = Créer une application
+apps-admin-name = Nom
 apps-commands = Commandes, comme /deploy
 apps-url = URL de requête, si elle n’utilise pas le Socket Mode
 apps-secrets = Donnez ces variables à l’application. Elles ne seront plus affichées.

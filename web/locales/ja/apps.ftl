@@ -1,11 +1,11 @@
-apps-title = アプリ
+apps-admin-title = アプリ
 apps-tag = アプリ
 apps-private = これはあなただけに表示されています。
 apps-dismiss = 閉じる
 apps-recipient = このコマンドはアプリ{ $name }に送信されます。
 apps-hint = アプリは、Slack向けのボットなど、専用のアカウントを持つプログラムです。参加しているルームを読み取ります。
-apps-create = アプリを作成
-apps-name = 名前
+apps-admin-create = アプリを作成
+apps-admin-name = 名前
 apps-commands = コマンド（例：/deploy）
 apps-url = リクエストURL（Socket Modeを使わない場合）
 apps-secrets = これらの変数をアプリに設定してください。再表示はされません。

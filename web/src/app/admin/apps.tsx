@@ -52,8 +52,8 @@ export function AppsPage({ snapshot }: PageProps): JSX.Element {
       {apps?.map((app) => (
         <App key={app.account} {...{ app, rooms, act }} />
       ))}
-      <h3>{t("apps-create")}</h3>
-      <Setup action={t("apps-create")} submit={(...fields) => act({ create: fields })} />
+      <h3>{t("apps-admin-create")}</h3>
+      <Setup action={t("apps-admin-create")} submit={(...fields) => act({ create: fields })} />
     </div>
   );
 }
@@ -84,7 +84,7 @@ function Setup({ app, action, submit }: SetupProps): JSX.Element {
         submit(fields.name, fields.commands, fields.url);
       }}
     >
-      {!app && field("name", t("apps-name"))}
+      {!app && field("name", t("apps-admin-name"))}
       {field("commands", t("apps-commands"))}
       {field("url", t("apps-url"))}
       <button class="primary">{action}</button>

@@ -27,7 +27,7 @@ const SECTIONS: [Section, ...Section[]] = [
   { pages: ["admin", "imported"], icon: "people", title: "shell-people", Content: PeoplePage },
   { pages: ["invitations"], icon: "link", title: "admin-invitations", Content: InvitationsPage },
   { pages: ["rooms", "default_rooms"], icon: "hash", title: "shell-rooms", Content: RoomsPage },
-  { pages: ["apps"], icon: "code", title: "apps-title", Content: AppsPage },
+  { pages: ["apps"], icon: "code", title: "apps-admin-title", Content: AppsPage },
   { pages: ["settings"], icon: "settings", title: "admin-settings", Content: SettingsPage },
   { pages: ["servers"], icon: "server", title: "admin-servers", Content: ServersPage },
   { pages: ["audit"], icon: "clock", title: "admin-audit", Content: AuditPage },
