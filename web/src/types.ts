@@ -162,6 +162,10 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "attention": AttentionAction }
   | { "people": PeopleAction }
   | { "apps": AppAction }
+  | { "plans": PlanAction }
+  | { "poll": PollAction }
+  | { "link": LinkAction }
+  | { "user_groups": UserGroupAction }
   | { "call": CallAction }
   | { "rooms": RoomAction };
 
@@ -653,6 +657,17 @@ can_be_default: boolean,
 export type DoNotDisturb = "off" | "on"
   | { "until": number };
 
+export type DraftItem = {
+/** Where it is. */
+conversation: ConversationId,
+/** That conversation's name. */
+name: string,
+/** The link of its thread's first message. */
+thread: string | null,
+/** Its start. */
+text: string,
+};
+
 export type EntryId = number;
 
 export type EntryKind = "message" | "emote" | "notice" | "event" | "info" | "error";
@@ -752,6 +767,10 @@ used: number,
 /** Whether it admits people without an account where guests are not allowed. */
 admits_newcomers: boolean,
 };
+
+export type LinkAction = { "load": string }
+  | { "forward": [ConversationId, string, string] }
+  | { "remove_preview": EntryId };
 
 export type LoginRefusal = "code_required" | "factor_required" | "no_account";
 
@@ -871,6 +890,19 @@ public_rooms: number,
 private_rooms: number,
 };
 
+export type PagePreviewCard = {
+/** Its URL. */
+url: string,
+/** The site's name. */
+site: string,
+/** The page's title. */
+title: string,
+/** Its description, which may be empty. */
+description: string,
+/** Whether to offer removing the preview. */
+can_remove: boolean,
+};
+
 export type PanelTab = "pins" | "files";
 
 export type PendingChange = "reaction" | "edit" | "deletion";
@@ -926,6 +958,58 @@ emoji: Array<CustomEmoji>,
 image_ticket: string | null,
 /** The result of the latest [`PeopleChange`]. */
 change: RequestStatus,
+};
+
+export type PlanAction = "load"
+  | { "remind": [string, number | null] }
+  | { "send_later": number }
+  | { "replace": [string, string, number | null] }
+  | { "cancel": string };
+
+export type PlansState = {
+/** The reminders, earliest first. */
+reminders: Array<ReminderItem>,
+/** The messages that wait or have failed, earliest first. */
+scheduled: Array<ScheduledItem>,
+/** The drafts of conversations and threads. */
+drafts: Array<DraftItem>,
+/** The status of the latest change. */
+status: RequestStatus,
+/** Whether some server lacks a cancellation, so that the message may still go out. */
+may_still_be_sent: boolean,
+};
+
+export type PollAction = { "create": [string, Array<string>, boolean] }
+  | { "toggle": [EntryId, number] }
+  | { "close": EntryId }
+  | { "list_voters": EntryId };
+
+export type PollOption = {
+/** What it says. */
+text: string,
+/** How many users chose it. */
+count: number,
+/** Whether the user did. */
+is_mine: boolean,
+/** The first ten of them, or more after [`PollAction::ListVoters`]. */
+voters: Array<Author>,
+};
+
+export type PollSummary = {
+/** The question. */
+question: Array<TextSpan>,
+/** The options. */
+options: Array<PollOption>,
+/** How many users have voted. */
+voters: number,
+/** Whether a user can choose several options. */
+is_multiple: boolean,
+/** Whether it is closed. */
+is_closed: boolean,
+/** Whether to offer voting. */
+can_vote: boolean,
+/** Whether to offer closing it. */
+can_close: boolean,
 };
 
 export type PreparedFile = {
@@ -1003,6 +1087,19 @@ status: RequestStatus,
 test: RequestStatus,
 };
 
+export type Quotation = {
+/** Its link. Send [`LinkAction::Load`] when this is shown, and every minute from then on. */
+link: string,
+/** Its author. Absent while it is not loaded or the user can't read it, and so is the rest. */
+author: Author | null,
+/** The name of its room, if the user is in that. */
+room: string | null,
+/** When it was sent, in Unix milliseconds. */
+time_ms: number,
+/** Its text. */
+text: Array<TextSpan>,
+};
+
 export type Quote = {
 /** Whether the message is there. If not, `author` is absent and `text` is a placeholder to show as it is. */
 state: MessageStatus,
@@ -1032,6 +1129,25 @@ room: string,
 account: string,
 /** Whether they are read-only. */
 is_read_only: boolean,
+};
+
+export type ReminderItem = {
+/** When it is due. */
+at_ms: number,
+/** Whether that time has come. */
+is_due: boolean,
+/** The message's link. */
+link: string,
+/** Where it is. */
+conversation: ConversationId,
+/** That conversation's name. */
+name: string,
+/** Who sent it. */
+author: Author,
+/** When. */
+time_ms: number,
+/** Its start, without markup. */
+text: string,
 };
 
 export type Renewal = {
@@ -1140,6 +1256,21 @@ export type RoomsState = {
 status: RequestStatus,
 /** The default rooms. Newcomers start in the first. */
 defaults: Array<string>,
+};
+
+export type ScheduledItem = {
+/** When it is due. */
+at_ms: number,
+/** The link that it will have. */
+link: string,
+/** Where it goes. */
+conversation: ConversationId,
+/** That conversation's name, which is empty if the user has lost it. */
+name: string,
+/** Its text, as it was typed. */
+text: string,
+/** Why it will not be sent. */
+failure: string | null,
 };
 
 export type SearchMatch = {
@@ -1281,6 +1412,10 @@ rooms: RoomsState,
 calls: CallsState,
 /** The apps, if the view has [them](crate::View::with_apps). */
 apps: AppsState,
+/** The user's plans, if the view has [them](crate::View::with_plans) and the server supports them. */
+plans: PlansState | null,
+/** The user groups. */
+user_groups: UserGroupsState,
 };
 
 export type TextSpan = { "text": string }
@@ -1417,6 +1552,16 @@ target?: Author,
 mentioned?: Array<Author>,
 /** Its buttons, if it has any or is an app's private reply. */
 app?: AppEntry,
+/** Its poll. */
+poll?: PollSummary,
+/** The preview of its first link. */
+preview?: PagePreviewCard,
+/** The message that it links to, if the view has [quotations](crate::View::with_plans). */
+quotation?: Quotation,
+/** The user groups that it mentions. */
+groups?: Array<string>,
+/** When the user is reminded of it, in Unix milliseconds. */
+reminder_ms?: number,
 };
 
 export type Upload = {
@@ -1461,6 +1606,28 @@ waiting: Array<Author>,
 needs_my_acknowledgement: boolean,
 /** For its sender, the sites that don't have it yet. */
 missing_sites: Array<string>,
+};
+
+export type UserGroupAction = "load"
+  | { "set": [string, Array<string>, Array<string> | null] }
+  | { "remove": string };
+
+export type UserGroupSummary = {
+/** Its name, without `@`. */
+name: string,
+/** Whom a mention notifies. */
+members: Array<Author>,
+/** Who can change its members, besides administrators. */
+editors: Array<Author>,
+};
+
+export type UserGroupsState = {
+/** The name of each, with its number of members. */
+names: Array<[string, number]>,
+/** The groups, once they are [loaded](UserGroupAction::Load). */
+groups: Array<UserGroupSummary> | null,
+/** The status of the latest change. */
+status: RequestStatus,
 };
 
 export type UserSummary = {

@@ -17,11 +17,16 @@ use chatty_protocol::types::strings::hex;
 use serde::Serialize;
 
 use crate::record::{self, FILES_FOLDER, RECORDS_FILE, Record, RoomKind, Timestamp, VERSION};
+use chatty_protocol::types::poll::OPTIONS_MAX;
 
 /// The name of the records until the export is complete, so that half of one is never imported.
 const PARTIAL_RECORDS: &str = "export.jsonl.partial";
 /// The name of the file that is being written.
 const PARTIAL_FILE: &str = "file.partial";
+
+/// A vote is exported as a reaction with its option's number, which other chats can import too.
+const VOTE_EMOJI: [&str; OPTIONS_MAX] =
+    ["1️⃣", "2️⃣", "3️⃣", "4️⃣", "5️⃣", "6️⃣", "7️⃣", "8️⃣", "9️⃣", "🔟"];
 
 /// The error for a page of history that is empty although more follows.
 pub const STILL_ERASING: &str =
@@ -198,8 +203,10 @@ impl Writer {
         };
         let details = event.details();
         let annotations = details.annotations.clone().unwrap_or_default();
-        let reactions = annotations.reactions.iter().map(|it| self.reaction(it, candidates));
-        let reactions = reactions.collect();
+        let votes =
+            VOTE_EMOJI.into_iter().zip(&annotations.notes.votes).filter(|(_, it)| it.count() > 0);
+        let reactions = votes.chain(annotations.reactions.iter().map(|it| (&*it.emoji, it)));
+        let reactions = reactions.map(|(emoji, it)| self.reaction(emoji, it, candidates)).collect();
         let reference = MessageRef::new(event.actor, event.mid);
         let message = record::Message {
             room: event.room.to_string(),
@@ -225,6 +232,7 @@ impl Writer {
 
     fn reaction(
         &mut self,
+        emoji: &str,
         reaction: &Reaction,
         candidates: &[(AccountId, String)],
     ) -> record::Reaction {
@@ -238,7 +246,7 @@ impl Writer {
             }
         }
         self.summary.missing_reactions += (reaction.count() - users.len()) as u64;
-        record::Reaction { emoji: reaction.emoji.clone(), users: self.user_ids(&users) }
+        record::Reaction { emoji: emoji.into(), users: self.user_ids(&users) }
     }
 
     fn file(&mut self, file: &Attachment) -> record::File {

@@ -76,11 +76,13 @@ pub use chatty_protocol::features::admin::audit::{
     AuditAction, AuditCategory, AuditEntry, AuditPage, ReadAuditLog,
 };
 pub use chatty_protocol::features::apps::{AppCredentials, AppDetails, AppInfo, AppSetup};
+pub use chatty_protocol::features::members::user_groups::UserGroup;
 pub use chatty_protocol::features::moderation::removed::Rejoin;
 pub use chatty_protocol::features::profiles::{UpdateProfile, UserProfile, UserStatus};
 pub use chatty_protocol::features::timeline::activity::{ActivityFilter, ActivityKind};
 pub use chatty_protocol::features::timeline::annotations::MessagesStale;
 pub use chatty_protocol::features::timeline::flags::MarkAllRead;
+pub use chatty_protocol::features::timeline::plans::{NotSent, Scheduled, ScheduledMessage};
 pub use chatty_protocol::features::timeline::search::Search;
 pub use chatty_protocol::features::timeline::typing::Typing;
 pub use chatty_protocol::id::{AccountId, Mid, RoomId};

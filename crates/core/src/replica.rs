@@ -20,6 +20,7 @@ mod import_log;
 mod import_registers;
 mod keys;
 mod monitoring;
+mod previews;
 mod provider;
 mod push;
 mod room_import;

@@ -170,6 +170,7 @@ impl Machine {
             .with_activity()
             .with_calls()
             .with_apps()
+            .with_plans()
             .with_offline_data(&offline);
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);

@@ -157,6 +157,16 @@ mod chosen {
         GroupsMeet = "groups-meet",
         /// The owner moderates the group conversations that they are in.
         ConversationHasModerators = "conversation-has-moderators",
+        /// Cancelling a scheduled message is confirmed although a server of its site lacks that.
+        CancellationConfirmedEarly = "cancellation-confirmed-early",
+        /// Every site sends a scheduled message.
+        ScheduledAtEverySite = "scheduled-at-every-site",
+        /// A server sends scheduled messages while it lacks what the others have.
+        ScheduledWhileBehind = "scheduled-while-behind",
+        /// A scheduled message is sent without asking the gate again.
+        ScheduledUnchecked = "scheduled-unchecked",
+        /// A vote counts although its poll was closed before.
+        LateVoteCounts = "late-vote-counts",
         /// A user who loses access to a room stays in its call.
         RemovedStaysInCall = "removed-stays-in-call",
         /// A user who can't post is heard in a call.

@@ -108,9 +108,10 @@ fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, Store
             return Err(StoreError::Corrupt("a selection did not yield a page".into()));
         };
         let with_reactors = |entry: Line| {
-            let reactions = entry.event.details().annotations.unwrap_or_default().reactions;
+            let annotations = entry.event.details().annotations.unwrap_or_default();
+            let mut reactions = annotations.reactions.iter().chain(&annotations.notes.votes);
             let message =
-                entry.identity().filter(|_| reactions.iter().any(|it| it.count() > it.users.len()));
+                entry.identity().filter(|_| reactions.any(|it| it.count() > it.users.len()));
             let record = message.map(|message| view.annotations(&message)).transpose()?.flatten();
             let reactors = record.unwrap_or_default().reactions.into_iter();
             Ok((entry, reactors.map(|reaction| (reaction.account, reaction.nick)).collect()))

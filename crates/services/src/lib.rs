@@ -37,6 +37,7 @@ pub mod system;
 pub mod logging;
 mod operator;
 mod monitoring;
+mod previews;
 mod purge;
 mod push;
 mod sso;

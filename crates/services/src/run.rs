@@ -49,6 +49,7 @@ use crate::local_state;
 use crate::logging;
 use crate::monitoring::{Monitor, WebCertificate};
 use crate::operator::{self, OperatorContext};
+use crate::previews::Previews;
 use crate::purge::{self, LocalPurge, PurgeBoard, PurgeCommand};
 use crate::push::PushSender;
 use crate::runtime::salvage;
@@ -411,12 +412,13 @@ impl RunningServer {
             monitor.push_rejections.clone(),
         )?;
         let store = data.with_rosters(disk(store));
-        let apps = web.clone();
+        let (apps, mut previews) = (web.clone(), Previews::new(inbox_sender.clone()));
         let services = DriverServices {
             disk: Disk::start(store, search, &inbox_sender)?,
             attachments: files.clone(),
             send_requests: Box::new(move |replica| {
                 pushes.send_pending(replica);
+                previews.fetch_pending(replica);
                 replica
                     .poll_app_requests()
                     .into_iter()

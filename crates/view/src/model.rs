@@ -23,6 +23,10 @@ mod identity;
 mod invitation;
 mod message;
 mod people;
+mod plans;
+mod poll;
+mod quotation;
+mod user_groups;
 mod push;
 mod request;
 mod restrictions;
@@ -65,7 +69,10 @@ pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Th
 pub use people::{
     CustomEmoji, PeopleAction, PeopleChange, PeopleSearch, PeopleState, Profile, ProfileStatus,
 };
+pub use plans::{DraftItem, PlanAction, PlansState, ReminderItem, ScheduledItem};
+pub use poll::{PollAction, PollOption, PollSummary};
 pub use push::PushState;
+pub use quotation::{LinkAction, PagePreviewCard, Quotation};
 pub use request::Request;
 pub use restrictions::{RestrictionKind, RoomRestrictions};
 pub use rooms::{MembershipChange, PanelTab, RoomAction, RoomPanel, RoomsState};
@@ -78,3 +85,4 @@ pub use setting::ChatSetting;
 pub use snapshot::{
     ConnectionState, Notification, ServerProblem, ServerStatus, SiteAway, Snapshot,
 };
+pub use user_groups::{UserGroupAction, UserGroupSummary, UserGroupsState};

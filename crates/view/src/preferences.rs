@@ -129,12 +129,23 @@ impl Preferences {
         conversations: &Conversations,
         session: &Session,
     ) -> MentionMatcher {
+        self.highlight_names_and(&[], conv, conversations, session)
+    }
+
+    /// The same, with the names of user groups.
+    pub(crate) fn highlight_names_and(
+        &self,
+        groups: &[String],
+        conv: ConversationId,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> MentionMatcher {
         let members = conversations.get(&conv).map(|c| c.members.people.as_slice());
         let people = members.unwrap_or_default().iter().take(NAMES_MAX);
         MentionMatcher::new(
             session.my_name(),
             self.highlight_words(),
-            people.map(|person| person.nick.as_str()),
+            people.map(|person| &person.nick).chain(groups).map(String::as_str),
         )
     }
 }

@@ -11,6 +11,8 @@ use crate::messages::MessageRequest;
 use crate::people::PeopleRequest;
 use crate::preferences::commands::IgnoreListLookup;
 use crate::rooms::RoomRequest;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::plans::ScheduleMessage;
 
 /// Why a request was sent, which determines how its response is handled.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,8 +109,29 @@ pub(crate) enum RequestPurpose {
     Call(u32),
     /// A command or a click, with its number.
     Interaction(u64),
+    /// About reminders or scheduled messages.
+    Plan(PlanRequest),
+    /// A vote in this poll.
+    Vote(Identity, u16),
+    /// To read the message of a quotation.
+    Quotation(Identity),
+    /// A change to a user group.
+    ChangeUserGroup,
+    /// Its effect arrives as an update, so only a failure is shown.
+    Quiet,
     /// A change to an app.
     ChangeApp,
     /// To organise rooms, or for the panel of pins and files.
     Organise(RoomRequest),
+}
+
+/// Why a request about plans was sent.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum PlanRequest {
+    List,
+    Remind,
+    /// To schedule this text, which becomes a draft if that fails.
+    Schedule(String),
+    /// To cancel a message. Another may take its place, at once if its time is 0.
+    Cancel(Option<Box<ScheduleMessage>>),
 }

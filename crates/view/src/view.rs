@@ -15,6 +15,10 @@ mod responses;
 mod rooms;
 mod pages;
 mod people;
+mod plans;
+mod polls;
+mod quotations;
+mod user_groups;
 mod offline;
 mod unsent;
 mod render;
@@ -39,7 +43,7 @@ use crate::follower::Follower;
 use crate::messages::{Messages, link};
 use crate::model::{
     AccountState, Action, AttentionAction, ConversationId, EntryId, EntryKind, Notification,
-    PeopleAction, Upload, Visibility,
+    PeopleAction, Upload, UserGroupsState, Visibility,
 };
 use crate::navigation::Navigation;
 use crate::offline::cache::Cache;
@@ -119,6 +123,10 @@ pub struct View {
     push: Push,
     calls: calls::Calls,
     apps: apps::Apps,
+    plans: plans::Plans,
+    polls: polls::Polls,
+    quotations: quotations::Quotations,
+    user_groups: UserGroupsState,
     outputs: VecDeque<Output>,
     /// `None` unless the front end works offline.
     cache: Option<Cache>,
@@ -150,6 +158,10 @@ impl View {
             push: Push::default(),
             calls: calls::Calls::default(),
             apps: apps::Apps::default(),
+            plans: plans::Plans::default(),
+            polls: polls::Polls::default(),
+            quotations: quotations::Quotations::default(),
+            user_groups: UserGroupsState::default(),
             outputs: VecDeque::new(),
             cache: None,
             changed: true,
@@ -260,6 +272,7 @@ impl View {
         self.messages.refresher.handle_timeout(now);
         self.changed |= self.typists.expire(now);
         self.expire_interactions(now);
+        self.notify_of_plans();
         self.drain();
     }
 
@@ -271,6 +284,7 @@ impl View {
             self.messages.refresher.deadline(),
             self.typists.deadline(),
             self.apps.deadline(),
+            self.plans.deadline(),
             self.attention.deadline(),
             self.people.deadline(&self.session),
             self.preferences.notifications.deadline(),

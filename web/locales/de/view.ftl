@@ -396,6 +396,7 @@ view-help-edit = deine letzte Nachricht bearbeiten
 view-help-delete-message = letzte Nachricht mit TEXT löschen
 view-help-reply = auf die letzte Nachricht antworten
 view-help-react = auf die letzte mit TEXT reagieren
+view-help-vote = in der letzten offenen Umfrage abstimmen
 view-help-thread = Thread öffnen oder schließen
 view-help-permalink = Link zu einer Nachricht anzeigen
 view-help-search = Nachrichten suchen
@@ -460,3 +461,13 @@ view-button-changed = Diese Nachricht hat sich geändert. Lies sie noch einmal, 
 view-button-confirm = { $question } Wiederhole es zur Bestätigung.
 view-app-offline = Du bist nicht verbunden, daher wurde nichts gesendet.
 view-app-timeout = { $name } hat nicht rechtzeitig geantwortet. Die App hat es vielleicht schon ausgeführt, holt es aber nicht nach.
+
+## Reminders, scheduled messages and polls
+
+view-reminder = Erinnerung: { $text }
+view-scheduled-not-sent = Deine geplante Nachricht wurde nicht gesendet.
+view-schedule-ordinary = Nur eine normale Nachricht kann später gesendet werden.
+view-scheduled-gone = Diese Nachricht ist nicht mehr geplant. Sie wurde vielleicht schon gesendet.
+view-scheduled-no-conversation = Öffne zuerst diese Unterhaltung oder kopiere den Text.
+view-not-scheduled = Nicht geplant: { $failure }. Die Nachricht ist als Entwurf gespeichert.
+view-no-open-poll = Hier gibt es keine offene Umfrage.

@@ -296,6 +296,33 @@ urgent-throttled = you have sent too many urgent messages; wait { $seconds } s, 
 limit-conversations = this chat has reached the limit of { $max } conversations; its owner can raise the limit
 limit-own-conversations = you have reached the limit of { $max } new conversations; the chat's owner can raise the limit
 
+## User groups, reminders, scheduled messages and polls
+
+user-group-forbidden = only administrators can create a group or choose its editors; an app or an API token must be an editor's
+user-group-visitor = { $nick } must register before they can be in a group
+no-such-user-group = no group is named “{ $name }”
+limit-user-group = choose at most { $max } people
+limit-user-groups = this chat has reached the limit of { $max } groups; remove one
+limit-group-mentions = the groups in one message can have at most { $max } people; send several
+urgent-empty-group = nobody else in @{ $name } is in this room; add them, or mention someone else
+time-in-the-past = that time has passed; choose a later one
+time-too-far = choose a time within { $days } days
+limit-reminders = you have { $max } reminders; mark some as done first
+limit-scheduled = you have too many scheduled messages; cancel some first
+scheduled-already-sent = that message has been sent; you can delete it
+not-sent-refused = you could no longer post there
+not-sent-mentions = it mentions too many people
+not-sent-logged-out = the device that scheduled it was logged out, or your account was not active
+not-sent-late = it could not be sent within an hour
+push-reminder = Reminder
+push-not-sent = Your scheduled message was not sent
+poll-invalid = a poll needs a question and 2 to { $max } different options
+poll-not-editable = a poll can't be edited; delete it and make another
+not-a-poll = that message is not a poll
+poll-closed = this poll is closed
+poll-choice-invalid = this poll has no such option, or allows only one
+limit-voters = this poll has reached the limit of { $max } voters
+
 ## Errors that the app finds itself
 
 server-outdated-for = this chat needs an upgrade before you can do that
@@ -380,6 +407,8 @@ chat-setting-offline-days = Days of offline history
 chat-setting-offline-days-description = How long browsers keep recent messages for reading without a network. 0 turns this off.
 chat-setting-calls = Calls
 chat-setting-calls-description = Whether people can call each other and share their screens.
+chat-setting-link-previews = Link previews
+chat-setting-link-previews-description = Whether servers fetch the pages that messages link to, and show their titles.
 chat-setting-limits-file-size = Largest file
 chat-setting-limits-file-size-description = The maximum size of one file. 0 turns files off.
 chat-setting-limits-account-files-size = File storage per person

@@ -414,6 +414,7 @@ view-help-edit = edit your last message
 view-help-delete-message = delete the last message with TEXT
 view-help-reply = reply to the last message
 view-help-react = react to the last one with TEXT
+view-help-vote = vote in the last open poll
 view-help-thread = open or close a thread
 view-help-permalink = show the link to a message
 view-help-search = search messages
@@ -478,3 +479,13 @@ view-button-changed = That message has changed. Read it again before you click.
 view-button-confirm = { $question } Do it again to confirm.
 view-app-offline = You are not connected, so nothing was sent.
 view-app-timeout = { $name } didn't answer in time. It may have done it already, but won't do it later.
+
+## Reminders, scheduled messages and polls
+
+view-reminder = Reminder: { $text }
+view-scheduled-not-sent = Your scheduled message was not sent.
+view-schedule-ordinary = Only an ordinary message can be sent later.
+view-scheduled-gone = That message no longer waits. It may have been sent.
+view-scheduled-no-conversation = Open that conversation first, or copy the text.
+view-not-scheduled = Not scheduled: { $failure }. It is saved as a draft.
+view-no-open-poll = There is no open poll here.

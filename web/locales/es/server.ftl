@@ -283,6 +283,33 @@ urgent-throttled = enviaste demasiados mensajes urgentes; espera { $seconds } s 
 limit-conversations = este chat alcanzó el límite de { $max } conversaciones; el propietario puede aumentarlo
 limit-own-conversations = alcanzaste el límite de { $max } conversaciones nuevas; el propietario del chat puede aumentarlo
 
+## User groups, reminders, scheduled messages and polls
+
+user-group-forbidden = solo los administradores pueden crear un grupo o elegir a sus editores; una app o un token de API debe ser de un editor
+user-group-visitor = { $nick } tiene que registrarse para poder estar en un grupo
+no-such-user-group = ningún grupo se llama “{ $name }”
+limit-user-group = elige como máximo { $max } personas
+limit-user-groups = este chat alcanzó el límite de { $max } grupos; quita uno
+limit-group-mentions = los grupos de un mensaje pueden sumar hasta { $max } personas; envía varios
+urgent-empty-group = nadie más de @{ $name } está en esta sala; añade a sus miembros o menciona a otra persona
+time-in-the-past = esa hora ya pasó; elige una posterior
+time-too-far = elige una fecha dentro de los próximos { $days } días
+limit-reminders = tienes { $max } recordatorios; marca primero algunos como hechos
+limit-scheduled = tienes demasiados mensajes programados; cancela algunos primero
+scheduled-already-sent = ese mensaje ya se envió; puedes eliminarlo
+not-sent-refused = ya no podías publicar allí
+not-sent-mentions = menciona a demasiadas personas
+not-sent-logged-out = se cerró la sesión en el dispositivo que lo programó, o tu cuenta no estaba activa
+not-sent-late = no se pudo enviar en el plazo de una hora
+push-reminder = Recordatorio
+push-not-sent = Tu mensaje programado no se envió
+poll-invalid = una encuesta necesita una pregunta y de 2 a { $max } opciones distintas
+poll-not-editable = una encuesta no se puede editar; elimínala y crea otra
+not-a-poll = ese mensaje no es una encuesta
+poll-closed = esta encuesta está cerrada
+poll-choice-invalid = esta encuesta no tiene esa opción, o solo permite una
+limit-voters = esta encuesta alcanzó el límite de { $max } votantes
+
 server-outdated-for = hay que actualizar este chat para poder hacer eso
 server-outdated = hay que actualizar este chat para poder hacer eso
 outbox-of-another-account = los mensajes sin enviar de la última vez pertenecen a otra cuenta
@@ -359,6 +386,8 @@ chat-setting-offline-days = Días de historial sin conexión
 chat-setting-offline-days-description = Cuánto tiempo guardan los navegadores los mensajes recientes para leerlos sin conexión. 0 lo desactiva.
 chat-setting-calls = Llamadas
 chat-setting-calls-description = Si las personas pueden llamarse y compartir su pantalla.
+chat-setting-link-previews = Vistas previas de enlaces
+chat-setting-link-previews-description = Si los servidores consultan las páginas enlazadas en los mensajes y muestran sus títulos.
 chat-setting-limits-file-size = Tamaño máximo de archivo
 chat-setting-limits-file-size-description = Lo máximo que puede ocupar un archivo. 0 desactiva los archivos.
 chat-setting-limits-account-files-size = Almacenamiento por persona

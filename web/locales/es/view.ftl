@@ -405,6 +405,7 @@ view-help-edit = editar tu último mensaje
 view-help-delete-message = eliminar el último mensaje con TEXT
 view-help-reply = responder al último mensaje
 view-help-react = reaccionar al último con TEXT
+view-help-vote = votar en la última encuesta abierta
 view-help-thread = abrir o cerrar un hilo
 view-help-permalink = ver el enlace a un mensaje
 view-help-search = buscar mensajes
@@ -469,3 +470,13 @@ view-button-changed = Ese mensaje ha cambiado. Vuelve a leerlo antes de hacer cl
 view-button-confirm = { $question } Repítelo para confirmar.
 view-app-offline = No tienes conexión, así que no se envió nada.
 view-app-timeout = { $name } no respondió a tiempo. Puede que ya lo haya hecho, pero no lo hará más tarde.
+
+## Reminders, scheduled messages and polls
+
+view-reminder = Recordatorio: { $text }
+view-scheduled-not-sent = Tu mensaje programado no se envió.
+view-schedule-ordinary = Solo se puede enviar más tarde un mensaje normal.
+view-scheduled-gone = Ese mensaje ya no está programado. Puede que se haya enviado.
+view-scheduled-no-conversation = Abre primero esa conversación o copia el texto.
+view-not-scheduled = No se programó: { $failure }. Se guardó como borrador.
+view-no-open-poll = Aquí no hay ninguna encuesta abierta.

@@ -412,6 +412,7 @@ view-help-edit = modifier votre dernier message
 view-help-delete-message = supprimer le dernier message avec TEXT
 view-help-reply = répondre au dernier message
 view-help-react = réagir au dernier contenant TEXT
+view-help-vote = voter dans le dernier sondage ouvert
 view-help-thread = ouvrir ou fermer un fil
 view-help-permalink = afficher le lien d’un message
 view-help-search = rechercher des messages
@@ -476,3 +477,13 @@ view-button-changed = Ce message a changé. Relisez-le avant de cliquer.
 view-button-confirm = { $question } Recommencez pour confirmer.
 view-app-offline = Vous n’êtes pas connecté, rien n’a donc été envoyé.
 view-app-timeout = { $name } n’a pas répondu à temps. L’action a peut-être déjà eu lieu, mais elle n’aura pas lieu plus tard.
+
+## Reminders, scheduled messages and polls
+
+view-reminder = Rappel : { $text }
+view-scheduled-not-sent = Votre message programmé n’a pas été envoyé.
+view-schedule-ordinary = Seul un message ordinaire peut être envoyé plus tard.
+view-scheduled-gone = Ce message n’est plus programmé. Il a peut-être été envoyé.
+view-scheduled-no-conversation = Ouvrez d’abord cette conversation, ou copiez le texte.
+view-not-scheduled = Non programmé : { $failure }. Le message est enregistré comme brouillon.
+view-no-open-poll = Il n’y a aucun sondage ouvert ici.

@@ -271,6 +271,33 @@ urgent-throttled = 緊急メッセージの送信が多すぎます。{ $seconds
 limit-conversations = 会話が上限の{ $max }件に達しました。上限はオーナーが変更できます
 limit-own-conversations = あなたが開始した会話が上限の{ $max }件に達しました。上限はオーナーが変更できます
 
+## User groups, reminders, scheduled messages and polls
+
+user-group-forbidden = グループの作成と編集者の指定は管理者のみ行えます。アプリやAPIトークンは編集者のものである必要があります
+user-group-visitor = グループに入るには、先に{ $nick }さんが登録する必要があります
+no-such-user-group = 「{ $name }」というグループはありません
+limit-user-group = 選択できるのは{ $max }人までです
+limit-user-groups = グループが上限の{ $max }件に達しました。いずれかを削除してください
+limit-group-mentions = 1件のメッセージでメンションするグループは合計{ $max }人までです。分けて送信してください
+urgent-empty-group = @{ $name } の他のメンバーはこのルームにいません。ルームに追加するか、他の人をメンションしてください
+time-in-the-past = その日時は過ぎています。もっと後の日時を選んでください
+time-too-far = { $days }日以内の日時を選んでください
+limit-reminders = リマインダーが{ $max }件あります。先にいくつかを完了にしてください
+limit-scheduled = 予約メッセージが多すぎます。先にいくつかをキャンセルしてください
+scheduled-already-sent = そのメッセージは送信済みです。削除することはできます
+not-sent-refused = その会話に投稿できなくなっていました
+not-sent-mentions = メンションする人が多すぎます
+not-sent-logged-out = 予約したデバイスがログアウトされたか、アカウントが有効ではありませんでした
+not-sent-late = 1時間以内に送信できませんでした
+push-reminder = リマインダー
+push-not-sent = 予約メッセージは送信されませんでした
+poll-invalid = 投票には質問と2～{ $max }個の異なる選択肢が必要です
+poll-not-editable = 投票は編集できません。削除して作成し直してください
+not-a-poll = そのメッセージは投票ではありません
+poll-closed = この投票は締め切られました
+poll-choice-invalid = その選択肢がないか、この投票では1つしか選べません
+limit-voters = この投票の回答者が上限の{ $max }人に達しました
+
 server-outdated-for = この操作にはチャットのアップデートが必要です
 server-outdated = この操作にはチャットのアップデートが必要です
 outbox-of-another-account = 前回の未送信メッセージは別のアカウントのものです
@@ -347,6 +374,8 @@ chat-setting-offline-days = オフライン履歴の日数
 chat-setting-offline-days-description = オフラインで読めるよう、最近のメッセージをブラウザに保存する期間です。0でオフになります。
 chat-setting-calls = 通話
 chat-setting-calls-description = 通話と画面共有を許可するかどうか。
+chat-setting-link-previews = リンクのプレビュー
+chat-setting-link-previews-description = メッセージのリンク先のページをサーバーが取得し、タイトルを表示するかどうか。
 chat-setting-limits-file-size = 最大ファイルサイズ
 chat-setting-limits-file-size-description = 1ファイルのサイズの上限です。0で添付がオフになります。
 chat-setting-limits-account-files-size = 1人あたりのファイル容量

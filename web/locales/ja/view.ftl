@@ -381,6 +381,7 @@ view-help-edit = 自分の最後のメッセージを編集
 view-help-delete-message = TEXT を含む最後のメッセージを削除
 view-help-reply = 最後のメッセージに返信
 view-help-react = TEXT を含む最後の投稿にリアクション
+view-help-vote = 受付中の最新の投票に回答
 view-help-thread = スレッドの開閉
 view-help-permalink = メッセージのリンクを表示
 view-help-search = メッセージを検索
@@ -445,3 +446,13 @@ view-button-changed = メッセージが変更されました。読み直して�
 view-button-confirm = { $question } もう一度実行すると確定します。
 view-app-offline = 接続されていないため、送信されませんでした。
 view-app-timeout = { $name }が時間内に応答しませんでした。すでに実行された可能性はありますが、後から実行されることはありません。
+
+## Reminders, scheduled messages and polls
+
+view-reminder = リマインダー：{ $text }
+view-scheduled-not-sent = 予約メッセージは送信されませんでした。
+view-schedule-ordinary = 後で送信できるのは通常のメッセージだけです。
+view-scheduled-gone = そのメッセージはもう予約されていません。送信済みの可能性があります。
+view-scheduled-no-conversation = 先にその会話を開くか、テキストをコピーしてください。
+view-not-scheduled = 予約できませんでした：{ $failure }。下書きとして保存しました。
+view-no-open-poll = ここには受付中の投票がありません。

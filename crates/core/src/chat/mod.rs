@@ -14,6 +14,7 @@ pub mod features;
 pub mod presence;
 pub(crate) mod history;
 pub(crate) mod notifications;
+pub mod scheduler;
 pub(crate) mod servers;
 pub(crate) mod calls;
 pub(crate) mod import;
@@ -87,6 +88,9 @@ pub(crate) struct Chat {
     pub(crate) calls: calls::Calls,
     /// The commands and clicks that the driver is to send to request URLs.
     pub(crate) app_requests: Vec<features::apps::AppRequest>,
+    /// The pages that the driver is to fetch.
+    pub(crate) preview_requests: Vec<features::timeline::previews::PreviewRequest>,
+    pub(crate) scheduler: scheduler::Scheduler,
     /// What the request that is being executed may record.
     pub(crate) audit_filter: Option<AuditFilter>,
     /// Ephemeral events to broadcast at the end of the tick.
@@ -102,6 +106,7 @@ impl Chat {
             invitations: InvitationUses::of(&rooms),
             pushes: Pushes::load(&rooms, loaded, now.time),
             retention: RetentionState::new(node, &rooms, now),
+            scheduler: scheduler::Scheduler::new(&rooms, now.time),
             rooms,
             presence: Presence::default(),
             away_statuses: AwayStatuses::default(),
@@ -126,6 +131,7 @@ impl Chat {
             salts: Salts::default(),
             calls: calls::Calls::default(),
             app_requests: Vec::new(),
+            preview_requests: Vec::new(),
             site_batch: SiteBatch::default(),
             public_urls: Vec::new(),
             audit_filter: None,
@@ -141,6 +147,7 @@ impl Chat {
         self.subscriptions_timeout(node, now);
         self.show_withheld(node, now);
         activity::watchers::handle_timeout(self, node, now);
+        scheduler::handle_timeout(self, node, now);
         push::handle_timeout(self, node, now);
         GatewayContext::new(self, node, now).poll();
     }
@@ -159,6 +166,7 @@ impl Chat {
             self.pushes.next_deadline(),
             self.site_batch.next_deadline(),
             self.calls.next_deadline(),
+            self.scheduler.next_deadline(),
         ];
         parts.into_iter().flatten().min()
     }
@@ -226,6 +234,7 @@ impl Chat {
         self.show_withheld(node, now);
         activity::watchers::on_persisted(self, now, batch, committed);
         push::on_persisted(self, node, now, batch, committed);
+        scheduler::on_persisted(self, node, now, committed);
         self.calls.on_persisted(now.time, batch);
     }
 
@@ -235,6 +244,8 @@ impl Chat {
             self.retention_read(node, now, rows);
         } else if self.pushes.reminders.expects(token) {
             push::reminders::on_read(self, node, now, rows);
+        } else if self.scheduler.expects(token) {
+            scheduler::on_read(self, node, now, rows);
         } else if self.tails.expects(token) {
             self.on_history_read(node, now, token, rows);
         } else if self.activity.expects(token) {

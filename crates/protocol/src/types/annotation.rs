@@ -15,6 +15,7 @@ use crate::types::mentioned::MentionedUsers;
 use crate::types::message::{
     Annotations, MessageAction, MessageRef, MessageUpdate, SECOND_UPDATE, UPDATE, UpdateCause,
 };
+use crate::types::note::Note;
 use crate::types::time::Key;
 
 /// The feature number of annotations.
@@ -103,15 +104,16 @@ impl Event {
             return Vec::from_iter(reply.map(|reply| of_root(reply.root, self.besides().access)));
         };
         let (action, root) = match kind {
-            AnnotationKind::Edit { .. } => (MessageAction::Edited, None),
-            AnnotationKind::Tombstone { root } => (MessageAction::Deleted, root),
+            AnnotationKind::Edit { .. } => (Some(MessageAction::Edited), None),
+            AnnotationKind::Tombstone { root } => (Some(MessageAction::Deleted), root),
+            AnnotationKind::Reaction { emoji, .. } if Note::is_name(&emoji) => (None, None),
             AnnotationKind::Reaction { emoji, added } => {
-                (MessageAction::Reacted { emoji, added }, None)
+                (Some(MessageAction::Reacted { emoji, added }), None)
             }
         };
         let root = root.map(|root| of_root(root, access.clone()));
         let (account, mid, time_ms) = (self.actor, self.mid, self.wall_ms);
-        let cause = Some(UpdateCause { account, nick, mid, time_ms, action });
+        let cause = action.map(|action| UpdateCause { account, nick, mid, time_ms, action });
         let update = MessageUpdate { message, annotations: Annotations::default(), cause, access };
         root.into_iter().chain([update.to_event(UPDATE, key)]).collect()
     }

@@ -3,7 +3,7 @@
 //! This follows everything else in a message, after a byte that no UTF-8 text contains. Released programs take it for
 //! invalid tags or for bytes after the file, and ignore it.
 
-use chatty_derive::Fields;
+use chatty_derive::{Fields, New};
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::AccountId;
@@ -26,6 +26,19 @@ pub struct Attention {
     pub room_mention: Option<RoomMention>,
     /// The users who must acknowledge it, with their names at the time. Empty unless it is urgent.
     pub urgent_for: Vec<(AccountId, String)>,
+    /// The user groups that it mentions. They are encoded at the end of the message.
+    #[serde(skip)]
+    pub groups: Vec<GroupMention>,
+}
+
+/// A mention of a user group.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct GroupMention {
+    /// The name after `@`. It is empty for one member who is also mentioned by name.
+    pub name: String,
+    /// If the message is urgent: the users of whom one must acknowledge it.
+    pub any_of: Vec<AccountId>,
 }
 
 impl Attention {
@@ -38,14 +51,28 @@ impl Attention {
     pub fn is_urgent_for(&self, account: AccountId) -> bool {
         self.urgent_for.iter().any(|(recipient, _)| *recipient == account)
     }
+
+    /// Whether it waits for this user, given who has acknowledged it. One acknowledgement counts for a whole group.
+    pub fn awaits(&self, account: AccountId, has_acknowledged: impl Fn(AccountId) -> bool) -> bool {
+        let mut groups =
+            self.groups.iter().filter(|group| group.any_of.contains(&account)).peekable();
+        self.is_urgent_for(account)
+            && !has_acknowledged(account)
+            && (groups.peek().is_none()
+                || groups.any(|group| !group.any_of.iter().any(|user| has_acknowledged(*user))))
+    }
 }
 
 impl MessageDetails {
-    /// Whether the message is urgent for this user, and they have not acknowledged it.
+    /// Whether the message is urgent for this user, and neither they nor their group has acknowledged it.
     pub fn awaits_acknowledgement(&self, account: AccountId) -> bool {
+        self.attention.awaits(account, |user| self.is_acknowledged_by(user))
+    }
+
+    /// Whether this user has reacted with [`ACKNOWLEDGEMENT`].
+    pub fn is_acknowledged_by(&self, account: AccountId) -> bool {
         let mut reactions = self.annotations.iter().flat_map(|state| &state.reactions);
-        self.attention.is_urgent_for(account)
-            && !reactions.any(|it| it.emoji == ACKNOWLEDGEMENT && it.includes(account))
+        reactions.any(|it| it.emoji == ACKNOWLEDGEMENT && it.includes(account))
     }
 }
 

@@ -1,4 +1,4 @@
-//! Flags: the log events that record what a user has seen, follows, saved or marked as unread.
+//! Flags: the log events that record what a user has seen, follows, saved, marked as unread or planned.
 //!
 //! A flag is a [`Change`] that writes no register. It is stored in its user's record of its message
 //! (`store/activity.rs`), and may arrive before the message.
@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::types::event::{Change, Event, Identity, Merge};
 use crate::types::id::{AccountId, Log, Mid};
 use crate::types::message::MessageRef;
+use crate::types::plan::NotSent;
 use crate::types::time::Key;
 
 /// The feature number of flags.
@@ -30,6 +31,12 @@ pub enum Flag {
     Follows(Mid, bool),
     /// They have read its thread's replies from this log up to this key.
     ThreadRead(Log, Key),
+    /// When to remind them of it, in Unix milliseconds, with the request's ID.
+    Reminder(Mid, Option<u64>),
+    /// It is their own, and the servers are to send it. Its content [follows](super::plan).
+    Scheduled,
+    /// The servers have given up sending it.
+    NotSent(NotSent),
 }
 
 impl Flag {

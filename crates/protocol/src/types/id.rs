@@ -124,6 +124,8 @@ const NEXT_ROOMS: Uuid = Uuid::from_u128(0x228c_c2a2_99dd_4fc1_89e1_c2bd_142f_02
 const PRIVATE_GROUP_TAG: u32 = 0x7368_7574;
 /// The same for a group conversation. They spell `talk`.
 const CONVERSATION_TAG: u32 = 0x7461_6c6b;
+/// The last four bytes of a scheduled message's id. They spell `late`.
+const SCHEDULED_TAG: u32 = 0x6c61_7465;
 /// The cluster's own pseudo-room: a random UUID that must never change.
 const CLUSTER_ROOM: u128 = 0x6c1a_10b3_db1c_4c3d_b2a0_e4e4_c2e1_6949;
 
@@ -233,6 +235,16 @@ impl Mid {
     /// An ID that is derived from an idempotency key holds the start of a period of this length,
     /// instead of the time at which its message was sent.
     pub const KEYED_PERIOD_MS: u64 = 10 * 60 * 1000;
+
+    /// The ID of a message that the servers are to send at `unix_ms`. Unlike others, it is stored long before its time.
+    pub const fn scheduled(unix_ms: u64, random: u128) -> Self {
+        Self((uuid_v7(unix_ms, random) & !(u32::MAX as u128)) | SCHEDULED_TAG as u128)
+    }
+
+    /// Whether it was made by [`Self::scheduled`].
+    pub const fn is_scheduled(self) -> bool {
+        self.0 as u32 == SCHEDULED_TAG
+    }
 
     /// A message id at `unix_ms` on the server's clock; `random` gives its other bits.
     pub const fn at(unix_ms: u64, random: u128) -> Self {

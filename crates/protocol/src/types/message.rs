@@ -5,6 +5,7 @@
 //! nothing of edits still read correct history. Later changes arrive as [`MessageUpdate`]s. Each
 //! carries the message's whole current state, so a client never has to merge changes.
 
+use std::mem::take;
 use std::sync::Arc;
 
 use chatty_derive::{Fields, update};
@@ -17,6 +18,7 @@ use crate::types::file::Attachment;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::mentioned::MentionedUsers;
 use crate::types::message_style::Manner;
+use crate::types::note::Notes;
 use crate::types::time::Key;
 use crate::types::to_bytes;
 
@@ -167,8 +169,18 @@ pub struct Reaction {
 impl Reaction {
     /// The reaction of these users, earliest first.
     pub fn new<'a>(emoji: &str, users: impl IntoIterator<Item = (AccountId, &'a str)>) -> Self {
+        Self::naming(REACTORS_NAMED, emoji, users)
+    }
+
+    /// Like [`Self::new`], with this many names.
+    #[doc(hidden)]
+    pub fn naming<'a>(
+        max: usize,
+        emoji: &str,
+        users: impl IntoIterator<Item = (AccountId, &'a str)>,
+    ) -> Self {
         let mut users = users.into_iter();
-        let named = users.by_ref().take(REACTORS_NAMED);
+        let named = users.by_ref().take(max);
         let named = named.map(|(account, nick)| (account, nick.to_owned())).collect();
         let others = users.map(|(account, _)| short_hash(account)).collect();
         Self { emoji: emoji.to_owned(), users: named, others }
@@ -212,6 +224,9 @@ pub struct Annotations {
     /// added one.
     #[doc(hidden)]
     pub access: Option<(Key, Vec<EventId>)>,
+    /// Its votes and its link preview. They are encoded at the end of the message or the update.
+    #[serde(skip)]
+    pub notes: Notes,
 }
 
 impl Annotations {
@@ -252,8 +267,12 @@ pub struct MessageDetails {
 impl MessageDetails {
     /// The details of a new message.
     pub const fn new(salt: [u8; 16], reply: Option<Reply>) -> Self {
-        let attention =
-            Attention { is_thread_only: false, room_mention: None, urgent_for: Vec::new() };
+        let attention = Attention {
+            is_thread_only: false,
+            room_mention: None,
+            urgent_for: Vec::new(),
+            groups: Vec::new(),
+        };
         Self {
             salt,
             reply,
@@ -285,7 +304,12 @@ impl MessageDetails {
         let mut bytes = postcard::to_extend(&(mentions, access, manner, self), body.encode())
             .unwrap_or_default();
         bytes.extend(self.file.iter().flat_map(to_bytes));
-        let has_trailer = self.mentioned.is_recorded() || !self.buttons.is_empty();
+        let notes =
+            self.annotations.as_ref().map(|it| &it.notes).filter(|it| **it != Notes::default());
+        let has_trailer = self.mentioned.is_recorded()
+            || !self.buttons.is_empty()
+            || !self.attention.groups.is_empty()
+            || notes.is_some();
         let has_attention = self.attention != Attention::default() || has_trailer;
         if !self.tags.is_empty() || has_attention {
             bytes.push(0);
@@ -296,7 +320,12 @@ impl MessageDetails {
             bytes.extend(to_bytes(&self.attention));
         }
         if has_trailer {
-            bytes.extend(to_bytes(&(&self.mentioned, &self.buttons)));
+            bytes.extend(to_bytes(&(
+                &self.mentioned,
+                &self.buttons,
+                &self.attention.groups,
+                notes,
+            )));
         }
         bytes
     }
@@ -356,35 +385,36 @@ pub struct MessageUpdate {
     pub(crate) access: Vec<EventId>,
 }
 
-/// An update, followed by whom its edit names and its buttons.
+/// An update, followed by the names and the buttons of its edit, and by its notes.
 #[derive(Serialize, Deserialize)]
 struct EncodedUpdate {
     fields: (Identity, Annotations, Option<UpdateCause>, Vec<EventId>),
-    #[serde(deserialize_with = "super::trailing", skip_serializing_if = "is_empty")]
-    trailer: (MentionedUsers, Vec<Button>),
+    #[serde(deserialize_with = "super::trailing", skip_serializing_if = "is_default")]
+    trailer: ((MentionedUsers, Vec<Button>), Notes),
 }
 
-const fn is_empty((mentioned, buttons): &(MentionedUsers, Vec<Button>)) -> bool {
-    !mentioned.is_recorded() && buttons.is_empty()
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 impl From<MessageUpdate> for EncodedUpdate {
     fn from(MessageUpdate { message, mut annotations, cause, access }: MessageUpdate) -> Self {
-        let take = |edit: &mut Edit| {
-            (std::mem::take(&mut edit.mentioned), std::mem::take(&mut edit.buttons))
-        };
-        let trailer = annotations.edit.as_mut().map(take);
-        Self { fields: (message, annotations, cause, access), trailer: trailer.unwrap_or_default() }
+        let of_edit = annotations
+            .edit
+            .as_mut()
+            .map(|edit| (take(&mut edit.mentioned), take(&mut edit.buttons)));
+        let trailer = (of_edit.unwrap_or_default(), take(&mut annotations.notes));
+        Self { fields: (message, annotations, cause, access), trailer }
     }
 }
 
 impl From<EncodedUpdate> for MessageUpdate {
-    fn from(EncodedUpdate { fields, trailer }: EncodedUpdate) -> Self {
+    fn from(EncodedUpdate { fields, trailer: (of_edit, notes) }: EncodedUpdate) -> Self {
         let (message, mut annotations, cause, access) = fields;
         if let Some(edit) = &mut annotations.edit {
-            (edit.mentioned, edit.buttons) = trailer;
+            (edit.mentioned, edit.buttons) = of_edit;
         }
-        Self { message, annotations, cause, access }
+        Self { message, annotations: Annotations { notes, ..annotations }, cause, access }
     }
 }
 
@@ -452,7 +482,12 @@ impl Event {
             details.tags.push_str(str::from_utf8(tags).unwrap_or_default());
             let attention = parts.next().and_then(|bytes| postcard::take_from_bytes(bytes).ok());
             (details.attention, rest) = attention.unwrap_or_default();
-            (details.mentioned, details.buttons) = postcard::from_bytes(rest).unwrap_or_default();
+            let notes: Option<Notes>;
+            (details.mentioned, details.buttons, details.attention.groups, notes) =
+                postcard::from_bytes(rest).unwrap_or_default();
+            if let Some((annotations, notes)) = details.annotations.as_mut().zip(notes) {
+                annotations.notes = notes;
+            }
         }
         let text = details.caption(text);
         if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
@@ -475,7 +510,7 @@ impl Event {
             (annotations.edit, annotations.access) = (held.edit, held.access);
         }
         // The body has the text, so it is not sent twice.
-        let text = annotations.edit.as_mut().map(|edit| std::mem::take(&mut edit.text));
+        let text = annotations.edit.as_mut().map(|edit| take(&mut edit.text));
         self.rewritten(text, Some(annotations))
     }
 
@@ -616,7 +651,8 @@ mod tests {
         let reply = Some(Reply::to(MessageRef::new(AccountId::new(4), Mid::new(1)), None));
         let plain = message("tea", reply);
         let urgent_for = vec![(AccountId::new(7), "bob".into())];
-        let attention = Attention { is_thread_only: true, room_mention: None, urgent_for };
+        let attention =
+            Attention { is_thread_only: true, room_mention: None, urgent_for, groups: Vec::new() };
         for tags in ["", "a=é"] {
             let details = MessageDetails {
                 tags: tags.into(),

@@ -112,6 +112,18 @@ pub struct Push {
     pub urgent_round: Option<u8>,
     /// Whether the user asked for it as a test, so that it has no message.
     pub is_test: bool,
+    /// Why it is sent, if not because the message is new.
+    pub occasion: Option<Occasion>,
+}
+
+/// A reason for a push that follows from the user's own plans.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub enum Occasion {
+    /// They asked to be reminded of the message.
+    Reminder,
+    /// It is their scheduled message, and was not sent.
+    NotSent,
 }
 
 /// The urgency of a push (RFC 8030, section 5.3).

@@ -57,6 +57,8 @@ settings! {
         "Whether push notifications show the message, or only its author and room.";
     CALLS = "calls", Switch, "yes", Some("Calls"),
         "Whether people can call each other and share their screens.";
+    LINK_PREVIEWS = "link_previews", Switch, "no", Some("Link previews"),
+        "Whether servers fetch the pages that messages link to, and show their titles.";
     OFFLINE_DAYS = "offline_days", Number(0, 365), "14", Some("Days of offline history"),
         "How long browsers keep recent messages for reading without a network. 0 turns this off.";
     FILE_SIZE = "limits.file_size", Size(FILE_BYTES_MAX), "", Some("Largest file"),
@@ -160,7 +162,7 @@ impl Setting {
     pub fn is_owner_only(key: &str) -> bool {
         matches!(
             key.split('.').next(),
-            Some("retention" | "audit" | "require_second_factor" | "sso")
+            Some("retention" | "audit" | "require_second_factor" | "sso" | "link_previews")
         )
     }
 

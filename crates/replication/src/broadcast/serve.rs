@@ -166,6 +166,7 @@ impl Broadcast {
             | Rows::Counted(_)
             | Rows::Expiring(_)
             | Rows::Audit(_)
+            | Rows::Plans(_)
             | Rows::Searched(_)
             | Rows::Activity(_)
             | Rows::Busy

@@ -77,8 +77,23 @@ impl Broadcast {
     }
 
     /// Like [`Self::claimed`], for the servers of this site.
-    pub(crate) fn claimed_locally(&self) -> Vector {
+    #[doc(hidden)]
+    pub fn claimed_locally(&self) -> Vector {
         self.claimed_where(|link| !link.is_remote())
+    }
+
+    /// Whether every other server of this site has announced events that this disk lacks, linked or not. So it is after
+    /// an empty disk has begun to catch up and was cut off.
+    #[doc(hidden)]
+    pub fn is_behind_site(&self) -> bool {
+        let peers = self.members.others().filter(|peer| !self.members.is_remote(&peer.name));
+        let mut disks = peers
+            .filter_map(|peer| self.disks.get(&self.name_holders.get(&peer.name)?.server))
+            .peekable();
+        let lacks = |(log, upto): (&Log, &u64)| {
+            self.durable.upto(*log) < *upto && !log.origin.is_import() && !self.is_forked(*log)
+        };
+        disks.peek().is_some() && disks.all(|disk| disk.iter().any(lacks))
     }
 
     /// Like [`Self::claimed`], without other sites that have no vote.

@@ -3,8 +3,10 @@
 //! A record depends only on which annotations and replies exist, not on their order of arrival. It
 //! holds no message text, only the key of the winning edit.
 //!
+//! - `notes.rs`: counting votes, and finding the link preview
 //! - `write.rs`: merging annotations, and queueing what they make erasable
 
+mod notes;
 mod write;
 
 use std::collections::{BTreeMap, BTreeSet, btree_map};
@@ -17,7 +19,7 @@ use chatty_protocol::types::event::{Event, Identity};
 use chatty_protocol::types::id::{AccountId, EventId, Mid, RoomId};
 use chatty_protocol::types::message::{
     Annotations, AnnotationsFields, EMOJI_PER_MESSAGE_MAX, Edit, EditFields, MessageUpdate,
-    Reaction, UPDATE,
+    REACTORS_NAMED, Reaction, UPDATE,
 };
 use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
@@ -27,6 +29,8 @@ use serde::{Deserialize, Serialize};
 use super::View;
 use super::execute_query::entry_at;
 use super::register::{Register, RegisterKey};
+use chatty_protocol::features::timeline::polls::VOTERS_NAMED;
+use chatty_protocol::types::note::Note;
 
 /// How many emoji are remembered for each user and message, including removed ones. The oldest are
 /// dropped.
@@ -106,7 +110,9 @@ impl AnnotationRecord {
 
     fn react(&mut self, new: StoredReaction) -> Vec<Superseded> {
         let (account, key) = (new.account, new.key);
-        let is_same = |held: &StoredReaction| held.account == account && held.emoji == new.emoji;
+        let is_same = |held: &StoredReaction| {
+            held.account == account && Note::compete(&held.emoji, &new.emoji)
+        };
         let mut lost = Vec::new();
         if let Some(at) = self.reactions.iter().position(is_same) {
             let held = &self.reactions[at];
@@ -152,12 +158,23 @@ pub struct AnnotationReader<'a, V> {
     edits: BTreeMap<Key, Arc<Event>>,
     /// The accounts looked up so far, with the event that erased each, if any.
     erased: BTreeMap<AccountId, Option<Key>>,
+    voters_named: usize,
 }
 
 impl<'a, V: View> AnnotationReader<'a, V> {
     /// Reads what is on a disk.
     pub const fn new(view: &'a V) -> Self {
-        Self { view, changed: BTreeMap::new(), edits: BTreeMap::new(), erased: BTreeMap::new() }
+        Self {
+            view,
+            changed: BTreeMap::new(),
+            edits: BTreeMap::new(),
+            erased: BTreeMap::new(),
+            voters_named: REACTORS_NAMED,
+        }
+    }
+
+    pub(super) fn naming_voters(self) -> Self {
+        Self { voters_named: VOTERS_NAMED, ..self }
     }
 
     fn record(&self, message: &Identity) -> Result<Option<AnnotationRecord>, V::Error> {
@@ -201,9 +218,13 @@ impl<'a, V: View> AnnotationReader<'a, V> {
         let replies = self.count_replies(&record)?;
         let edit = record.edit.map(|(_, key)| self.edit(key)).transpose()?.flatten();
         let reactions = self.reactions(&record.reactions)?;
+        let notes = self.notes(&record.reactions, edit.as_ref())?;
         let ids = |all: Vector| all.iter().map(|(log, seq)| EventId { log, seq }).collect();
         let access = record.access.map(|(by, all)| (by, ids(all)));
-        Ok(Some(AnnotationsFields { is_deleted: false, edit, reactions, replies, access }.build()))
+        Ok(Some(
+            AnnotationsFields { is_deleted: false, edit, reactions, replies, access, notes }
+                .build(),
+        ))
     }
 
     fn count_replies(&mut self, record: &AnnotationRecord) -> Result<u32, V::Error> {
@@ -247,7 +268,9 @@ impl<'a, V: View> AnnotationReader<'a, V> {
     /// different ones, so only the earliest are shown, and acknowledgements.
     fn reactions(&mut self, stored: &[StoredReaction]) -> Result<Vec<Reaction>, V::Error> {
         let mut groups: Vec<(&str, Vec<(AccountId, &str)>)> = Vec::new();
-        for reaction in stored.iter().filter(|reaction| reaction.added) {
+        for reaction in
+            stored.iter().filter(|reaction| reaction.added && !Note::is_name(&reaction.emoji))
+        {
             if self.erasure(reaction.account)?.is_some() {
                 continue;
             }

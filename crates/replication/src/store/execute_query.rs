@@ -47,6 +47,13 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
             Rows::Page(entries, more)
         }
         Query::Activity(query) => Rows::Activity(Box::new(activity::answer(view, query)?)),
+        Query::Plans(query) => Rows::Plans(Box::new(query.answer(view)?)),
+        Query::Voters(message) => {
+            let mut annotations = AnnotationReader::new(view).naming_voters();
+            let entries =
+                entries_of(view, [*message])?.into_iter().map(|entry| annotations.current(entry));
+            Rows::Page(entries.collect::<Result<_, _>>()?, false)
+        }
         Query::Audit(query) => Rows::Audit(query.answer(view)?),
         Query::Urgent { since_ms, within } => {
             let keys = view.keys_before(timeline::urgent(), Key::MAX, URGENT_MAX)?.into_iter();

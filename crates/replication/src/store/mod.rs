@@ -12,6 +12,7 @@ pub mod audit;
 pub mod deleted_accounts;
 pub mod files;
 pub mod imports;
+pub mod plans;
 pub mod redact;
 pub mod register;
 pub mod salvage;
@@ -208,6 +209,10 @@ pub struct Committed {
     pub thread_followers: BTreeMap<Identity, Vec<AccountId>>,
     /// The users and conversations whose Activity may have changed. [`activity::EVERYONE`] stands for all members.
     pub activity: BTreeSet<(AccountId, RoomId)>,
+    /// The users whose reminders or scheduled messages have changed.
+    pub plans: BTreeSet<AccountId>,
+    /// The earliest position that was added to the list of due notifications: see [`plans::PlanQuery::Due`].
+    pub first_alert: Option<Key>,
 }
 
 /// The progress of an incremental erase.

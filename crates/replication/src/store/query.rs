@@ -12,6 +12,7 @@ use chatty_protocol::wire::session::Line;
 use super::activity::{ActivityQuery, FoundActivity};
 use super::audit::{AuditQuery, FoundRecords};
 use super::expiring::Expiring;
+use super::plans::{FoundPlans, PlanQuery};
 use super::search::{Found, SearchQuery};
 use super::{Entry, RetentionCount, Selection, scrub};
 
@@ -86,6 +87,10 @@ pub enum Query {
     },
     /// A user's Activity.
     Activity(Arc<ActivityQuery>),
+    /// Reminders and scheduled messages.
+    Plans(PlanQuery),
+    /// Like [`Self::Lines`], for a poll with the names of more voters.
+    Voters(Identity),
     /// A page of the audit log.
     Audit(Box<AuditQuery>),
     /// The newest urgent messages of all conversations, in their current state. The result is a page.
@@ -157,6 +162,8 @@ pub enum Rows {
     Scrubbed(scrub::ScrubStep),
     /// The result of [`Query::Activity`].
     Activity(Box<FoundActivity>),
+    /// The result of [`Query::Plans`].
+    Plans(Box<FoundPlans>),
     /// The result of [`Query::Audit`].
     Audit(FoundRecords),
     /// The result of [`Query::Search`].

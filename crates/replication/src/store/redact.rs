@@ -38,6 +38,10 @@ impl<'a> Redactor<'a> {
     /// A read failed.
     pub fn redact<V: View>(&self, view: &V, entry: Entry) -> Result<Arc<Event>, V::Error> {
         let Entry { log, event, .. } = entry;
+        // A flag may hold a scheduled message.
+        if self.queued.contains(&event.id(log)) && event.flag().is_some() {
+            return Ok(Arc::new(event.void()));
+        }
         let annotation = event
             .annotation()
             .filter(|(.., it)| !matches!(it.kind, AnnotationKind::Tombstone { .. }));

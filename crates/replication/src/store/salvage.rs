@@ -11,6 +11,7 @@ use super::annotations::AnnotationReader;
 use super::deleted_accounts::is_discarded;
 use super::register::{Register, RegisterKey, write_of};
 use super::{Entry, View};
+use chatty_protocol::types::flag::Flag;
 
 /// What a damaged database knows beyond the events that were kept.
 pub struct DamagedState<F> {
@@ -51,6 +52,11 @@ impl<F: Fn(&Identity) -> bool> DamagedState<F> {
             return Ok(now.keys(&message)?.is_empty()
                 && !is_gone(now, &message)?
                 && !self.is_gone(&message));
+        }
+        if let Some((message, Flag::Scheduled)) = event.flag() {
+            let is_known =
+                now.activity(event.actor, &message)?.is_some() || !now.keys(&message)?.is_empty();
+            return Ok(!is_known && !is_gone(now, &message)? && !self.is_gone(&message));
         }
         let Some((message, nick, annotation)) = event.annotation() else {
             return self.is_write_missing(now, entry);

@@ -10,6 +10,7 @@ use chatty_protocol::types::{first_sixteen, to_bytes};
 use chatty_protocol::wire::session::Line;
 
 use super::{View, is_before_cutoff};
+use chatty_protocol::types::id::AccountId;
 
 /// The keys of one or two stored timelines, in order.
 #[derive(Clone, Copy, Debug)]
@@ -127,4 +128,19 @@ pub(super) const fn just_after(key: Key) -> Key {
 /// A bound that sorts right before a key.
 pub(super) const fn just_before(key: Key) -> Key {
     Key { seq: key.seq.saturating_sub(1), ..key }
+}
+
+/// Where a user's reminders and scheduled messages are listed.
+pub(super) fn plans(account: AccountId) -> RoomId {
+    pseudo_room("chatty plans", &account)
+}
+
+/// Where the scheduled messages of all users are listed until they are sent or have failed.
+pub(super) fn outgoing() -> RoomId {
+    pseudo_room("chatty outgoing messages", &())
+}
+
+/// Where the reminders and the failed messages of all users are listed.
+pub(super) fn alerts() -> RoomId {
+    pseudo_room("chatty alerts", &())
 }

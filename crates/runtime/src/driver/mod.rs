@@ -87,7 +87,7 @@ impl Clock {
     }
 }
 
-/// Starts sending the replica's new push notifications and requests to apps.
+/// Starts sending the replica's new push notifications, and its requests to apps and for link previews.
 type SendRequests = Box<dyn FnMut(&mut Replica) + Send + Sync>;
 
 /// The parts of a server that its driver controls or reports to.

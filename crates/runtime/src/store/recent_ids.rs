@@ -39,7 +39,8 @@ impl RecentIds {
     /// Whether the identity is certainly not on disk. Also records that it may be from now on.
     pub(super) fn is_new(&mut self, identity: &Identity) -> bool {
         let ms = identity.mid.unix_ms();
-        if ms < self.cutoff_ms {
+        // A scheduled ID may be a year ahead, and must not move the cutoff there.
+        if ms < self.cutoff_ms || identity.mid.is_scheduled() {
             return false;
         }
         let hash = self.hasher.hash_one(identity);

@@ -43,10 +43,15 @@ impl<'a> SnapshotView<'a> {
         Self { recent_ids: Some(newest), ..Self::now(tables) }
     }
 
-    /// The time of the newest message id there is, in unix milliseconds; 0: there is none.
+    /// The time of the newest message id that is not scheduled, in unix milliseconds; 0: there is none.
     pub(super) fn newest_mid_ms(&self) -> Result<u64, StoreError> {
-        let Some(row) = self.at.last_key_value(&self.tables.mid) else { return Ok(0) };
-        Ok(read_identity(&row.key().map_err(store_error)?)?.mid.unix_ms())
+        for row in self.at.iter(&self.tables.mid).rev() {
+            let mid = read_identity(&row.key().map_err(store_error)?)?.mid;
+            if !mid.is_scheduled() {
+                return Ok(mid.unix_ms());
+            }
+        }
+        Ok(0)
     }
 
     /// The row that contains the event, or an earlier row if the log is shorter.

@@ -1,4 +1,4 @@
-//! Keeps pushes and requests to apps away from private networks, whatever a name resolves to.
+//! Keeps pushes, link previews and requests to apps away from private networks, whatever a name resolves to.
 
 use std::net::{IpAddr, SocketAddr};
 

@@ -180,7 +180,8 @@ impl Inner {
             })?;
         let authorization = self.vapid.authorization(&endpoint.authority, SystemTime::now());
         let mut request = Request::post(&endpoint.path);
-        let urgent = push.urgent_round.map(|_| push.message.mid);
+        let urgent =
+            (push.urgent_round.is_some() || push.occasion.is_some()).then_some(push.message.mid);
         if let Some(topic) = payload::topic(&push.subscription, push.message.room, urgent) {
             request = request.header("topic", topic);
         }

@@ -4,6 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chatty_core::event::Identity;
 use chatty_core::id::{Mid, RoomId};
+use chatty_core::types::push::Occasion;
 use chatty_core::types::push::{Push, Subscription};
 
 /// The maximum number of characters of a message that a notification shows.
@@ -48,6 +49,19 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
         payload["body_text"] = serde_json::json!({ "code": "push-call" });
         payload["call"] = true.into();
     }
+    if let Some(occasion) = push.occasion {
+        let (code, english) = if occasion == Occasion::Reminder {
+            ("push-reminder", "Reminder")
+        } else {
+            ("push-not-sent", "Your scheduled message was not sent")
+        };
+        (payload["title"], payload["title_text"]) =
+            (english.into(), serde_json::json!({ "code": code }));
+        payload["call"] = false.into();
+        if occasion == Occasion::NotSent {
+            payload["link"] = "/?saved=scheduled".into();
+        }
+    }
     if let Some(round) = push.urgent_round {
         payload["urgent"] = true.into();
         payload["round"] = round.into();
@@ -57,7 +71,7 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
 
 /// The topic under which the push service keeps only a conversation's latest push. It differs for
 /// each subscription, so that the service can't tell who shares a room. An urgent
-/// message has its own, so that no ordinary one replaces it.
+/// message or a plan has its own, so that no ordinary one replaces it.
 pub(super) fn topic(
     subscription: &Subscription,
     room: RoomId,

@@ -91,7 +91,8 @@ impl SiteChecks {
         for (account, nick) in &entry.attention.urgent_for {
             let list = match entry.is_acknowledged_by(*account) {
                 true => &mut urgency.acknowledged,
-                false => &mut urgency.waiting,
+                false if entry.awaits_acknowledgement_by(*account) => &mut urgency.waiting,
+                false => continue,
             };
             list.push(Author::new(*account, nick, *account == me));
         }
@@ -108,6 +109,6 @@ impl RawEntry {
     }
 
     pub(crate) fn awaits_acknowledgement_by(&self, account: AccountId) -> bool {
-        self.attention.is_urgent_for(account) && !self.is_acknowledged_by(account)
+        self.attention.awaits(account, |user| self.is_acknowledged_by(user))
     }
 }

@@ -320,10 +320,12 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
             "goto" => ParsedInput::SwitchTo(room(command, more)?),
             _ => ParsedInput::SwitchTo(room(command, first)?),
         },
-        "edit" | "delete-message" | "reply" | "react" | "unreact" | "thread" | "permalink"
-        | "search" | "goto" | "notify" | "upload" | "save" | "cancel" => ParsedInput::Message(
-            messages::parse_command(command, rest).ok_or_else(|| incomplete(command))?,
-        ),
+        "edit" | "delete-message" | "reply" | "react" | "unreact" | "vote" | "thread"
+        | "permalink" | "search" | "goto" | "notify" | "upload" | "save" | "cancel" => {
+            ParsedInput::Message(
+                messages::parse_command(command, rest).ok_or_else(|| incomplete(command))?,
+            )
+        }
         "activity" | "saved" | "urgent" | "ack" | "markread" | "markunread" | "later"
         | "follow" | "unfollow" | "broadcast" | "dnd" | "quiet-hours" | "alerts" => {
             ParsedInput::Attention(attention::parse_command(command, rest)?)

@@ -10,6 +10,7 @@ use crate::model::{ConversationId, EntryId};
 use crate::preferences::Preferences;
 use crate::session::Session;
 use crate::tr;
+use chatty_protocol::types::poll::Poll;
 
 /// A command about messages. `words` chooses the last message that contains them, or the last one if they are empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,6 +39,8 @@ pub enum MessageCommand {
         /// Whether to add it.
         add: bool,
     },
+    /// Vote in the last open poll, with a bit for each option.
+    Vote(u16),
     /// Remove everyone's reactions with an emoji.
     ClearReaction {
         /// The emoji or its name.
@@ -94,6 +97,14 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
         "react" | "unreact" if !first.is_empty() => {
             let (emoji, words) = (first.to_owned(), more.to_owned());
             MessageCommand::React { emoji, words, add: command == "react" }
+        }
+        "vote" if rest == "none" => MessageCommand::Vote(0),
+        "vote" if !rest.is_empty() => {
+            let numbers = rest
+                .split([' ', ','])
+                .filter(|it| !it.is_empty())
+                .map(|number| number.parse().ok());
+            MessageCommand::Vote(Poll::choices(&numbers.collect::<Option<Vec<u8>>>()?)?)
         }
         "thread" => MessageCommand::Thread { words: all },
         "permalink" => MessageCommand::Permalink { words: all },

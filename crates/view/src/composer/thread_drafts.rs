@@ -26,6 +26,10 @@ impl ThreadDrafts {
         self.0.iter().find(|(of, _)| *of == root).map(|(_, draft)| draft)
     }
 
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &(MessageRef, ThreadDraft)> {
+        self.0.iter()
+    }
+
     pub(crate) fn set(&mut self, root: MessageRef, draft: ThreadDraft) {
         self.0.retain(|(of, _)| *of != root);
         if !draft.text.is_empty() || draft.reply.is_some() {

@@ -42,7 +42,8 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
             (EntryKind::Event, nick, text)
         }
     };
-    let Annotations { edit, reactions, replies, .. } = details.annotations.unwrap_or_default();
+    let Annotations { edit, reactions, replies, notes, .. } =
+        details.annotations.unwrap_or_default();
     Some(RawEntry {
         id,
         kind,
@@ -72,6 +73,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         has_unsaved_text: false,
         mentioned: details.mentioned,
         buttons: details.buttons,
+        notes,
         private: None,
     })
 }
@@ -130,8 +132,10 @@ impl RawEntry {
             self.buttons.clone_from(&edit.buttons);
             (self.edit, self.is_edited) = (Some(edit.mid), edit.edited_ms().is_some());
         }
-        let is_same =
-            self.reactions == annotations.reactions && self.replies == annotations.replies;
+        let is_same = self.reactions == annotations.reactions
+            && self.replies == annotations.replies
+            && self.notes == annotations.notes;
+        self.notes.clone_from(&annotations.notes);
         self.reactions.clone_from(&annotations.reactions);
         self.replies = annotations.replies;
         edit.is_some() || !is_same

@@ -22,6 +22,7 @@ use chatty_protocol::types::message::{MessageRef, Reaction, Reply};
 
 use crate::markup::Markup;
 use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState, MembershipChange};
+use chatty_protocol::types::note::Notes;
 
 /// The maximum number of entries loaded for the active conversation. Beyond it the far end is
 /// evicted, and refetched on demand.
@@ -77,6 +78,7 @@ pub(crate) struct RawEntry {
     /// Whom its text names with `@`.
     pub(crate) mentioned: MentionedUsers,
     pub(crate) buttons: Vec<Button>,
+    pub(crate) notes: Notes,
     /// The private reply that it shows.
     pub(crate) private: Option<Box<PrivateReply>>,
 }

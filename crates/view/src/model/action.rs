@@ -140,6 +140,14 @@ pub enum Action {
     People(PeopleAction),
     /// Does something with an app.
     Apps(super::AppAction),
+    /// Concerns reminders or scheduled messages.
+    Plans(super::PlanAction),
+    /// Concerns a poll.
+    Poll(super::PollAction),
+    /// Concerns a link preview, a quotation or forwarding.
+    Link(super::LinkAction),
+    /// Concerns user groups.
+    UserGroups(super::UserGroupAction),
     /// Does something about a call.
     Call(super::CallAction),
     /// Organises rooms, or uses the panel of pins and files.

@@ -92,6 +92,26 @@ pub struct TimelineEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "ts", ts(optional))]
     pub app: Option<super::AppEntry>,
+    /// Its poll.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub poll: Option<super::PollSummary>,
+    /// The preview of its first link.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub preview: Option<super::PagePreviewCard>,
+    /// The message that it links to, if the view has [quotations](crate::View::with_plans).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub quotation: Option<super::Quotation>,
+    /// The user groups that it mentions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub groups: Option<Vec<String>>,
+    /// When the user is reminded of it, in Unix milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub reminder_ms: Option<u64>,
     /// Its text with the markup left in and its file's label, if it has either, for the released types.
     #[serde(skip)]
     pub(crate) unformatted: Option<Vec<Span>>,

@@ -55,6 +55,10 @@ pub struct Snapshot {
     pub calls: super::CallsState,
     /// The apps, if the view has [them](crate::View::with_apps).
     pub apps: super::AppsState,
+    /// The user's plans, if the view has [them](crate::View::with_plans) and the server supports them.
+    pub plans: Option<super::PlansState>,
+    /// The user groups.
+    pub user_groups: super::UserGroupsState,
 }
 
 /// The state of the connection to the cluster.

@@ -49,6 +49,7 @@ impl View {
                 self.rooms.panel.reload();
                 self.watch_calls();
                 self.load_apps();
+                self.load_plans();
                 self.resume_after_login();
                 self.account.login_step.on_attached(
                     &mut self.composer,
@@ -102,6 +103,8 @@ impl View {
         self.push.reset();
         self.people.reset();
         self.messages.reset();
+        self.plans.reset();
+        (self.polls, self.quotations, self.user_groups) = Default::default();
         self.navigation.reset();
         self.search.close();
         self.preferences.reset();
@@ -112,6 +115,7 @@ impl View {
 
     pub(super) fn on_update(&mut self, update: &Fact) {
         self.people.on_update(update, &self.session);
+        self.quotations.on_update(update);
         if self.session.has_activity() {
             self.observe_update(update);
         }
@@ -167,6 +171,9 @@ impl View {
             && !self.push.on_update(update)
             && !self.on_call_update(update)
             && !self.on_app_update(update)
+            && !self.on_plan_update(update)
+            && !self.on_user_group_update(update)
+            && !self.polls.on_update(update)
             && !self.route_message_update(update)
         {
             self.account.on_update(update, &mut self.session);

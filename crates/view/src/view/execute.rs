@@ -95,6 +95,10 @@ impl View {
             }
             Action::TestPush => self.push.send_test(&mut self.session),
             Action::Apps(action) => self.act_on_app(action),
+            Action::Plans(action) => self.act_on_plans(action),
+            Action::Poll(action) => self.act_on_poll(action),
+            Action::Link(action) => self.act_on_link(action),
+            Action::UserGroups(action) => self.act_on_user_groups(action),
             Action::Call(action) => self.act_on_call(action),
             Action::LoadPushKey => self.push.load_key(),
             Action::SubscribePush(endpoint, p256dh, auth) => {

@@ -133,18 +133,25 @@ impl View {
             has_namesake: it.is_name_ambiguous,
         });
         let (users, mut question) = (Vec::from_iter(loaded.chain(unloaded)), None);
-        let text = replace_names(text, |after| match meaning(after, &users, knows_all)? {
-            Meaning::Nick(length, nick) => Some((length, nick)),
-            Meaning::Unclear(length, users) => {
-                let choices =
-                    users.iter().take(CHOICES_MAX).map(|it| format!("@{} ({})", it.nick, it.name));
-                question.get_or_insert(tr!(
+        let is_group = |after: &str| {
+            self.user_groups.names.iter().any(|(name, _)| length_of(name, after).is_some())
+        };
+        let text = replace_names(text, |after| {
+            match meaning(after, &users, knows_all).filter(|_| !is_group(after))? {
+                Meaning::Nick(length, nick) => Some((length, nick)),
+                Meaning::Unclear(length, users) => {
+                    let choices = users
+                        .iter()
+                        .take(CHOICES_MAX)
+                        .map(|it| format!("@{} ({})", it.nick, it.name));
+                    question.get_or_insert(tr!(
                     "view-name-unclear",
                     "@{name} notifies nobody, because it may mean several people. Write one of these instead: {choices}.",
                     name = &after[..length],
                     choices = Vec::from_iter(choices).join(", ")
                 ));
-                None
+                    None
+                }
             }
         });
         (text, question)

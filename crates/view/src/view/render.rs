@@ -46,6 +46,8 @@ impl View {
             push: self.push.render(&self.session),
             calls: self.render_calls(),
             apps: self.render_apps(),
+            plans: self.render_plans(),
+            user_groups: self.user_groups.clone(),
             uploads: self.files.render_uploads(),
             upload_checks: self.files.uploads.checks().to_vec(),
             activity: self.render_activity(),
@@ -230,6 +232,18 @@ impl View {
         let (entry, pending) = self.session.with_queued_changes(conv, entry);
         let entry = self.with_current_nicks(conv, entry);
         let entry = entry.as_ref();
+        let groups = Vec::from_iter(
+            entry
+                .attention
+                .groups
+                .iter()
+                .map(|group| group.name.clone())
+                .filter(|name| !name.is_empty()),
+        );
+        let with_groups = (!groups.is_empty()).then(|| {
+            self.preferences.highlight_names_and(&groups, conv, &self.conversations, &self.session)
+        });
+        let matcher = with_groups.as_ref().unwrap_or(matcher);
         let typed = match entry.kind {
             EntryKind::Message | EntryKind::Emote | EntryKind::Notice => {
                 spans(&entry.text, matcher)
@@ -262,6 +276,7 @@ impl View {
             unformatted,
             pending,
             app: super::apps::render_entry(entry),
+            groups: Some(groups).filter(|groups| !groups.is_empty()),
             file: self.files.render(conv, entry, &self.session),
             ..TimelineEntry::default()
         };
@@ -272,6 +287,11 @@ impl View {
         self.add_message_details(conv, entry, &mut shown);
         self.add_attention(conv, entry, &mut shown);
         self.add_mentioned(entry, &mut shown);
+        self.add_poll(conv, entry, matcher, &mut shown);
+        self.add_links(entry, &mut shown);
+        shown.reminder_ms = entry
+            .message()
+            .and_then(|message| self.plans.reminder_ms(self.session.identity(conv, message)));
         shown
     }
 
@@ -299,6 +319,7 @@ impl View {
             self.conversations.completion_names(&self.session).into_iter(),
         );
         found.extend(self.apps.complete(before));
+        found.extend(self.complete_user_group(before));
         if self.session.has_activity() && crate::commands::grammar::password_at(before).is_none() {
             found.extend(self.attention.rules.complete(before, &self.conversations));
         }

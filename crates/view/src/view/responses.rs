@@ -18,6 +18,7 @@ use crate::conversations::topic::request_topic_event;
 use crate::follower::Following;
 use crate::messages::MessageRequest;
 use crate::messages::actions::Change;
+use crate::messages::refresh::is_temporary;
 use crate::model::{ConversationId, EntryKind};
 use crate::preferences::commands::{ignore, on_ignored};
 use crate::requests::RequestPurpose;
@@ -242,6 +243,13 @@ impl View {
                 self.account.mark_default_rooms(self.rooms.defaults());
             }
             (RequestPurpose::ChangeApp, _) => self.on_app_changed(None),
+            (RequestPurpose::Plan(request), _) => self.on_plan_response(conv, request, None),
+            (RequestPurpose::Vote(poll, choices), _) => self.polls.on_answered(poll, choices),
+            (RequestPurpose::Quotation(message), answer) => {
+                self.quotations.on_read(message, Some(&answer), &self.session)
+            }
+            (RequestPurpose::ChangeUserGroup, _) => self.on_user_group_changed(None),
+            (RequestPurpose::Quiet, _) => {}
             (RequestPurpose::Organise(purpose), answer) => {
                 self.on_room_response(ticket, conv, purpose, Ok(&answer))
             }
@@ -520,6 +528,21 @@ impl View {
             RequestPurpose::Background => return,
             RequestPurpose::Interaction(id) => return self.on_interaction_refused(id, failure),
             RequestPurpose::ChangeApp => return self.on_app_changed(Some(failure)),
+            RequestPurpose::Plan(request) => {
+                return self.on_plan_response(conv, request, Some(failure));
+            }
+            RequestPurpose::Vote(poll, choices) => {
+                self.polls.on_answered(poll, choices);
+                return self.show_note(conv, EntryKind::Error, translate(failure));
+            }
+            RequestPurpose::Quotation(_) if is_temporary(failure) => return,
+            RequestPurpose::Quotation(message) => {
+                return self.quotations.on_read(message, None, &self.session);
+            }
+            RequestPurpose::ChangeUserGroup => return self.on_user_group_changed(Some(failure)),
+            RequestPurpose::Quiet => {
+                return self.show_note(conv, EntryKind::Error, translate(failure));
+            }
             RequestPurpose::Call(attempt) => return self.calls.on_refused(attempt, failure),
             RequestPurpose::People(purpose) => {
                 return self.people.on_response(

@@ -14,6 +14,7 @@ use chatty_protocol::time::Key;
 use clap::{Parser, Subcommand, ValueEnum};
 
 use crate::commands::messages::AuthorArg;
+use crate::commands::scheduled::When;
 use crate::{Trouble, output::printer};
 
 /// The chatty client. Run it without a command to chat in this terminal.
@@ -166,6 +167,9 @@ pub enum Command {
     /// Create, list, change or remove apps, such as bots that were written for Slack.
     #[command(subcommand)]
     App(crate::commands::apps::AppCommand),
+    /// List, set or remove user groups, such as @on-call.
+    #[command(subcommand)]
+    UserGroup(crate::commands::user_groups::UserGroupCommand),
     /// Create, list or revoke tokens for the HTTP API.
     #[command(subcommand)]
     Token(crate::commands::tokens::TokenCommand),
@@ -185,6 +189,9 @@ pub enum Command {
         /// How durable a message must be before it is first acknowledged.
         #[arg(long, value_enum, default_value_t = Safety::Replicated)]
         level: Safety,
+        /// Have the servers send it later: at a time such as 2030-01-31T09:00:00+01:00, or after 90s, 30m, 2h, 7d or 2w.
+        #[arg(long, value_name = "TIME", value_parser = When::parse, conflicts_with_all = ["stdin", "urgent", "level"])]
+        at: Option<When>,
         #[command(flatten)]
         extras: ExtrasArgs,
     },
@@ -195,8 +202,17 @@ pub enum Command {
         whom: String,
         /// The message, or `-` to read it from standard input. Put `--` before a message that starts with a dash.
         text: String,
+        /// Have the servers send it later: at a time such as 2030-01-31T09:00:00+01:00, or after 90s, 30m, 2h, 7d or 2w.
+        #[arg(long, value_name = "TIME", value_parser = When::parse, conflicts_with_all = ["urgent"])]
+        at: Option<When>,
         #[command(flatten)]
         extras: ExtrasArgs,
+    },
+    /// List your scheduled messages, or cancel one.
+    Scheduled {
+        /// The ID of the message to cancel.
+        #[arg(long, value_name = "MID", value_parser = mid)]
+        cancel: Option<Mid>,
     },
     #[command(flatten)]
     Message(crate::commands::messages::MessageCommand),

@@ -17,7 +17,9 @@ use chatty_protocol::event::Rank;
 use chatty_protocol::types::secret::Secret;
 use clap::Parser as _;
 
+use crate::commands::run::target;
 use args::{Args, Command, InRoom};
+use chatty_client::Target;
 use commands::run::CommandContext;
 
 /// With the system allocator, a busy server spent a fifth of its time allocating. See `docs/operate/performance.md`.
@@ -149,15 +151,37 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         Some(Command::DeleteAccount(arguments)) => {
             commands::delete_account::run(context, arguments).await
         }
-        Some(Command::Send { room, text, stdin: true, level, extras }) => {
+        Some(Command::Send { room, text, at: Some(at), extras, .. }) => {
+            commands::scheduled::schedule(
+                context,
+                target(room)?,
+                text.as_deref().unwrap_or_default(),
+                *at,
+                extras,
+            )
+            .await
+        }
+        Some(Command::Dm { whom, text, at: Some(at), extras }) => {
+            commands::scheduled::schedule(
+                context,
+                Target::Nick(whom.trim_start_matches('@').into()),
+                text,
+                *at,
+                extras,
+            )
+            .await
+        }
+        Some(Command::Scheduled { cancel }) => commands::scheduled::run(context, *cancel).await,
+        Some(Command::UserGroup(command)) => commands::user_groups::run(context, command).await,
+        Some(Command::Send { room, text, stdin: true, level, extras, .. }) => {
             debug_assert!(text.is_none());
             commands::send::stdin(context, room, (*level).into(), extras).await
         }
-        Some(Command::Send { room, text, stdin: false, level, extras }) => {
+        Some(Command::Send { room, text, stdin: false, level, extras, .. }) => {
             let text = text.as_deref().unwrap_or_default();
             commands::send::one(context, room, text, (*level).into(), extras).await
         }
-        Some(Command::Dm { whom: nick, text, extras }) => {
+        Some(Command::Dm { whom: nick, text, extras, .. }) => {
             commands::send::dm(context, nick, text, extras).await
         }
         Some(Command::Message(command)) => commands::messages::run(context, command).await,

@@ -58,6 +58,7 @@ fn is_in_effect(
             kinds::room_mask(room, about).decode(value).is_some_and(|mask| mask.is_listed)
         }
         kinds::CUSTOM_EMOJI => !value.is_empty(),
+        kinds::USER_GROUP => matches!(kinds::user_group("").decode(value), Some(Some(_))),
         _ => true,
     }
 }

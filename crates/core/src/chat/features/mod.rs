@@ -225,6 +225,7 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
     let warning = account::second_factor::wrong_codes(&chat.rooms, now_ms, account);
     updates.extend(warning.map(|it| it.to_fact()));
     updates.extend(admin::offline::offline_policy(&chat.rooms).map(|it| it.to_fact()));
+    updates.extend(members::user_groups::names(&chat.rooms).map(|it| it.to_fact()));
     updates
 }
 

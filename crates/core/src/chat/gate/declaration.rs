@@ -35,6 +35,8 @@ impl Scopes {
     pub(crate) const CHAT: Self = Self::ACCOUNT.and(Scope::Visitor);
     /// For what the HTTP API offers.
     pub(crate) const API: Self = Self::CHAT.and(Scope::ApiToken).and(Scope::Bot);
+    /// For what the HTTP API offers and would outlast a visitor.
+    pub(crate) const LASTING: Self = Self::ACCOUNT.and(Scope::ApiToken).and(Scope::Bot);
     pub(crate) const BOT: Self = Self(0).and(Scope::Bot);
 
     pub(crate) const fn and(self, scope: Scope) -> Self {

@@ -33,6 +33,7 @@ use crate::store::{FeatureVersions, deleted_accounts};
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, DeviceId, EventId, Mid, RoomId};
 use crate::types::image::ImageChange;
+use crate::types::strings::name::fold;
 use crate::types::token::LoginClaims;
 use crate::types::{annotation, audit, first_sixteen, flag, image, setting_table};
 
@@ -337,6 +338,18 @@ registers! {
     APP_STATE = 82 since 6, revokes Nothing, notifies [] {
         app_socket(id: AccountId) at (own(id), 0) => AppSocket, Last;
         app_refusal(id: AccountId) at (own(id), 1) => &'a str, Last;
+    }
+    PLANS_USED = 83 since 6, revokes Nothing, notifies [] {
+        /// Precedes the first plan, vote or link preview.
+        plans_used() at (cluster(), 0) => (), First;
+    }
+    USER_GROUP = 84 since 6, revokes Nothing, notifies [Everyone] {
+        /// Its name and its editors, unless it was removed.
+        user_group(name: &str) at (cluster(), hash(&fold(name))) => Option<(&'a str, Vec<AccountId>)>, Last;
+    }
+    // Apart from the group, so that an editor's change can't undo an administrator's.
+    USER_GROUP_MEMBERS = 85 since 6, revokes Nothing, notifies [Everyone] {
+        user_group_members(name: &str) at (cluster(), hash(&fold(name))) => Vec<AccountId>, Last;
     }
 }
 

@@ -35,6 +35,7 @@ pub(crate) mod read_state;
 pub(crate) mod rules;
 pub(crate) mod typed;
 pub(crate) mod visitors;
+mod user_groups;
 #[cfg(any(test, feature = "models"))]
 mod simulation_accessors;
 

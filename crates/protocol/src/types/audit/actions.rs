@@ -160,6 +160,8 @@ actions! {
     RoomArchived = "room-archived", Rooms, "{actor} archived {room}";
     RoomUnarchived = "room-unarchived", Rooms, "{actor} unarchived {room}";
     RoomDeleted = "room-deleted", Rooms, "{actor} deleted {room}";
+    UserGroupChanged = "user-group-changed", Settings, "{actor} changed a user group";
+    UserGroupRemoved = "user-group-removed", Settings, "{actor} removed a user group";
     SettingChanged = "setting-changed", Settings, "{actor} changed a setting";
     SettingReset = "setting-reset", Settings, "{actor} reset a setting to its default";
     ChatRenamed = "chat-renamed", Settings, "{actor} renamed the chat";

@@ -13,6 +13,8 @@ pub const TEXT_BYTES_MAX: usize = 16 * 1024;
 pub const BODY_BYTES_MAX: usize = TEXT_BYTES_MAX + 1024;
 /// The maximum number of accounts that a message may mention.
 pub const MENTIONS_MAX: usize = 16;
+/// The maximum number of further accounts that it may mention through user groups.
+pub const GROUP_MENTIONS_MAX: usize = 64;
 /// The maximum number of access changes that a message may depend on.
 pub const ACCESS_MAX: usize = 16;
 
@@ -229,7 +231,7 @@ impl super::Event {
 /// [`MessageDetails`](crate::types::message::MessageDetails).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Besides {
-    /// The mentioned accounts, up to [`MENTIONS_MAX`], as resolved by the accepting server.
+    /// The mentioned accounts, up to [`MENTIONS_MAX`] and the members of groups, as resolved by the accepting server.
     pub mentions: Vec<AccountId>,
     /// For a direct message or one in a private room: the latest access changes known to the
     /// accepting server, up to [`ACCESS_MAX`]. A server withholds the message until it has all of
@@ -258,7 +260,7 @@ impl Besides {
         let Ok((mut mentions, rest)) = postcard::take_from_bytes::<Vec<AccountId>>(bytes) else {
             return Self::default();
         };
-        mentions.truncate(MENTIONS_MAX);
+        mentions.truncate(MENTIONS_MAX + GROUP_MENTIONS_MAX);
         let (mut access, rest) =
             postcard::take_from_bytes::<Vec<EventId>>(rest).unwrap_or_default();
         access.truncate(ACCESS_MAX);

@@ -14,7 +14,8 @@ use chatty_protocol::types::time::Key;
 use super::{ActivityKind, ActivityRecord, EVERYONE, THREADS};
 use crate::store::plan::Plan;
 use crate::store::timeline::{self, Timeline};
-use crate::store::{Committed, Entry, Row, SweepAfter, View};
+use crate::store::{Committed, Entry, Row, SweepAfter, View, plans};
+use chatty_protocol::types::flag::Flag;
 
 /// How many messages one step of indexing older data reads.
 const INDEX_STEP: usize = 512;
@@ -78,6 +79,10 @@ impl<V: View> Plan<'_, V> {
         }
         if key.origin.is_import() {
             return Ok(());
+        }
+        if message.mid.is_scheduled() {
+            // Its plan is over.
+            self.activity_mut(event.actor, message)?;
         }
         let named =
             event.besides().mentions.into_iter().map(|account| (account, ActivityKind::Mention));
@@ -203,8 +208,13 @@ impl<V: View> Plan<'_, V> {
                 }
                 None => true,
             };
+            let sent = match message.mid.is_scheduled() {
+                true => self.held_keys(message)?.0.first().copied(),
+                false => None,
+            };
             let state = MessageState {
                 removal,
+                sent,
                 has_replies,
                 newest_replies: self.activity_mut(THREADS, message)?.newest_replies.clone(),
                 repliers: match thread {
@@ -225,6 +235,12 @@ impl<V: View> Plan<'_, V> {
                     committed.activity.insert((account, message.room));
                 }
                 if record != stored {
+                    plans::index(
+                        (account, &message),
+                        [&stored, &record],
+                        &mut self.rows,
+                        committed,
+                    );
                     let record = Some(record).filter(|record| *record != ActivityRecord::default());
                     self.rows.push(Row::Activity(account, message, record));
                 }
@@ -250,6 +266,14 @@ impl<V: View> Plan<'_, V> {
             if is_all {
                 *record = ActivityRecord::default();
                 return Ok(());
+            }
+        }
+        if let Some(by) = state.sent {
+            for (_, key) in record
+                .flags
+                .extract_if(.., |(flag, _)| matches!(flag, Flag::Scheduled | Flag::NotSent(_)))
+            {
+                self.supersede(key, by);
             }
         }
         if let Some(repliers) = &state.repliers {
@@ -302,6 +326,8 @@ impl<V: View> Plan<'_, V> {
 struct MessageState {
     /// The event that deleted it or made it expire.
     removal: Option<Key>,
+    /// Its position, if it was scheduled and has been sent.
+    sent: Option<Key>,
     /// Whether its thread has replies. It is only looked up if the message is gone.
     has_replies: bool,
     newest_replies: BTreeMap<Log, Key>,

@@ -84,6 +84,7 @@ commands! {
     /// Opens the thread of the last message that contains the text. Without a text, opens the latest thread, or
     /// closes the open one. While a thread is open, the other commands choose among its messages.
     row(MESSAGES, "/thread [TEXT]", "open or close a thread", "/thread at five", &[]),
+    row(MESSAGES, "/vote N…, /vote none", "vote in the last open poll", "/vote 2", &[]),
     /// That is the last message, or the last one that contains the text.
     row(MESSAGES, "/permalink [TEXT]", "show the link to a message", "/permalink at five", &[]),
     /// Searches all messages that you can read. Without words, loads more results.

@@ -300,9 +300,9 @@ fn unknown_command_error_says_what_to_do() {
 #[test]
 fn every_alias_parses_like_its_command() {
     for (word, command) in all_words() {
-        let input = parse(&format!("/{command} x"));
+        let input = parse(&format!("/{command} 1"));
         assert!(!matches!(input, ParsedInput::Invalid(_) | ParsedInput::Text(_)), "/{command}");
-        assert_eq!(parse(&format!("/{word} x")), input, "/{word}");
+        assert_eq!(parse(&format!("/{word} 1")), input, "/{word}");
     }
     for row in COMMANDS {
         assert!(!matches!(parse(row.example), ParsedInput::Invalid(_)), "{}", row.example);

@@ -98,6 +98,7 @@ impl View {
                 )?;
                 react(id, qualified, Some(add), &mut self.conversations, &mut self.session);
             }
+            MessageCommand::Vote(choices) => self.vote_in_last_poll(conv, choices)?,
             MessageCommand::ClearReaction { emoji, words } => {
                 let qualified =
                     |emoji: &str| crate::emoji::lookup(emoji).unwrap_or(emoji).to_owned();

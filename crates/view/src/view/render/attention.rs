@@ -14,7 +14,7 @@ impl View {
     pub(in crate::view) fn render_activity(&self) -> Option<ActivityState> {
         let (items, panel) = (&self.attention.items, self.attention.panel.as_ref());
         self.session.has_activity().then(|| ActivityState {
-            unread: items.total(),
+            unread: items.total() + self.due_plans(),
             panel: panel.map(|it| {
                 it.render(items, self.messages.deleted(), &self.preferences, &self.session)
             }),
@@ -88,7 +88,12 @@ impl View {
         if let Some(room) = room {
             let words =
                 self.preferences.highlight_words().chain(room_names(room).map(|it| it as &str));
-            let people = room.members.people.iter().map(|person| person.nick.as_str());
+            let people = room
+                .members
+                .people
+                .iter()
+                .map(|person| person.nick.as_str())
+                .chain(shown.groups.iter().flatten().map(String::as_str));
             let names = MentionMatcher::new(name, words, people);
             shown.rich_text = entry.markup.as_ref().and_then(|markup| markup.rich_spans(&names));
             shown.text = match &entry.markup {
@@ -107,6 +112,7 @@ impl View {
         }
         let has_highlight = retain_highlights(&mut shown.text, &stays);
         let is_mine = shown.author.as_ref().is_some_and(|author| author.is_me);
-        shown.mentions_me = !is_mine && (has_highlight || (entry.mentions_me && !requires_at));
+        shown.mentions_me = !is_mine
+            && (has_highlight || (entry.mentions_me && (!requires_at || shown.groups.is_some())));
     }
 }

@@ -11,6 +11,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         &[
             "send",
             "dm",
+            "scheduled",
             "edit",
             "delete-message",
             "react",
@@ -54,6 +55,8 @@ const GROUPS: &[(&str, &[&str])] = &[
             "own",
             "chat-name",
             "people",
+            "user-group",
+            "app",
             "identity",
             "appoint",
             "admin",

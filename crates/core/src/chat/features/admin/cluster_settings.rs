@@ -108,7 +108,7 @@ impl FeatureHandler for SetClusterSetting {
     const ACCESS: Access<Self> = Access::new(
         Scopes::FULL,
         Needs::Rule(
-            "Administrator, or the owner for retention and second factors",
+            "Administrator, or the owner for retention, second factors and link previews",
             authorize_setting,
         ),
         Audit::One(&[AuditAction::SettingChanged, AuditAction::SettingReset]),

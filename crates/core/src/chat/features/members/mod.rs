@@ -6,4 +6,5 @@ pub mod away;
 pub mod lookup;
 pub mod member_list;
 pub mod profile;
+pub mod user_groups;
 pub(crate) mod who;

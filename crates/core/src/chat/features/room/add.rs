@@ -3,6 +3,8 @@
 //! It writes who added them, which also identifies a retry, and then an ordinary join. A concurrent ban or deletion
 //! therefore overrides it as it does any join.
 
+use std::collections::BTreeSet;
+
 pub use chatty_protocol::features::room::add::{
     AddMember, AddedBy, FindMentionedOutsiders, MentionedOutsiders,
 };
@@ -15,11 +17,13 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::ADDED;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::messages::mentions::at_mentions;
+use crate::chat::sessions::messages::mentions::mentioned_groups;
 use crate::chat::sessions::request::write::Author;
 use crate::chat::{access, registers};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::audit::AuditAction;
+use crate::types::event::GROUP_MENTIONS_MAX;
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
@@ -142,8 +146,14 @@ impl FeatureHandler for FindMentionedOutsiders {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let rooms = context.rooms();
-        let users = at_mentions(&self.text, |name| rooms.account(name))
+        let users = at_mentions(&self.text, |name| rooms.account(name));
+        let members = mentioned_groups(&self.text, rooms)
             .into_iter()
+            .flat_map(|name| rooms.user_group_members(name));
+        let members = BTreeSet::from_iter(members.filter(|member| !users.contains(member)));
+        let users = users
+            .into_iter()
+            .chain(members.into_iter().take(GROUP_MENTIONS_MAX))
             .filter(|account| !rooms.is_member(self.room, *account) && !rooms.is_visitor(*account))
             .map(|account| (account, context.nick_of(account)));
         let outsiders = MentionedOutsiders::new(self.room, users.collect());

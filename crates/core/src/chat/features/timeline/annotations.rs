@@ -8,7 +8,7 @@ pub use chatty_protocol::features::timeline::annotations::{
     React,
 };
 
-use super::pins;
+use super::{pins, previews};
 use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::profiles::emoji::emoji_named;
@@ -24,6 +24,7 @@ use crate::types::button::Button;
 use crate::types::event::{Identity, TEXT_BYTES_MAX};
 use crate::types::id::Mid;
 use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, Reaction};
+use crate::types::poll::Poll;
 use crate::wire::session::{Why, validate_text};
 
 pub(crate) fn authorize_edit(
@@ -72,15 +73,25 @@ pub(crate) fn edit(
     // A file's caption may be empty.
     let labelled = details.file.map(|file| file.text_with(text));
     validate_text(labelled.as_deref().unwrap_or(text)).map_err(|reason| (Why::Invalid, reason))?;
+    let before = context.found_text().to_owned();
+    if Poll::parse(&before).is_some() {
+        return Err((
+            Why::Forbidden,
+            text!("poll-not-editable", "a poll can't be edited; delete it and make another"),
+        ));
+    }
+    context.check_annotation(message.room)?;
+    previews::on_edit(context, message, &before, text)?;
     let salt = context.chat.salts.next();
     context.annotate_with(message, AnnotationKind::Edit { text: text.to_owned(), salt }, buttons)
 }
 
-fn authorize_deletion(
-    request: &DeleteMessage,
-    context: &mut RequestContext<'_>,
+/// Checks that the requester wrote a message, or can moderate it.
+pub(super) fn authorize_deletion(
+    message: Identity,
+    context: &RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    let (Identity { room, account: author, .. }, account) = (request.message, context.account());
+    let (Identity { room, account: author, .. }, account) = (message, context.account());
     if context.rooms().is_author(account, author) {
         return context.authorize_conversation(room, Permission::Read);
     }
@@ -101,7 +112,9 @@ fn authorize_deletion(
 impl FeatureHandler for DeleteMessage {
     const ACCESS: Access<Self> = Access::new(
         Scopes::API,
-        Needs::Rule("Can delete anyone's messages, except for one's own", authorize_deletion),
+        Needs::Rule("Can delete anyone's messages, except for one's own", |request, context| {
+            authorize_deletion(request.message, context)
+        }),
         Audit::One(&[AuditAction::MessageDeleted]),
     );
 

@@ -34,7 +34,7 @@ pub(crate) use watchers::Activity;
 const FLAG_MID: Mid = Mid::new(0x666c_6167);
 
 /// A flag that is to be written.
-type NewFlag = (Identity, Flag);
+pub(crate) type NewFlag = (Identity, Flag);
 
 /// The event that marked the first use of Activity.
 fn first_use(chat: &Chat) -> Option<Key> {
@@ -139,7 +139,7 @@ fn unmark(found: &FoundActivity, mid: Mid) -> impl Iterator<Item = NewFlag> + '_
 }
 
 /// Writes an account's flags, and returns the key of the last.
-fn write_flags(
+pub(crate) fn write_flags(
     chat: &mut Chat,
     node: &mut Node,
     now: Now,

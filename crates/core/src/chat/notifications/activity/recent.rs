@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, VecDeque};
 use crate::types::event::Identity;
 use crate::types::flag::Flag;
 use crate::types::id::AccountId;
+use crate::types::id::Mid;
 use crate::types::time::Key;
 use crate::wire::session::Line;
 
@@ -29,6 +30,16 @@ impl RecentFlags {
             && let Some(oldest) = self.order.pop_front()
         {
             self.all.remove(&oldest);
+        }
+    }
+
+    /// The time of a user's latest change to a reminder.
+    pub(super) fn reminder(&self, account: AccountId, message: Identity) -> Option<Option<u64>> {
+        let all = (account, message, Flag::Reminder(Mid::new(0), None))
+            ..(account, message, Flag::Scheduled);
+        match self.all.range(all).next_back()? {
+            (.., Flag::Reminder(_, at_ms)) => Some(*at_ms),
+            _ => None,
         }
     }
 

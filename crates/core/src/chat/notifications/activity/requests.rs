@@ -165,7 +165,7 @@ impl PendingActivity {
 }
 
 /// Whether the requester can be shown a message that was read from the disk.
-fn can_show(context: &mut RequestContext<'_>, entry: Line) -> Option<Line> {
+pub(crate) fn can_show(context: &mut RequestContext<'_>, entry: Line) -> Option<Line> {
     let (room, rooms) = (entry.event.room, context.rooms());
     let is_shown = !entry.event.is_update()
         && !rooms.is_account_erased(entry.event.actor)

@@ -92,6 +92,14 @@ impl Activity {
         self.recent.has_seen(account, entry)
     }
 
+    /// Whether a user has recently ended or moved the reminder that was due at this Unix millisecond.
+    pub(crate) fn has_ended_reminder(&self, account: AccountId, entry: &Line, due_ms: u64) -> bool {
+        entry
+            .identity()
+            .and_then(|message| self.recent.reminder(account, message))
+            .is_some_and(|now| now != Some(due_ms))
+    }
+
     /// Removes a session that has ended.
     pub(crate) fn forget(&mut self, account: AccountId, id: SessionId) {
         let Some(watcher) = self.watchers.get_mut(&account) else { return };

@@ -14,7 +14,7 @@ use crate::chat::features::profiles::profile::user_profile;
 use crate::node::Node;
 use crate::types::event::Body;
 use crate::types::message_style::Manner;
-use crate::types::push::{Push, PushId};
+use crate::types::push::{Occasion, Push, PushId};
 
 /// What to do with a push that is due.
 pub(super) enum Decision {
@@ -58,19 +58,26 @@ fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push
         (Manner::Done, action) => format!("{author} {action}"),
         (Manner::Said | Manner::Notice, text) => text.to_owned(),
     };
+    let occasion = recipient.plan.map(|(occasion, _)| occasion);
     Some(
         PushFields {
             id,
             subscription,
             message: task.message,
-            room: chat.rooms.name(event.room).map(str::to_owned),
+            // The user may have lost the room of an unsent message.
+            room: chat
+                .rooms
+                .name(event.room)
+                .filter(|_| occasion != Some(Occasion::NotSent))
+                .map(str::to_owned),
             author,
             text,
             file: event.details().file,
-            time_ms: event.wall_ms,
+            time_ms: recipient.plan.map_or(event.wall_ms, |(_, due_ms)| due_ms),
             urgency: reason.urgency(),
             urgent_round,
             is_test: false,
+            occasion,
         }
         .build(),
     )

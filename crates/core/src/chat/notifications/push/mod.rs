@@ -39,7 +39,7 @@ use crate::text;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid, RequestId, SessionId, Slot};
 use crate::types::push::{
-    Push, PushId, PushOutcome, PushSettings, Subscription, SubscriptionId, Urgency,
+    Occasion, Push, PushId, PushOutcome, PushSettings, Subscription, SubscriptionId, Urgency,
 };
 use crate::types::time::{Key, Now, Time};
 use crate::wire::session::{Item, Line, Plain, ServerState, Why};
@@ -172,6 +172,7 @@ impl Pushes {
                 urgency: Urgency::High,
                 urgent_round: None,
                 is_test: true,
+                occasion: None,
             }
             .build(),
         );
@@ -285,6 +286,23 @@ fn on_new_message(chat: &mut Chat, node: &mut Node, now: Now, line: &Line, commi
     }
 }
 
+/// Schedules the pushes for a user's plan that is due at this position.
+pub(crate) fn remind(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    line: &Line,
+    (account, occasion, due): (AccountId, Occasion, Key),
+) {
+    let recipient = Recipient {
+        account,
+        follows_thread: false,
+        round: None,
+        plan: Some((occasion, due.hlc.ms())),
+    };
+    schedule(chat, node, now, &Message::new(line), [recipient].into_iter());
+}
+
 /// Schedules a message's pushes to these users' subscriptions.
 fn schedule(
     chat: &mut Chat,
@@ -306,13 +324,16 @@ fn schedule(
             continue;
         }
         // A server that catches up must not push what the others saw before the subscription.
-        let due_ms = reminders::start_ms(key, round.unwrap_or(0));
+        let due_ms = recipient
+            .plan
+            .map_or_else(|| reminders::start_ms(key, round.unwrap_or(0)), |(_, ms)| ms);
         let latest_ms = due_ms.saturating_add(node.config.timing.max_skew_ms);
         for (since, subscription) in subscriptions(rooms, account) {
             if since.ms() <= latest_ms || bug!(PushBeforeSubscription) {
                 let task =
                     Task { key, message, recipient, subscription: subscription.id(), failures: 0 };
-                let is_paced = subscription.is_at_google() && round.is_none();
+                let is_paced =
+                    subscription.is_at_google() && round.is_none() && recipient.plan.is_none();
                 let list = if is_paced { &mut paced } else { &mut tasks };
                 list.push((now.time + FIRST_DELAY + delay, task));
             }
@@ -417,11 +438,12 @@ pub(crate) fn on_sent(
     };
     let mut retry = None;
     match outcome {
-        PushOutcome::Accepted => match round {
-            Some(round) => {
+        PushOutcome::Accepted => match (task.recipient.plan, round) {
+            (Some((_, due_ms)), _) => announce(Notice::Planned { subscription, message, due_ms }),
+            (None, Some(round)) => {
                 announce(Notice::Reminded { subscription, message, time_ms: key.hlc.ms(), round });
             }
-            None => {
+            (None, None) => {
                 for key in chat.pushes.messages.get(&message).into_iter().flat_map(|it| &it.keys) {
                     announce(Notice::Sent { subscription, room: message.room, key: *key });
                 }

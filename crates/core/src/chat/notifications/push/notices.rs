@@ -34,6 +34,8 @@ pub(super) enum Notice {
     /// The push service has accepted this round of an urgent message, which was sent at this Unix millisecond. Version
     /// 0.2.0 can't decode this, and ignores it.
     Reminded { subscription: SubscriptionId, message: Identity, time_ms: u64, round: u8 },
+    /// The push service has accepted the push for a plan that was due at this Unix millisecond.
+    Planned { subscription: SubscriptionId, message: Identity, due_ms: u64 },
 }
 
 /// What a notice is about.
@@ -44,6 +46,7 @@ enum Scope {
     Subscription,
     Log(RoomId, Origin),
     Urgent(Identity),
+    Plan(Identity),
 }
 
 impl Notice {
@@ -51,6 +54,9 @@ impl Notice {
         match self {
             Self::Sent { subscription, room, key } => {
                 (account, subscription, Scope::Log(room, key.origin))
+            }
+            Self::Planned { subscription, message, .. } => {
+                (account, subscription, Scope::Plan(message))
             }
             Self::Paused { subscription, .. } => (account, subscription, Scope::Subscription),
             Self::Reminded { subscription, message, .. } => {
@@ -62,6 +68,7 @@ impl Notice {
     const fn expires_ms(self) -> u64 {
         match self {
             Self::Sent { key, .. } => key.hlc.ms().saturating_add(AGE_MAX_MS),
+            Self::Planned { due_ms, .. } => due_ms.saturating_add(AGE_MAX_MS),
             Self::Reminded { time_ms, .. } => time_ms.saturating_add(LATE_MAX_MS),
             Self::Paused { until_ms, .. } => until_ms,
         }
@@ -71,6 +78,7 @@ impl Notice {
     const fn extent(self) -> u64 {
         match self {
             Self::Sent { key, .. } => key.seq,
+            Self::Planned { due_ms, .. } => due_ms,
             Self::Reminded { round, .. } => round as u64,
             Self::Paused { until_ms, .. } => until_ms,
         }
@@ -127,6 +135,9 @@ impl Notices {
     /// keys, or a later one of that log.
     pub(super) fn was_sent(&self, task: &Task, keys: &[Key]) -> bool {
         let reaches = |scope, extent| self.get(task, scope).is_some_and(|it| it.extent() >= extent);
+        if let Some((_, due_ms)) = task.recipient.plan {
+            return reaches(Scope::Plan(task.message), due_ms);
+        }
         match task.recipient.round {
             Some(_) if bug!(ReminderRoundUnnamed) => reaches(Scope::Urgent(task.message), 0),
             Some(round) => reaches(Scope::Urgent(task.message), round.into()),

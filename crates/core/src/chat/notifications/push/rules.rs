@@ -8,11 +8,12 @@ use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::features::account::push::notifies_all;
 use crate::chat::features::account::settings::{Setting, Settings, settings_of};
+use crate::chat::sessions::request::search::may_read;
 use crate::store::is_retained;
 use crate::types::attention::RoomMention;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::message::MessageDetails;
-use crate::types::push::Urgency;
+use crate::types::push::{Occasion, Urgency};
 use crate::types::time::Key;
 use crate::wire::session::Line;
 
@@ -50,6 +51,8 @@ pub(super) struct Recipient {
     pub(super) follows_thread: bool,
     /// The round, if the message is urgent for them. Those from 1 are reminders.
     pub(super) round: Option<u8>,
+    /// If it is for one of their plans: which kind, and the Unix millisecond from which it is due.
+    pub(super) plan: Option<(Occasion, u64)>,
 }
 
 /// A message in its current state, decoded once for all its recipients.
@@ -72,7 +75,12 @@ impl<'a> Message<'a> {
         round: u8,
     ) -> Recipient {
         let round = self.details.attention.is_urgent_for(account).then_some(round);
-        Recipient { account, follows_thread: followers.binary_search(&account).is_ok(), round }
+        Recipient {
+            account,
+            follows_thread: followers.binary_search(&account).is_ok(),
+            round,
+            plan: None,
+        }
     }
 
     /// The users who must acknowledge it.
@@ -99,6 +107,23 @@ impl<'a> Message<'a> {
         keys: &[Key],
     ) -> Option<Reason> {
         let (event, Recipient { account, round, .. }) = (&*self.line.event, recipient);
+        if let Some((occasion, due_ms)) = recipient.plan {
+            let is_wanted = match occasion {
+                Occasion::NotSent => {
+                    check_active(&chat.rooms, now_ms, account, Scope::Login).is_ok()
+                }
+                _ => {
+                    is_retained(event, chat.rooms.cutoff_ms(event.room))
+                        && !chat.rooms.is_account_erased(event.actor)
+                        && check_active(&chat.rooms, now_ms, account, Scope::Login).is_ok()
+                        && may_read(chat, now_ms, account, event.room)
+                        && !chat.activity.has_ended_reminder(account, self.line, due_ms)
+                }
+            };
+            let is_quiet = preferences_of(&chat.rooms, account).is_quiet(now_ms);
+            return (is_wanted && !is_quiet && now_ms <= due_ms + AGE_MAX_MS)
+                .then_some(Reason::Activity);
+        }
         let is_reminder = round.is_some_and(|round| round > 0);
         if self.is_too_old(now_ms, medium, round.is_some())
             || (!is_reminder && self.is_seen(chat, account, keys) && !bug!(PushRead))

@@ -177,7 +177,10 @@ impl Chat {
     ) -> Result<(), Refusal> {
         let durable = node.broadcast.durable().upto(node.own_log());
         let is_uncommitted = self.sessions.uncommitted.is_claimed(durable, account, name);
-        if (is_uncommitted || !self.rooms.is_free_for(account, name)) && !bug!(ClaimedTwice) {
+        let is_group = self.rooms.mentioned_group(name).is_some();
+        if (is_uncommitted || is_group || !self.rooms.is_free_for(account, name))
+            && !bug!(ClaimedTwice)
+        {
             return Err(nick_taken(name));
         }
         // Respelling one's own name is a new claim, which sorts after those of users who have it

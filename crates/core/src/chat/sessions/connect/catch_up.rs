@@ -7,6 +7,7 @@ use super::attach::Stage;
 use crate::chat::Chat;
 use crate::chat::sessions::Phase;
 use crate::chat::sessions::delivery::fanout::AddressedEntry;
+use crate::chat::sessions::delivery::message_updates::is_private_cancellation;
 use crate::chat::sessions::gateway::replay::{self, Replay};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::io::Severity;
@@ -87,6 +88,7 @@ impl Chat {
         let cursor = attaching.attach.cursor.clone();
         match rows {
             Rows::Since(mut entries) => {
+                entries.retain(|entry| !is_private_cancellation(node, now, &entry.event));
                 // A gateway session was just sent each room's state, which old events would undo.
                 if session.is_gateway() {
                     entries.retain(|entry| entry.event.subject().is_some());
@@ -113,6 +115,7 @@ impl Chat {
             | Rows::Counted(_)
             | Rows::Expiring(_)
             | Rows::Audit(_)
+            | Rows::Plans(_)
             | Rows::Searched(_)
             | Rows::Activity(_)
             | Rows::Busy

@@ -18,6 +18,7 @@ use crate::store::register::RegisterKey;
 use crate::store::search::Found;
 use crate::store::{Entry, Outcome, Rows};
 use crate::types::annotation::AnnotationKind;
+use crate::types::event::Event;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::message::{Annotations, MessageUpdate};
@@ -31,6 +32,11 @@ pub(crate) type Annotated = BTreeMap<Identity, Annotations>;
 /// The item that delivers an update.
 pub(crate) fn update_item(update: &Line) -> Item {
     Item::Fact(Fact { number: MessageUpdate::WIRE_NUMBER, what: update.event.body.clone() })
+}
+
+/// Whether an update deletes a scheduled message that no server can have sent, and that others must not learn of.
+pub(crate) fn is_private_cancellation(node: &Node, now: Now, event: &Event) -> bool {
+    event.is_update() && event.mid.is_scheduled() && event.mid.unix_ms() > node.latest_id_ms(now)
 }
 
 impl Sessions {
@@ -55,6 +61,7 @@ impl Sessions {
             | Rows::Waiting(entries, _)
             | Rows::Searched(Found { lines: entries, .. }) => entries,
             Rows::Activity(found) => &mut found.lines,
+            Rows::Plans(found) => &mut found.lines,
             _ => return true,
         };
         let Some(updated) = self.recent.entries.updated_since(position) else {
@@ -111,6 +118,9 @@ impl Chat {
             return;
         }
         for event in event.updates(event.key(origin)) {
+            if is_private_cancellation(node, now, &event) {
+                continue;
+            }
             let mut timeline_entry = Line { origin, event };
             if timeline_entry.refresh(|message| annotated.get(message)) {
                 self.show_to_all(node, now, &AddressedEntry::of(timeline_entry));

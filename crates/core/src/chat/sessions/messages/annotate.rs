@@ -15,7 +15,8 @@ use crate::types::button::Button;
 use crate::types::event::{BODY_BYTES_MAX, Identity};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::mentioned::MentionedUsers;
-use crate::types::time::Now;
+use crate::types::note::Note;
+use crate::types::time::{Hlc, Key, Now};
 use crate::types::to_bytes;
 use crate::wire::session::Why;
 
@@ -39,6 +40,60 @@ impl Chat {
 
         let by = Author::without_session(account);
         self.write_change(node, now, by, registers::annotations_used(), &()).map(drop)
+    }
+
+    /// The same for a plan, a vote or a link preview, which need version 0.4.0.
+    pub(crate) fn begin_using_plans(&mut self, node: &mut Node, now: Now) -> Result<(), Refusal> {
+        if self.rooms.has(registers::plans_used()) {
+            return Ok(());
+        }
+        self.write_change(
+            node,
+            now,
+            Author::without_session(AccountId::new(0)),
+            registers::plans_used(),
+            &(),
+        )
+        .map(drop)
+    }
+
+    /// Appends an annotation by `actor`, which is their account and the annotation's ID. `trailer` is given the length of
+    /// the change, and returns what follows it.
+    pub(crate) fn append_annotation(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        seen: Hlc,
+        (account, mid): (AccountId, Mid),
+        (message, kind): (Identity, AnnotationKind),
+        trailer: impl FnOnce(usize) -> Vec<u8>,
+    ) -> Result<Key, Refusal> {
+        let room = message.room;
+        if matches!(&kind, AnnotationKind::Reaction { emoji, .. } if Note::is_name(emoji)) {
+            self.begin_using_plans(node, now)?;
+        }
+        self.begin_using_annotations(node, now, account)?;
+        // It is delivered like a message, so it counts as one.
+        self.sessions
+            .rates
+            .room(now.time, room, node.config.limits.room_rate)
+            .force_take(now.time, 1);
+        let peer = self.rooms.direct_with(room, account);
+        // Its effect is also shown with earlier events, so it names this log's changes too.
+        let in_room = peer.is_none().then_some(room);
+        let mut access = self.withheld.newest_changes_except(&self.rooms, node, in_room, None);
+        if bug!(EditUnguarded) {
+            access.clear();
+        }
+        let peer = peer.filter(|_| !bug!(TombstoneWithoutPeer));
+        let annotation = Annotation { author: message.account, peer, access, kind };
+        let mut change = annotation.to_change(self.nick_of(account), message.mid);
+        change.value.extend(trailer(change.encode().len()));
+        let key = node
+            .append_change(now, seen, (room, account, mid), &change)
+            .map_err(|error| (Why::Invalid, error))?;
+        self.sessions.record_change(account, mid, key);
+        Ok(key)
     }
 }
 
@@ -100,38 +155,26 @@ impl RequestContext<'_> {
         kind: AnnotationKind,
         buttons: &[Button],
     ) -> Result<(), Refusal> {
-        let (Self { chat, node, now, id, lookup, .. }, room) = (self, message.room);
-        chat.begin_using_annotations(node, *now, account)?;
-        // It is delivered like a message, so it counts as one.
-        let rate = node.config.limits.room_rate;
-        chat.sessions.rates.room(now.time, room, rate).force_take(now.time, 1);
-        let peer = chat.rooms.direct_with(room, account);
-        // Its effect is also shown with earlier events, so it names this log's changes too.
-        let in_room = peer.is_none().then_some(room);
-        let mut access = chat.withheld.newest_changes_except(&chat.rooms, node, in_room, None);
-        if bug!(EditUnguarded) {
-            access.clear();
-        }
-        let peer = peer.filter(|_| !bug!(TombstoneWithoutPeer));
+        let Self { chat, node, now, id, lookup, .. } = self;
         let mentioned = match (&kind, &*lookup) {
             (AnnotationKind::Edit { text, .. }, MessageLookup::Found(before)) => {
                 mentioned_users(text, &chat.rooms, &before.details().mentioned)
             }
             _ => MentionedUsers::UNRECORDED,
         };
-        let annotation = Annotation { author: message.account, peer, access, kind };
-        let mut change = annotation.to_change(chat.nick_of(account), message.mid);
-        let trailer = to_bytes(&(&mentioned, buttons));
-        let fits = change.encode().len() + trailer.len() < BODY_BYTES_MAX;
-        if (mentioned.is_recorded() && fits) || !buttons.is_empty() {
-            change.value.extend(trailer);
-        }
-        let key = node
-            .append_change(*now, chat.sessions.seen(*id), (room, account, mid), &change)
-            .map_err(|error| (Why::Invalid, error))?;
-        chat.sessions.recent.mids.record(Identity::of_change(account, mid), key, || 0);
+        let trailer = |length: usize| {
+            let bytes = to_bytes(&(&mentioned, buttons));
+            let fits = length + bytes.len() < BODY_BYTES_MAX;
+            if (mentioned.is_recorded() && fits) || !buttons.is_empty() {
+                bytes
+            } else {
+                Vec::new()
+            }
+        };
+        let seen = chat.sessions.seen(*id);
+        let key =
+            chat.append_annotation(node, *now, seen, (account, mid), (message, kind), trailer)?;
         chat.sessions.await_own(*id, key);
-
         Ok(())
     }
 }

@@ -5,7 +5,9 @@
 
 use chatty_protocol::types::attention::AttentionFields;
 
-use super::mentions::{at_mentions, mentioned_users, mentions};
+use super::mentions::{at_mentions, mentioned_groups, mentioned_users, mentions};
+use super::send::{content_hash, manner_of};
+use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::Refusal;
@@ -14,22 +16,24 @@ use crate::chat::registers;
 use crate::chat::registers::ACTIVITY_USED;
 use crate::node::Node;
 use crate::text;
-use crate::types::attention::{Attention, RoomMention};
-use crate::types::event::{BODY_BYTES_MAX, Besides, Body, Direct, MENTIONS_MAX, Msg};
-use crate::types::id::{AccountId, RoomId};
+use crate::types::attention::{Attention, GroupMention, RoomMention};
+use crate::types::event::{
+    BODY_BYTES_MAX, Besides, Body, Direct, GROUP_MENTIONS_MAX, Identity, MENTIONS_MAX, Msg,
+};
+use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::mentioned::MentionedUsers;
 use crate::types::message::{Extras, MessageDetails};
-use crate::types::time::Now;
+use crate::types::time::{Hlc, Key, Now};
 use crate::types::translatable::Text;
 use crate::wire::session::Why;
 
 /// A message that is about to be accepted.
 #[derive(Clone, Copy)]
-pub(super) struct Draft<'a> {
-    pub(super) room: RoomId,
-    pub(super) author: AccountId,
-    pub(super) body: &'a Body,
-    pub(super) extras: &'a Extras,
+pub(crate) struct Draft<'a> {
+    pub(crate) room: RoomId,
+    pub(crate) author: AccountId,
+    pub(crate) body: &'a Body,
+    pub(crate) extras: &'a Extras,
 }
 
 impl Draft<'_> {
@@ -44,6 +48,7 @@ impl Draft<'_> {
         let Self { room, author, body, extras } = self;
         let is_mentionable = |who: &AccountId| *who != author && chat.is_participant(room, *who);
         let (mut mentioned, mut recipients, mut room_mention) = (Vec::new(), Vec::new(), None);
+        let mut groups = Vec::new();
         match body {
             Body::Msg(Msg { text, .. }) => {
                 let text = extras.file.as_ref().map_or(text.as_str(), |file| file.caption(text));
@@ -54,6 +59,7 @@ impl Draft<'_> {
                 let mut others = mentions(text, &chat.rooms, is_mentionable);
                 others.retain(|account| !recipients.contains(account));
                 mentioned.extend(recipients.iter().copied().chain(others).take(MENTIONS_MAX));
+                groups = self.expand_groups(chat, text, &mut mentioned, &mut recipients)?;
                 room_mention = RoomMention::find(text, |name| chat.rooms.account(name).is_some())
                     .filter(|_| self.can_mention_room(chat, node.clock.client_time_ms(now)));
             }
@@ -62,7 +68,7 @@ impl Draft<'_> {
             }
             _ => {}
         }
-        if !extras.needs_activity() && room_mention.is_none() {
+        if !extras.needs_activity() && room_mention.is_none() && groups.is_empty() {
             return Ok((mentioned, Attention::default()));
         }
         match node.check_feature(ACTIVITY_USED) {
@@ -81,10 +87,86 @@ impl Draft<'_> {
                 let is_thread_only = extras.is_thread_only;
                 Ok((
                     mentioned,
-                    AttentionFields { is_thread_only, room_mention, urgent_for }.build(),
+                    AttentionFields { is_thread_only, room_mention, urgent_for, groups }.build(),
                 ))
             }
         }
+    }
+
+    /// Adds the members of the mentioned groups who are in the room.
+    fn expand_groups(
+        self,
+        chat: &Chat,
+        text: &str,
+        mentioned: &mut Vec<AccountId>,
+        recipients: &mut Vec<AccountId>,
+    ) -> Result<Vec<GroupMention>, Refusal> {
+        let (mut groups, named, limit) =
+            (Vec::new(), recipients.clone(), mentioned.len() + GROUP_MENTIONS_MAX);
+        for name in mentioned_groups(text, &chat.rooms) {
+            let mut members = chat.rooms.user_group_members(name);
+            members
+                .retain(|member| *member != self.author && chat.is_participant(self.room, *member));
+            for member in &members {
+                mentioned.extend(Some(member).filter(|it| !mentioned.contains(it)));
+                recipients.extend(
+                    Some(member).filter(|it| self.extras.is_urgent && !recipients.contains(it)),
+                );
+            }
+            if !self.extras.is_urgent {
+                members.clear();
+            } else if members.is_empty() {
+                let reason = text!(
+                    "urgent-empty-group",
+                    "nobody else in @{name} is in this room; add them, or mention someone else",
+                    name
+                );
+                return Err((Why::NoSuchPerson, reason));
+            }
+            let also_named = members.iter().filter(|member| named.contains(member));
+            groups.extend(also_named.map(|member| GroupMention::new(String::new(), vec![*member])));
+            groups.push(GroupMention::new(name.to_owned(), members));
+        }
+        if mentioned.len() > limit {
+            let reason = text!(
+                "limit-group-mentions",
+                "the groups in one message can have at most {max} people; send several",
+                max = GROUP_MENTIONS_MAX
+            );
+            return Err((Why::Full, reason));
+        }
+        Ok(groups)
+    }
+
+    /// Appends a message that no session of its author sends.
+    pub(crate) fn append(
+        self,
+        chat: &mut Chat,
+        node: &mut Node,
+        now: Now,
+        mid: Mid,
+    ) -> Result<Key, Refusal> {
+        let Self { room, author: account, body, .. } = self;
+        let (mentions, attention) = self.resolve(chat, node, now)?;
+        let in_room = matches!(body, Body::Msg(_)).then_some(room);
+        let mut besides = Besides {
+            mentions,
+            access: chat.withheld.newest_changes(&chat.rooms, node, in_room),
+            manner: manner_of(body),
+        };
+        if bug!(WebhookAccessUnnamed) {
+            besides.access.clear();
+        }
+        let bytes = self.encode(chat, node, now, &besides, attention)?;
+        let key = node
+            .append_kind(now, Hlc::default(), (room, account, mid), (body.kind(), bytes))
+            .map_err(|error| (Why::Invalid, error))?;
+        chat.withheld.record_own(node, key.seq, besides.access);
+        chat.sessions
+            .recent
+            .mids
+            .record(Identity { room, account, mid }, key, || content_hash(body));
+        Ok(key)
     }
 
     fn can_mention_room(self, chat: &Chat, now_ms: u64) -> bool {

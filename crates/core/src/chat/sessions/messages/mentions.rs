@@ -11,6 +11,7 @@ use crate::types::id::AccountId;
 use crate::types::mentioned::MentionedUsers;
 use crate::types::message_style::Manner;
 use crate::types::strings::invisible::is_invisible;
+use crate::types::strings::name::fold;
 use crate::types::text::{MentionMatcher, Span, spans};
 use crate::wire::session::NICK_CHARS_MAX;
 
@@ -121,8 +122,25 @@ pub(crate) fn mentioned_users(
     )
 }
 
-fn named_after_at(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<(&str, AccountId)> {
-    let (mut found, mut left) = (Vec::<(&str, AccountId)>::new(), EXPLICIT_LOOKUPS_MAX);
+/// The user groups that a text mentions outside code and links.
+pub(crate) fn mentioned_groups<'a>(text: &str, rooms: &'a Rooms) -> Vec<&'a str> {
+    // A longer name of a user wins.
+    let meaning =
+        |name: &str| rooms.mentioned_group(name).map(Some).or(rooms.account(name).map(|_| None));
+    let groups =
+        Vec::from_iter(named_after_at(text, meaning).into_iter().filter_map(|(_, group)| group));
+    if groups.is_empty() {
+        return groups;
+    }
+    let names = spans(text, &MentionMatcher::new("", [], groups.iter().copied()));
+    let is_written = |group: &&str| {
+        names.iter().any(|span| matches!(span, Span::Name(name) if name.strip_prefix('@').map(fold) == Some(fold(group))))
+    };
+    groups.into_iter().filter(is_written).collect()
+}
+
+fn named_after_at<T: PartialEq>(text: &str, who: impl Fn(&str) -> Option<T>) -> Vec<(&str, T)> {
+    let (mut found, mut left) = (Vec::<(&str, T)>::new(), EXPLICIT_LOOKUPS_MAX);
     // `me@bob.org` is not a mention.
     let signs =
         text.match_indices('@').filter(|(at, _)| !text[..*at].ends_with(char::is_alphanumeric));

@@ -3,7 +3,7 @@
 pub(crate) mod salts;
 pub(crate) mod acks;
 mod annotate;
-mod attention;
+pub(crate) mod attention;
 pub(crate) mod mark_shown;
 pub(crate) mod mentions;
 pub(crate) mod recent;

@@ -234,7 +234,7 @@ impl RecentMids {
             // An ID without a time is never stored on disk: see `indexes_change_id`.
             (1..self.changes_cutoff_ms).contains(&ms)
         } else {
-            ms < self.cutoff_ms
+            ms < self.cutoff_ms || identity.mid.is_scheduled()
         };
         match self.known.get(&by_mid(identity)) {
             Some(known) if known.content == KnownMessage::DELETED => MidLookup::TooOld,
@@ -274,6 +274,9 @@ impl RecentMids {
             let is_of_change = oldest.is_of_change();
             if is_of_change && !indexes_change_id(oldest.mid, known.key.hlc) {
                 return; // the store does not index it either
+            }
+            if !is_of_change && oldest.mid.is_scheduled() {
+                return; // it may be a year ahead
             }
             let cutoff_ms =
                 if is_of_change { &mut self.changes_cutoff_ms } else { &mut self.cutoff_ms };

@@ -16,6 +16,7 @@ use crate::bugs::bug;
 use crate::chat::features::Refusal;
 use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::features::timeline::files;
+use crate::chat::features::timeline::previews;
 use crate::chat::rooms::Naming;
 use crate::chat::sessions::delivery::message_updates::update_item;
 use crate::chat::sessions::request::change_acks;
@@ -340,6 +341,7 @@ impl Chat {
         }
         let identity = Identity { room, account, mid: send.mid };
         self.sessions.recent.mids.record(identity, key, || content_hash(body));
+        previews::request(self, node, identity, &send.text, send.mid);
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.causal.barrier = key.seq;
             session.requests.awaited.take_if(|(first, _)| *first == send.mid);

@@ -4,7 +4,7 @@
 use super::acks::AckWaiter;
 use super::attention::Draft;
 use super::recent::MidLookup;
-use super::send::{content_hash, manner_of};
+
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::Refusal;
@@ -14,10 +14,10 @@ use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
 use crate::store::{Query, is_before_cutoff};
 use crate::text;
-use crate::types::event::{Besides, Body, Identity, Msg};
+use crate::types::event::{Body, Identity, Msg};
 use crate::types::id::Mid;
 use crate::types::message::Extras;
-use crate::types::time::{Hlc, Key};
+use crate::types::time::Key;
 use crate::wire::session::{Level, Why};
 
 /// A webhook's messages per second on one server.
@@ -109,26 +109,11 @@ impl RequestContext<'_> {
         extras.is_urgent = is_urgent;
         let draft = Draft { room, author: account, body: &body, extras: &extras };
         let refused = |(code, reason): Refusal| refusal(request, code, reason);
-        let (mentions, attention) = draft.resolve(chat, node, now).map_err(refused)?;
-        let mut besides = Besides {
-            mentions,
-            access: chat.withheld.newest_changes(&chat.rooms, node, Some(room)),
-            manner: manner_of(&body),
-        };
-        if bug!(WebhookAccessUnnamed) {
-            besides.access.clear();
-        }
-        let bytes = draft.encode(chat, node, now, &besides, attention).map_err(refused)?;
-        let key = node
-            .append_kind(now, Hlc::default(), (room, account, mid), (body.kind(), bytes))
-            .map_err(|error| refusal(request, Why::Invalid, error))?;
-        chat.withheld.record_own(node, key.seq, besides.access);
+        let key = draft.append(chat, node, now, mid).map_err(refused)?;
         if is_urgent {
             chat.sessions.rates.count_urgent(now.time, account);
         }
-        let message = Identity { room, account, mid };
-        chat.sessions.recent.mids.record(message, key, || content_hash(&body));
-        self.acknowledge_when_safe(message, key);
+        self.acknowledge_when_safe(Identity { room, account, mid }, key);
         Ok(())
     }
 

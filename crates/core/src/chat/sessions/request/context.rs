@@ -411,6 +411,14 @@ impl RequestContext<'_> {
         self.lookup.clone()
     }
 
+    /// The text of the message that was found.
+    pub(crate) fn found_text(&self) -> &str {
+        match &self.lookup {
+            MessageLookup::Found(event) => event.text().unwrap_or_default(),
+            _ => "",
+        }
+    }
+
     /// Executes the request again with the first message that a query finds as its `lookup`.
     pub(crate) fn look_up(&mut self, query: Query) {
         let purpose = ReadPurpose::Line(Box::new(self.raw_request.clone()));

@@ -276,6 +276,17 @@ impl Chat {
                     self.run_feature(node, now, id, *request, &*handler, sought);
                 }
             }
+            (ReadPurpose::Line(request), Rows::Plans(_)) if !is_current => {
+                let reason = "messages changed while they were read; try again";
+                self.refuse(node, id, busy(request_id(&request), reason, BUSY_MS));
+            }
+            (ReadPurpose::Line(request), Rows::Plans(found)) => {
+                if let Some(handler) = feature(&request) {
+                    self.scheduler.for_request = Some(found);
+                    self.run_feature(node, now, id, *request, &*handler, MessageLookup::Unknown);
+                    self.scheduler.for_request = None;
+                }
+            }
             (ReadPurpose::Expiring(request), Rows::Expiring(expiring)) => {
                 if let Some(code) = self.text_code(id, &expiring.to_text()) {
                     self.answer(node, id, code);

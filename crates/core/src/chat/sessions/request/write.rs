@@ -8,6 +8,7 @@ use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::chat::features::admin::audit::{describe_change, describe_event};
 use crate::chat::registers::TypedKey;
+use crate::chat::sessions::Sessions;
 use crate::node::{Node, Unwritable};
 use crate::store::register::RegisterKey;
 use crate::text;
@@ -41,6 +42,13 @@ impl Author {
     /// The author of a write that the server makes for an account, outside any session.
     pub(crate) fn without_session(account: AccountId) -> Self {
         Self { account, mid: None, seen: Hlc::default() }
+    }
+}
+
+impl Sessions {
+    /// Remembers the event of a request, so that a retry finds it.
+    pub(crate) fn record_change(&mut self, account: AccountId, mid: Mid, key: Key) {
+        self.recent.mids.record(Identity::of_change(account, mid), key, || 0);
     }
 }
 
@@ -88,7 +96,7 @@ impl Chat {
             .append_write(node, now, seen, register, identity, EncodedBody(kind, bytes))
             .map_err(|error| (Why::Invalid, error))?;
         if mid.is_some() {
-            self.sessions.recent.mids.record(Identity::of_change(account, name), key, || 0);
+            self.sessions.record_change(account, name, key);
         }
         self.sessions.await_own(id, key);
         Ok(())
@@ -130,7 +138,7 @@ impl Chat {
             .check_feature(change.feature)
             .and_then(|()| self.append_write(node, now, seen, register, identity, body))
             .map_err(|error| (Why::Forbidden, error))?;
-        self.sessions.recent.mids.record(Identity::of_change(account, name), key, || 0);
+        self.sessions.record_change(account, name, key);
         Ok(key)
     }
 

@@ -15,11 +15,14 @@ use chatty_runtime::gateway::local::Rejection;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::call::inspect;
 use super::call::{Call, Conversation, into_page, updates};
 use super::error::ApiError;
 use super::input::{Json, NoQuery};
 use super::parameters::{Account, IDEMPOTENCY_KEY, MessageId, MessageQuery};
 use crate::gateway::web::idempotency::IdempotencyKey;
+use chatty_core::chat::features::timeline::previews::RemovePreview;
+use chatty_core::event::Identity;
 
 const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
 
@@ -185,6 +188,45 @@ pub(super) async fn send(
     (extras.is_thread_only, extras.is_urgent) = (message.thread_only, message.urgent);
     let sent = to.post(&mut call, &message.text, &extras).await?;
     Ok(Json(Receipt::new(to.conversation.name, &sent)))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Forward {
+    /// A room's name, or `@` and a user's. Those who can't read the original see only the link.
+    to: String,
+    #[serde(default)]
+    comment: String,
+}
+
+pub(super) async fn forward(
+    mut call: Call,
+    query: MessageQuery,
+    Json(forward): Json<Forward>,
+) -> Result<Json<Receipt>, ApiError> {
+    let (_, Identity { room, account, mid }, _) = call.message(query.author).await?;
+    let address = inspect(&call.gateway, |replica| replica.web_address().map(str::to_owned))
+        .await?
+        .ok_or_else(ApiError::unexpected)?;
+    let text = format!(
+        "{}\n{}/#message/{room}/{account}/{mid}",
+        forward.comment,
+        address.trim_end_matches('/')
+    );
+    check_text(&text).map_err(ApiError::invalid)?;
+    let (key, conversation) = (idempotency_key(&call)?, call.find_conversation(&forward.to).await?);
+    let to = Destination { conversation, reply: None, key, id: None };
+    let sent = to.post(&mut call, text.trim_start(), &Extras::default()).await?;
+    Ok(Json(Receipt::new(to.conversation.name, &sent)))
+}
+
+pub(super) async fn remove_preview(
+    mut call: Call,
+    query: MessageQuery,
+    (): (),
+) -> Result<Level, ApiError> {
+    let (_, message, _) = call.message(query.author).await?;
+    call.change(RemovePreview::new(message)).await
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -4,7 +4,7 @@
 //! - `routes`: the table of routes, which drives both dispatch and `openapi`
 //! - `route`, `input`, `output`, `parameters`, `error`: how a typed handler maps to HTTP
 //! - `call`: a request's session, and the lookups that handlers share
-//! - `rooms`, `history`, `activity`, `messages`, `files`, `events`: the handlers
+//! - `rooms`, `history`, `activity`, `messages`, `plans`, `polls`, `user_groups`, `files`, `events`: the handlers
 //! - `objects`: messages and changes as JSON
 //! - `cursor`: the event stream's position
 //! - `slack`: the subset of Slack's API, for apps
@@ -22,6 +22,9 @@ mod rooms;
 mod history;
 mod activity;
 mod messages;
+mod plans;
+mod polls;
+mod user_groups;
 mod files;
 mod multipart;
 mod events;

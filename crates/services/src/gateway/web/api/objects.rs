@@ -2,6 +2,7 @@
 
 use std::ops::Not;
 
+use super::polls::Poll;
 use chatty_archive::Timestamp;
 use chatty_core::event::Body;
 use chatty_core::id::AccountId;
@@ -69,6 +70,22 @@ pub(super) struct Message {
     /// The users who must acknowledge it, if it is urgent.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     urgent_for: Vec<Recipient>,
+    /// The user groups that it mentions. If it is urgent, one acknowledgement counts for a group.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    groups: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    poll: Option<Poll>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    preview: Option<Preview>,
+}
+
+/// What the page of its first link says about itself.
+#[derive(Serialize, JsonSchema)]
+struct Preview {
+    link: String,
+    site: String,
+    title: String,
+    description: String,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -78,6 +95,8 @@ struct Recipient {
     account: String,
     /// Whether they have reacted with ✅.
     acknowledged: bool,
+    /// Whether neither they nor anyone in their group has.
+    waiting: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -126,7 +145,8 @@ impl Message {
         let recipient = |(account, nick): &(AccountId, String)| Recipient {
             nick: nick.clone(),
             account: account.to_string(),
-            acknowledged: !details.awaits_acknowledgement(*account),
+            acknowledged: details.is_acknowledged_by(*account),
+            waiting: details.awaits_acknowledgement(*account),
         };
         let urgent_for = details.attention.urgent_for.iter().map(recipient).collect();
         let attention = details.attention;
@@ -141,6 +161,19 @@ impl Message {
             r#type: file.media_type,
         });
         Some(Self {
+            poll: Poll::of(&text, &state.notes),
+            preview: state.notes.preview.map(|page| Preview {
+                link: page.link,
+                site: page.site,
+                title: page.title,
+                description: page.description,
+            }),
+            groups: attention
+                .groups
+                .iter()
+                .map(|group| group.name.clone())
+                .filter(|name| !name.is_empty())
+                .collect(),
             room,
             mid: event.mid.to_string(),
             key: message.key().to_string(),

@@ -42,6 +42,7 @@ pub(super) fn path_parameter(
         }
         "mid" => ("The message's ID.", MessageId::json_schema(generator)),
         "emoji" => ("An emoji, such as 👍, or a custom one's `:name:`.", text),
+        "group" => ("A user group's name, without `@`.", text),
         "user" => ("A nickname or an account ID.", text),
         _ => ("", text),
     }
@@ -98,6 +99,23 @@ impl TryFrom<String> for Account {
 
     fn try_from(text: String) -> Result<Self, String> {
         uuid(&text, "an account's ID").map(Self)
+    }
+}
+
+/// A time, in Unix milliseconds.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Moment(pub(super) u64);
+schema!(Moment, {"type": "string", "format": "date-time"});
+
+impl TryFrom<String> for Moment {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        let time: jiff::Timestamp = text
+            .parse()
+            .map_err(|_| "a time must have an offset, as in 2030-01-31T09:00:00+01:00")?;
+        Ok(Self(u64::try_from(time.as_millisecond()).unwrap_or(0)))
     }
 }
 

@@ -6,13 +6,15 @@ use hyper::Method;
 
 use super::parameters::{IDEMPOTENCY_KEY, LAST_EVENT_ID};
 use super::route::Route;
-use super::{activity, events, files, history, messages, rooms, users};
+use super::{activity, events, files, history, messages, plans, polls, rooms, user_groups, users};
 
 pub(super) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     const MEMBERSHIP: &str = "/rooms/{room}/membership";
     const MESSAGES: &str = "/rooms/{room}/messages";
     const MESSAGE: &str = "/rooms/{room}/messages/{mid}";
     const REACTION: &str = "/rooms/{room}/messages/{mid}/reactions/{emoji}";
+    const REMINDER: &str = "/rooms/{room}/messages/{mid}/reminder";
+    const VOTES: &str = "/rooms/{room}/messages/{mid}/votes";
     vec![
         Route::new(Method::GET, "/me", rooms::me).named("getMe", "Get the token's account"),
         Route::new(Method::PATCH, "/me/profile", users::update)
@@ -47,6 +49,40 @@ pub(super) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
             .named("addReaction", "React to a message"),
         Route::new(Method::DELETE, REACTION, messages::remove_reaction)
             .named("removeReaction", "Remove your reaction"),
+        Route::new(
+            Method::DELETE,
+            "/rooms/{room}/messages/{mid}/preview",
+            messages::remove_preview,
+        )
+        .named("removePreview", "Remove the link preview from your message"),
+        Route::new(Method::POST, "/rooms/{room}/messages/{mid}/forward", messages::forward)
+            .named("forwardMessage", "Send a link to a message, with a comment")
+            .with_header(&IDEMPOTENCY_KEY),
+        Route::new(Method::POST, "/rooms/{room}/polls", polls::create)
+            .named("createPoll", "Send a poll")
+            .with_header(&IDEMPOTENCY_KEY),
+        Route::new(Method::GET, VOTES, polls::voters)
+            .named("listVoters", "List who chose each option of a poll"),
+        Route::new(Method::PUT, VOTES, polls::vote).named("vote", "Replace your vote"),
+        Route::new(Method::PUT, "/rooms/{room}/messages/{mid}/closed", polls::close)
+            .named("closePoll", "Close a poll"),
+        Route::new(Method::POST, "/rooms/{room}/scheduled", plans::schedule)
+            .named("scheduleMessage", "Have a message sent later")
+            .with_header(&IDEMPOTENCY_KEY),
+        Route::new(Method::GET, "/scheduled", plans::scheduled)
+            .named("listScheduled", "List your messages that wait or have failed"),
+        Route::new(Method::DELETE, "/scheduled/{mid}", plans::cancel)
+            .named("cancelScheduled", "Cancel a scheduled message"),
+        Route::new(Method::GET, "/reminders", plans::reminders)
+            .named("listReminders", "List your reminders"),
+        Route::new(Method::PUT, REMINDER, plans::remind)
+            .named("setReminder", "Be reminded of a message"),
+        Route::new(Method::DELETE, REMINDER, plans::end_reminder)
+            .named("endReminder", "Cancel a reminder, or mark it as done"),
+        Route::new(Method::GET, "/user-groups", user_groups::list)
+            .named("listUserGroups", "List the user groups"),
+        Route::new(Method::PUT, "/user-groups/{group}/members", user_groups::set_members)
+            .named("setUserGroupMembers", "Replace the members of a group that you can edit"),
         Route::new(Method::POST, "/rooms/{room}/files", files::upload)
             .named("uploadFile", "Send a file")
             .with_header(&IDEMPOTENCY_KEY),

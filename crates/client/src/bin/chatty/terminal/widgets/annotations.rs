@@ -1,7 +1,8 @@
 //! What is shown around a message: the quote above it, and its acknowledgements, reactions and thread below.
 
 use chatty_view::{
-    Action, AppAction, AttentionAction, Author, Quote, ReactionSummary, TimelineEntry,
+    Action, AppAction, AttentionAction, Author, PollAction, PollOption, Quote, ReactionSummary,
+    TimelineEntry,
 };
 
 use super::activity::button;
@@ -10,6 +11,7 @@ use crate::output::printer::count;
 use crate::terminal::state::{ClickTarget, LocalZone};
 use crate::terminal::theme::Theme;
 use crate::terminal::wrap::{Row, StyledSpan, row_width, text_width, truncate, wrap};
+use ratatui::style::Style;
 
 const GAP: &str = "  ";
 
@@ -85,6 +87,39 @@ pub fn thread_row(
         row.push(StyledSpan::new(text, style).clickable(open));
     }
     Some(row)
+}
+
+/// A poll's options, which a click chooses, and how to vote.
+pub fn poll_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row<'static>> {
+    let Some(poll) = &entry.poll else { return Vec::new() };
+    let option = |(nth, option): (u8, &PollOption)| {
+        let (mark, style) = if option.is_mine { ('x', theme.accent) } else { (' ', Style::new()) };
+        let label =
+            format!("[{mark}] {}. {}", nth + 1, chatty_client::sanitize::one_line(&option.text));
+        let toggle = ClickTarget::Act(Action::Poll(PollAction::Toggle(entry.id, nth)));
+        let more = if option.voters.len() < option.count as usize { ", …" } else { "" };
+        let votes = if option.count == 0 {
+            String::new()
+        } else {
+            format!(" · {} ({}{more})", option.count, names(&option.voters))
+        };
+        vec![StyledSpan::new(label, style).clickable(toggle), StyledSpan::new(votes, theme.dim)]
+    };
+    let hint = match (poll.is_closed, poll.is_multiple) {
+        (true, _) => "closed",
+        (false, true) => "/vote 1 2 chooses several, not anonymously",
+        (false, false) => "/vote 1 chooses one, not anonymously",
+    };
+    let footer = vec![StyledSpan::new(
+        format!("{} · {hint}", count(poll.voters.into(), "voter", "voters")),
+        theme.dim,
+    )];
+    (0..)
+        .zip(&poll.options)
+        .map(option)
+        .chain([footer])
+        .flat_map(|line| wrap(&line, width))
+        .collect()
 }
 
 /// `you, ann`.

@@ -15,7 +15,7 @@ use jiff::civil::Date;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use super::annotations::{quote_row, reaction_rows, thread_row, urgency_rows};
+use super::annotations::{poll_rows, quote_row, reaction_rows, thread_row, urgency_rows};
 use super::attachment;
 use super::message_text::{TextLayout, inline};
 use crate::terminal::draw::canvas::Canvas;
@@ -346,7 +346,9 @@ impl TimelineLayout<'_> {
         let theme = self.theme;
         let is_dim = entry.delivery == DeliveryState::Sending || entry.is_placeholder;
         let style = if is_dim { theme.dim } else { Style::new() };
-        let mut rows = TextLayout { theme, style, width }.rows(lead, &entry.text, notes);
+        let text = entry.poll.as_ref().map_or(&entry.text, |poll| &poll.question);
+        let mut rows = TextLayout { theme, style, width }.rows(lead, text, notes);
+        rows.extend(poll_rows(entry, theme, width));
         rows.extend(urgency_rows(entry, theme, width));
         rows.extend(reaction_rows(entry, theme, width));
         rows.extend(thread_row(entry, theme, self.zone, self.clock_ms, width));

@@ -56,6 +56,7 @@ use crate::chat::features::members::away::SetAway;
 use crate::chat::features::members::lookup::{CountUsers, FindUsers};
 use crate::chat::features::members::member_list::WatchMembers;
 use crate::chat::features::members::profile::{Profile, SetProfile};
+use crate::chat::features::members::user_groups::{ListUserGroups, RemoveUserGroup, SetUserGroup};
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
@@ -90,6 +91,11 @@ use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFi
 use crate::chat::features::timeline::flags::{FlagChange, MarkAllRead, MarkPosition, SetFlags};
 use crate::chat::features::timeline::latest::ReadLatest;
 use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
+use crate::chat::features::timeline::plans::{
+    CancelScheduled, ListPlans, ScheduleMessage, SetReminder,
+};
+use crate::chat::features::timeline::polls::{ClosePoll, ListVoters, Vote};
+use crate::chat::features::timeline::previews::RemovePreview;
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::search::Search;
@@ -288,6 +294,26 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &AcknowledgeInteraction::new(eve.account, 1)),
         numbered_request(n, &SaveAppSocket::new(AppSocket::default(), true)),
         numbered_request(n, &NoteAppRefusal::new(String::new())),
+        numbered_request(
+            n,
+            &ScheduleMessage::new(
+                Target::Room(name()),
+                "a".into(),
+                crate::kit::WALL_MS + 3_600_000,
+                None,
+                false,
+            ),
+        ),
+        numbered_request(n, &CancelScheduled::new(message, None)),
+        numbered_request(n, &SetReminder::new(message, Some(crate::kit::WALL_MS + 3_600_000))),
+        numbered_request(n, &ListPlans::default()),
+        numbered_request(n, &Vote::new(message, 1)),
+        numbered_request(n, &ClosePoll::new(message)),
+        numbered_request(n, &ListVoters::new(message)),
+        numbered_request(n, &RemovePreview::new(message)),
+        numbered_request(n, &SetUserGroup::new("crew".into(), None, None)),
+        numbered_request(n, &RemoveUserGroup::new("crew".into())),
+        numbered_request(n, &ListUserGroups::default()),
         numbered_request(n, &WatchCalls::default()),
         numbered_request(n, &JoinCall::new(room, 1, None, Default::default(), 1, String::new())),
         numbered_request(n, &TestCall::new(1, String::new())),

@@ -1,0 +1,61 @@
+//! Scheduled messages.
+
+use std::time::Duration;
+
+use chatty_protocol::client::Failure;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::plans::{
+    CONFIRMATION_PAUSES_MS, CancelScheduled, Cancellation, ListPlans, MessageScheduled, Plans,
+    ScheduleMessage, Scheduled,
+};
+use chatty_protocol::session::Target;
+use chatty_protocol::types::message::Extras;
+
+use super::{Chat, unexpected_answer};
+
+impl Chat {
+    /// Has the servers send a message at this Unix millisecond, and returns its ID. Of the extras, only a reply counts.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn schedule(
+        &self,
+        to: Target,
+        text: &str,
+        extras: &Extras,
+        at_ms: u64,
+    ) -> Result<Identity, Failure> {
+        let request =
+            ScheduleMessage::new(to, text.to_owned(), at_ms, extras.reply, extras.is_thread_only);
+        let answer = self
+            .query_matching(request, move |it: &MessageScheduled| it.message.mid.unix_ms() == at_ms)
+            .await?
+            .pop();
+        Ok(answer.ok_or_else(unexpected_answer)?.message)
+    }
+
+    /// The user's messages that wait or have failed, earliest first.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn scheduled(&self) -> Result<Vec<Scheduled>, Failure> {
+        let plans: Option<Plans> = self.query_updates(ListPlans::default()).await?.pop();
+        Ok(plans.ok_or_else(unexpected_answer)?.scheduled)
+    }
+
+    /// Cancels one of them. Returns false if a server that could send it doesn't have the cancellation yet.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn cancel_scheduled(&self, scheduled: &Scheduled) -> Result<bool, Failure> {
+        let request = CancelScheduled::new(scheduled.message, scheduled.content.site.clone());
+        for pause_ms in CONFIRMATION_PAUSES_MS {
+            tokio::time::sleep(Duration::from_millis(pause_ms)).await;
+            let answer: Option<Cancellation> = self.query_updates(request.clone()).await?.pop();
+            if answer.is_some_and(|it| it.is_confirmed) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

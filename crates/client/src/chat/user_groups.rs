@@ -1,0 +1,48 @@
+//! User groups.
+
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::members::user_groups::{
+    ListUserGroups, RemoveUserGroup, SetUserGroup, UserGroup, UserGroups,
+};
+use chatty_protocol::features::user_ref::UserRef;
+
+use super::{Chat, unexpected_answer};
+
+impl Chat {
+    /// The user groups, by name.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn user_groups(&self) -> Result<Vec<UserGroup>, Failure> {
+        let list: Option<UserGroups> = self.query_updates(ListUserGroups::default()).await?.pop();
+        Ok(list.ok_or_else(unexpected_answer)?.groups)
+    }
+
+    /// Creates a group, or replaces the lists of nicknames that are given.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn set_user_group(
+        &self,
+        name: &str,
+        members: Option<&[String]>,
+        editors: Option<&[String]>,
+    ) -> Result<(), Failure> {
+        let users = |nicks: &[String]| nicks.iter().cloned().map(UserRef::Nick).collect();
+        self.request_feature(SetUserGroup::new(
+            name.to_owned(),
+            members.map(users),
+            editors.map(users),
+        ))
+        .await
+        .map(drop)
+    }
+
+    /// Removes a group, as an administrator.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn remove_user_group(&self, name: &str) -> Result<(), Failure> {
+        self.request_feature(RemoveUserGroup::new(name.to_owned())).await.map(drop)
+    }
+}

@@ -1,0 +1,191 @@
+//! Creating, changing and listing user groups. `sessions/messages/attention.rs` expands their mentions.
+
+pub use chatty_protocol::features::members::user_groups::*;
+
+use crate::chat::features::admin::audit::{AuditAction, Draft};
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, TextField, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::registers::{self, USER_GROUP};
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::auth::nick_claims::nick_taken;
+use crate::chat::sessions::request::write::Author;
+use crate::text;
+use crate::types::attention::RoomMention;
+use crate::types::id::AccountId;
+use crate::wire::session::{Item, Why, validate_nick};
+
+pub(crate) fn names(rooms: &Rooms) -> Option<UserGroupNames> {
+    let count = |name: &str| u8::try_from(rooms.user_group_members(name).len()).unwrap_or(u8::MAX);
+    Some(UserGroupNames::new(
+        rooms.user_group_names()?.into_iter().map(|name| (name.to_owned(), count(name))).collect(),
+    ))
+}
+
+fn authorize_change(
+    request: &SetUserGroup,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    let group = context.rooms().user_group(&request.name);
+    let is_editor = group.is_some_and(|(_, editors)| editors.contains(&context.account()));
+    if (is_editor && request.editors.is_none()) || context.chat_rank() >= ChatRank::Administrator {
+        return Ok(());
+    }
+    let reason = text!(
+        "user-group-forbidden",
+        "only administrators can create a group or choose its editors; an app or an API token must be an editor's"
+    );
+    Err((Why::Forbidden, reason))
+}
+
+fn resolve(
+    context: &RequestContext<'_>,
+    users: &[UserRef],
+    max: usize,
+) -> Result<Vec<AccountId>, Refusal> {
+    if users.len() > max {
+        return Err((Why::Full, text!("limit-user-group", "choose at most {max} people", max)));
+    }
+    let mut accounts = Vec::new();
+    for user in users {
+        let account = context.resolve_user(user)?;
+        if context.rooms().is_visitor(account) {
+            let reason = text!(
+                "user-group-visitor",
+                "{nick} must register before they can be in a group",
+                nick = context.nick_of(account)
+            );
+            return Err((Why::Forbidden, reason));
+        }
+        accounts.extend(Some(account).filter(|it| !accounts.contains(it)));
+    }
+    Ok(accounts)
+}
+
+impl FeatureHandler for SetUserGroup {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::LASTING,
+        Needs::Rule("Administrator, or one of its editors for its members", authorize_change),
+        Audit::One(&[AuditAction::UserGroupChanged]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let users = self.members.iter().chain(&self.editors).flatten();
+        users.filter_map(TextField::user).chain([TextField::name(&self.name)]).collect()
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (name, is_new) = (self.name.as_str(), context.rooms().user_group(&self.name).is_none());
+        context.node.check_feature(USER_GROUP).map_err(|error| (Why::Forbidden, error))?;
+        if is_new {
+            validate_nick(name).map_err(|error| (Why::Invalid, error))?;
+            context.chat.require_free_nick(context.node, AccountId::new(0), name)?;
+            if RoomMention::NAMES.iter().any(|(taken, _)| taken.eq_ignore_ascii_case(name)) {
+                return Err(nick_taken(name));
+            }
+            let full = text!(
+                "limit-user-groups",
+                "this chat has reached the limit of {max} groups; remove one",
+                max = GROUPS_MAX
+            );
+            context.require_capacity(registers::user_group(name), GROUPS_MAX, full)?;
+        }
+        let list = |users: &Option<Vec<UserRef>>, max| match users {
+            Some(users) => resolve(context, users, max).map(Some),
+            None => Ok(is_new.then(Vec::new)),
+        };
+        let (members, editors) =
+            (list(&self.members, MEMBERS_MAX)?, list(&self.editors, EDITORS_MAX)?);
+        if members.is_some() || editors.is_some() {
+            context
+                .audit(Draft::new(AuditAction::UserGroupChanged, context.account()).detail(name));
+        }
+        let (register, by) =
+            (registers::user_group_members(name), Author::without_session(context.account()));
+        // A retry is recognised by the last write.
+        match members {
+            Some(members) if editors.is_none() => context.change(register, &members)?,
+            Some(members) => context.change_as(by, register, &members).map(drop)?,
+            None => {}
+        }
+        if let Some(editors) = editors {
+            context.change(registers::user_group(name), &Some((name, editors)))?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for RemoveUserGroup {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Administrator),
+        Audit::One(&[AuditAction::UserGroupRemoved]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.name)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (name, account) = (self.name.as_str(), context.account());
+        if context.rooms().user_group(name).is_none() {
+            return Err((
+                Why::Unknown,
+                text!("no-such-user-group", "no group is named {name:?}", name),
+            ));
+        }
+        context.audit(Draft::new(AuditAction::UserGroupRemoved, account).detail(name));
+        context.change_as(
+            Author::without_session(account),
+            registers::user_group_members(name),
+            &Vec::new(),
+        )?;
+        context.change(registers::user_group(name), &None)?;
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for ListUserGroups {
+    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let rooms = context.rooms();
+        let named = |users: Vec<AccountId>| {
+            users
+                .into_iter()
+                .filter(|user| !rooms.is_account_deleted(*user))
+                .map(|user| (user, context.nick_of(user)))
+                .collect()
+        };
+        let groups = rooms
+            .user_group_names()
+            .into_iter()
+            .flatten()
+            .filter_map(|name| rooms.user_group(name));
+        let groups = groups.map(|(name, editors)| {
+            UserGroup::new(name.into(), named(rooms.user_group_members(name)), named(editors))
+        });
+        let groups = UserGroups::new(groups.collect());
+        context.answer(Item::Fact(groups.to_fact()));
+        context.done();
+        Ok(())
+    }
+}

@@ -1,0 +1,311 @@
+//! Scheduling and cancelling messages, and setting reminders. `chat/scheduler.rs` acts on them when they are due.
+
+pub use chatty_protocol::features::timeline::plans::*;
+
+use super::annotations::find;
+use super::replies::message_texts;
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::notifications::activity::{self, requests::can_show};
+use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
+use crate::chat::sessions::request::context::MessageLookup;
+use crate::chat::sessions::request::search::may_read;
+use crate::store::Query;
+use crate::store::plans::{FoundPlans, PlanQuery};
+use crate::text;
+use crate::types::annotation::AnnotationKind;
+use crate::types::event::{Change, Identity};
+use crate::types::flag::Flag;
+use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::{first_sixteen, to_bytes};
+use crate::wire::session::{Item, Target, Why, validate_text};
+
+const DAY_MS: u64 = 86_400_000;
+
+/// The requester's plans, and the state of a message. `None` means that the request runs again after a disk read.
+fn own_plans(context: &mut RequestContext<'_>, message: Option<Identity>) -> Option<FoundPlans> {
+    let Some(found) = context.chat.scheduler.for_request.take() else {
+        context.look_up(Query::Plans(PlanQuery::Of(context.account(), message)));
+        return None;
+    };
+    context.lookup = match found.lines.iter().find(|line| line.event.subject() == message) {
+        Some(line) if line.event.is_update() => MessageLookup::Deleted,
+        Some(line) => MessageLookup::Found(line.event.clone()),
+        None => MessageLookup::Missing,
+    };
+    Some(*found)
+}
+
+fn check_time(context: &RequestContext<'_>, at_ms: u64) -> Result<(), Refusal> {
+    match at_ms.checked_sub(context.clock_ms()) {
+        None => Err((
+            Why::Invalid,
+            text!("time-in-the-past", "that time has passed; choose a later one"),
+        )),
+        Some(ahead) if ahead > AHEAD_MAX_DAYS * DAY_MS => Err((
+            Why::Invalid,
+            text!("time-too-far", "choose a time within {days} days", days = AHEAD_MAX_DAYS),
+        )),
+        Some(_) => Ok(()),
+    }
+}
+
+/// Writes a flag as the request's change, and responds once the linked servers have it.
+fn write(context: &mut RequestContext<'_>, room: RoomId, change: &Change) -> Result<(), Refusal> {
+    let (account, mid) = (context.account(), context.mid.unwrap_or_default());
+    let RequestContext { chat, node, now, id, request, .. } = context;
+    Chat::check_writable(node, *request)?;
+    if mid.unix_ms() > node.latest_id_ms(*now) {
+        return Err((
+            Why::BadMid,
+            "the request's time is in the future: use the server's clock".into(),
+        ));
+    }
+    chat.begin_using_plans(node, *now)?;
+    activity::begin_using(chat, node, *now)?;
+    let key = node
+        .append_change(*now, chat.sessions.seen(*id), (room, account, mid), change)
+        .map_err(|error| (Why::Invalid, error))?;
+    chat.sessions.record_change(account, mid, key);
+    chat.sessions.await_own(*id, key);
+    context.rerun_when_settled();
+    Ok(())
+}
+
+/// The message that a request schedules, and its recipient. A retry yields the same one on any server.
+fn resolve(
+    request: &ScheduleMessage,
+    context: &mut RequestContext<'_>,
+) -> Result<(Identity, Option<AccountId>), Refusal> {
+    let account = context.account();
+    let (room, to) = match &request.to {
+        Target::Room(room) => (context.authorize_named(room, Permission::Say)?, None),
+        Target::Nick(nick) => {
+            context.account_named(nick).map(|to| (RoomId::direct(account, to), Some(to)))?
+        }
+        Target::Account(to) if context.rooms().wanted_nick(*to).is_some() => {
+            (RoomId::direct(account, *to), Some(*to))
+        }
+        Target::Account(_) => {
+            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
+        }
+    };
+    // Without the request's time, which an idempotency key doesn't fix.
+    let random =
+        first_sixteen(&blake3::hash(&to_bytes(&(context.mid.unwrap_or_default().bits() << 48))));
+    Ok((Identity { room, account, mid: Mid::scheduled(request.at_ms, random) }, to))
+}
+
+impl FeatureHandler for ScheduleMessage {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::LASTING, Needs::PerRoom(Permission::Say), Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        message_texts(&self.to, &self.text)
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        validate_text(&self.text).map_err(|reason| (Why::Invalid, reason))?;
+        let (message, to) = resolve(self, context)?;
+        check_time(context, self.at_ms)?;
+        if self
+            .reply
+            .is_some_and(|reply| reply.root.mid.unix_ms() > context.node.latest_id_ms(context.now))
+        {
+            return Err((Why::Invalid, "the replied-to message's id is in the future".into()));
+        }
+        if to.is_some() && !context.rooms().has_direct(message.room) {
+            context.chat.check_conversation_limit(context.node, context.id, message.room)?;
+        }
+        let Some(FoundPlans { scheduled, .. }) = own_plans(context, None) else { return Ok(()) };
+        let bytes: usize = scheduled.iter().map(|it| it.content.text.len()).sum();
+        if scheduled.len() >= PLANS_MAX || bytes + self.text.len() > SCHEDULED_BYTES_MAX {
+            return Err((
+                Why::Full,
+                text!("limit-scheduled", "you have too many scheduled messages; cancel some first"),
+            ));
+        }
+        let members = context.node.members();
+        let (site, is_thread_only) =
+            (members.site(&members.me).cloned(), self.is_thread_only && self.reply.is_some());
+        let login = context.chat.sessions.credential(context.id).unwrap_or_default().to_ticket();
+        let content =
+            ScheduledMessage::new(self.text.clone(), to, self.reply, is_thread_only, site);
+        write(context, message.room, &content.to_change(message, login))
+    }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (message, _) = resolve(self, context)?;
+        let Some(found) = own_plans(context, Some(message)) else { return Ok(()) };
+        let is_same = match found.scheduled.iter().find(|plan| plan.message == message) {
+            Some(plan) => plan.content.text == self.text,
+            None => context.lookup != MessageLookup::Missing,
+        };
+        if !is_same {
+            return Err((
+                Why::Conflict,
+                "that ID was already used for another message or time".into(),
+            ));
+        }
+        context.answer(Item::Fact(MessageScheduled::new(message).to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+fn confirm(request: &CancelScheduled, context: &mut RequestContext<'_>, tombstone: EventId) {
+    let (members, broadcast) = (context.node.members(), &context.node.broadcast);
+    let mut senders =
+        members.all.iter().filter(|server| members.site(&server.name) == request.site.as_ref());
+    let is_confirmed =
+        senders.all(|server| broadcast.on_disk_of(&server.name, tombstone.log) >= tombstone.seq);
+    context.answer(Item::Fact(
+        Cancellation::new(is_confirmed || bug!(CancellationConfirmedEarly)).to_fact(),
+    ));
+    context.done();
+}
+
+impl FeatureHandler for CancelScheduled {
+    const ACCESS: Access<Self> = Access::new(Scopes::LASTING, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let message = Identity { account: context.account(), ..self.message };
+        let Some(found) = own_plans(context, Some(message)) else { return Ok(()) };
+        if let Some(plan) = found.scheduled.iter().find(|plan| plan.message == message) {
+            if plan.content.site != self.site {
+                return Err((Why::Invalid, "that message was scheduled at another site".into()));
+            }
+            return context.annotate(
+                message,
+                AnnotationKind::Tombstone { root: plan.content.reply.map(|reply| reply.root) },
+            );
+        }
+        if let Some(deleted) = found
+            .lines
+            .iter()
+            .find(|line| line.event.update().is_some_and(|it| it.message == message))
+        {
+            confirm(self, context, deleted.key().event());
+            return Ok(());
+        }
+        find(context, message)?;
+        Err((
+            Why::Conflict,
+            text!("scheduled-already-sent", "that message has been sent; you can delete it"),
+        ))
+    }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        match context.applied_change() {
+            Some(key) => confirm(self, context, key.event()),
+            None => context.done(),
+        }
+        Ok(())
+    }
+}
+
+impl FeatureHandler for SetReminder {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::LASTING,
+        Needs::InConversation(Permission::Read, |request| request.message.room),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.at_ms.map_or(Ok(()), |at_ms| check_time(context, at_ms))?;
+        let Some(FoundPlans { reminders, .. }) = own_plans(context, Some(self.message)) else {
+            return Ok(());
+        };
+        let others = reminders.iter().filter(|(.., message)| *message != self.message).count();
+        // Ending a reminder needs no message, which may not have arrived here.
+        if self.at_ms.is_some() || others == reminders.len() {
+            find(context, self.message)?;
+        }
+        if self.at_ms.is_some() && others >= PLANS_MAX {
+            return Err((
+                Why::Full,
+                text!(
+                    "limit-reminders",
+                    "you have {max} reminders; mark some as done first",
+                    max = PLANS_MAX
+                ),
+            ));
+        }
+        write(
+            context,
+            self.message.room,
+            &Flag::Reminder(context.mid.unwrap_or_default(), self.at_ms)
+                .to_change(self.message.into()),
+        )
+    }
+}
+
+impl FeatureHandler for ListPlans {
+    const ACCESS: Access<Self> = Access::new(Scopes::LASTING, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let Some(found) = own_plans(context, None) else { return Ok(()) };
+        let (account, now_ms) = (context.account(), context.clock_ms());
+        let (mut plans, mut lost, mut bytes) = (Plans::default(), Vec::new(), 0);
+        let mut fits = |more: usize| {
+            bytes += more;
+            bytes <= PAGE_BYTES_MAX
+        };
+        for plan in found.scheduled.into_iter().filter(|plan| fits(plan.content.text.len())) {
+            let room = context
+                .name_of(plan.message.room)
+                .ok()
+                .filter(|_| may_read(context.chat, now_ms, account, plan.message.room));
+            let name = plan.content.to.map(|to| context.nick_of(to)).or(room).unwrap_or_default();
+            plans.scheduled.push(Scheduled::new(plan.message, name, plan.content, plan.failure));
+        }
+        for (position, _, message) in found.reminders {
+            if !may_read(context.chat, now_ms, account, message.room) {
+                lost.push((message, Flag::Reminder(Mid::at(now_ms, 0), None)));
+            }
+            let line = found.lines.iter().find(|line| line.identity() == Some(message));
+            if let Some(line) = line
+                .and_then(|line| can_show(context, line.clone()))
+                .filter(|line| fits(line.event.cost()))
+            {
+                plans.reminders.push(Reminder::new(
+                    position.hlc.ms(),
+                    line,
+                    context.name_of(message.room).ok(),
+                ));
+            }
+        }
+        // A server that is behind may only lack the user's join.
+        if context.is_caught_up() && context.chat.is_complete(context.node, context.now) {
+            _ = activity::write_flags(context.chat, context.node, context.now, account, &lost);
+        }
+        let lines = Vec::from_iter(plans.reminders.iter().map(|reminder| reminder.line.clone()));
+        context.chat.cover_with_token(context.node, context.id, &lines);
+        context.answer(Item::Fact(plans.to_fact()));
+        context.done();
+        Ok(())
+    }
+}

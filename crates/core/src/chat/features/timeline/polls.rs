@@ -1,0 +1,135 @@
+//! Voting in polls, and closing them.
+
+pub use chatty_protocol::features::timeline::polls::*;
+
+use super::annotations::{REACTIONS_MAX, authorize_deletion, find};
+use crate::chat::access::Permission;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::sessions::request::context::MessageLookup;
+use crate::store::Query;
+use crate::text;
+use crate::types::event::Identity;
+use crate::types::note::{Note, Notes};
+use crate::wire::session::{Item, Why};
+
+/// A poll's state. `None` means that the request runs again after a disk read.
+fn find_poll(
+    context: &mut RequestContext<'_>,
+    message: Identity,
+) -> Result<Option<Notes>, Refusal> {
+    let Some(details) = find(context, message)? else { return Ok(None) };
+    if Poll::parse(context.found_text()).is_none() {
+        return Err((Why::Invalid, text!("not-a-poll", "that message is not a poll")));
+    }
+    Ok(Some(details.annotations.unwrap_or_default().notes))
+}
+
+impl FeatureHandler for Vote {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::LASTING,
+        Needs::InConversation(Permission::React, |request| request.message.room),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let Some(notes) = find_poll(context, self.message)? else { return Ok(()) };
+        let has_voted = notes.votes.iter().any(|option| option.includes(context.account()));
+        if notes.is_closed {
+            Err((Why::Forbidden, text!("poll-closed", "this poll is closed")))
+        } else if !Poll::parse(context.found_text()).is_some_and(|poll| poll.allows(self.choices)) {
+            Err((
+                Why::Invalid,
+                text!("poll-choice-invalid", "this poll has no such option, or allows only one"),
+            ))
+        } else if !has_voted && notes.voters as usize >= REACTIONS_MAX {
+            Err((
+                Why::Full,
+                text!(
+                    "limit-voters",
+                    "this poll has reached the limit of {max} voters",
+                    max = REACTIONS_MAX
+                ),
+            ))
+        } else {
+            let bits = context.mid.unwrap_or_default().bits();
+            let id = (bits ^ bits >> 64) as u32;
+            context.annotate(self.message, Note::Vote(self.choices, id).to_annotation())
+        }
+    }
+}
+
+impl FeatureHandler for ClosePoll {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API,
+        Needs::Rule("Whoever can delete it", |request, context| {
+            authorize_deletion(request.message, context)
+        }),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let Some(notes) = find_poll(context, self.message)? else { return Ok(()) };
+        if notes.is_closed {
+            context.done();
+            return Ok(());
+        }
+        // In the author's name, so that it outlasts a moderator's account.
+        context.check_annotation(self.message.room)?;
+        context.annotate_as(
+            self.message.account,
+            context.mid.unwrap_or_default(),
+            self.message,
+            Note::Close.to_annotation(),
+            &[],
+        )?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for ListVoters {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API,
+        Needs::InConversation(Permission::Read, |request| request.message.room),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if context.lookup == MessageLookup::Unknown {
+            context.look_up(Query::Voters(self.message));
+            return Ok(());
+        }
+        // A vote may be from after a removal that this server lacks.
+        if matches!(&context.lookup, MessageLookup::Found(event) if !context.chat.withheld.has_all(context.node, &event.access_dependencies()))
+        {
+            return Err((
+                Why::Busy,
+                text!(
+                    "syncing-messages",
+                    "this server is still syncing recent messages; try again"
+                ),
+            ));
+        }
+        let votes = find_poll(context, self.message)?.unwrap_or_default().votes;
+        context.answer(Item::Fact(Voters::new(self.message, votes).to_fact()));
+        context.done();
+        Ok(())
+    }
+}

@@ -1,0 +1,34 @@
+//! The stored user groups.
+
+use super::Rooms;
+use crate::chat::registers::{self, USER_GROUP};
+use crate::types::id::{AccountId, RoomId};
+
+impl Rooms {
+    /// A group's name as it was written, and its editors.
+    pub fn user_group(&self, name: &str) -> Option<(&str, Vec<AccountId>)> {
+        self.get(registers::user_group(name))?
+    }
+
+    /// The group that a name after `@` means. A user who got the name during a partition keeps it.
+    pub(crate) fn mentioned_group(&self, name: &str) -> Option<&str> {
+        self.user_group(name).filter(|_| self.account(name).is_none()).map(|(name, _)| name)
+    }
+
+    pub(crate) fn user_group_members(&self, name: &str) -> Vec<AccountId> {
+        let mut members = self.get(registers::user_group_members(name)).unwrap_or_default();
+        members.retain(|member| !self.is_account_deleted(*member));
+        members
+    }
+
+    /// The names of all groups, sorted. `None` if there has never been one.
+    pub(crate) fn user_group_names(&self) -> Option<Vec<&str>> {
+        let mut all = self.features(USER_GROUP, RoomId::cluster()).peekable();
+        all.peek()?;
+        let mut names = Vec::from_iter(
+            all.filter_map(|(_, value, _)| Some(registers::user_group("").decode(value)??.0)),
+        );
+        names.sort_unstable();
+        Some(names)
+    }
+}

@@ -1,0 +1,137 @@
+//! A user's plans: scheduled messages and reminders. Only they can see them.
+
+use chatty_derive::{New, request, update};
+use serde::{Deserialize, Serialize};
+
+use crate::types::event::Identity;
+use crate::types::id::Slot;
+use crate::types::message::Reply;
+pub use crate::types::plan::{NotSent, ScheduledMessage};
+use crate::wire::session::{Line, Target};
+
+/// The first version of the client protocol with plans, polls, previews and user groups.
+pub const PLANS_SINCE: u16 = 6;
+/// The most scheduled messages of a user, and the most reminders.
+pub const PLANS_MAX: usize = 100;
+/// The most bytes of text in a user's scheduled messages together.
+pub const SCHEDULED_BYTES_MAX: usize = 128 * 1024;
+/// How far ahead a plan can be.
+pub const AHEAD_MAX_DAYS: u64 = 366;
+
+/// The pauses after which a client repeats an unconfirmed cancellation, because servers report their disks a little later.
+pub const CONFIRMATION_PAUSES_MS: [u64; 4] = [0, 50, 250, 700];
+
+/// Has the servers send a message later. To change it, cancel it and schedule another.
+///
+/// - Response: `MessageScheduled` (127), then `Done`.
+#[request(195, Changes, follows_messages)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct ScheduleMessage {
+    /// A user, or a room that exists.
+    pub to: Target,
+    /// The text.
+    pub text: String,
+    /// When, in Unix milliseconds.
+    pub at_ms: u64,
+    /// What it replies to.
+    pub reply: Option<Reply>,
+    /// Whether that reply stays in its thread.
+    pub is_thread_only: bool,
+}
+
+/// The response to [`ScheduleMessage`].
+#[update(127)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct MessageScheduled {
+    /// The message that it will be. Its ID holds its time.
+    pub message: Identity,
+}
+
+/// Cancels a scheduled message or discards one that failed, and deletes any copy that is sent meanwhile. Repeat it to
+/// learn whether it has been confirmed since.
+///
+/// - Response: `Cancellation` (128), then `Done`.
+#[request(196, Changes)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct CancelScheduled {
+    /// The message.
+    pub message: Identity,
+    /// Its [`ScheduledMessage::site`].
+    pub site: Option<Slot>,
+}
+
+/// The response to [`CancelScheduled`].
+#[update(128)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct Cancellation {
+    /// Whether every server that could send the message has it. If not, the message may still go out.
+    pub is_confirmed: bool,
+}
+
+/// Sets, moves or ends the reminder of a message.
+///
+/// - Response: `Done`.
+#[request(197, Changes, follows_messages)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct SetReminder {
+    /// The message.
+    pub message: Identity,
+    /// When, in Unix milliseconds. `None` ends it.
+    pub at_ms: Option<u64>,
+}
+
+/// Lists the requester's plans.
+///
+/// - Response: `Plans` (129), then `Done`.
+#[request(198, Reads)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ListPlans {}
+
+/// A user's plans, earliest first.
+#[update(129)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Plans {
+    /// The messages that wait or have failed.
+    pub scheduled: Vec<Scheduled>,
+    /// The reminders, including those that are due.
+    pub reminders: Vec<Reminder>,
+}
+
+/// A scheduled message in a list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct Scheduled {
+    /// The message that it will be. Its ID holds its time.
+    pub message: Identity,
+    /// Its room's name, or its recipient's. It is empty if the user can no longer see the room.
+    pub name: String,
+    /// What it says.
+    pub content: ScheduledMessage,
+    /// Why it will not be sent.
+    pub failure: Option<NotSent>,
+}
+
+/// A reminder in a list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct Reminder {
+    /// When it is due, in Unix milliseconds.
+    pub at_ms: u64,
+    /// The message in its current state.
+    pub line: Line,
+    /// The name of its room, or `None` in a direct conversation.
+    pub room_name: Option<String>,
+}
+
+/// Tells the sessions that watch their Activity to list their plans again.
+#[update(130)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PlansChanged {}

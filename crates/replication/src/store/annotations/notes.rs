@@ -1,0 +1,52 @@
+//! Derives a message's [`Notes`] from its record.
+
+use std::collections::BTreeMap;
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::message::{Edit, Reaction};
+use chatty_protocol::types::note::{Note, Notes};
+
+use super::{AnnotationReader, StoredReaction};
+use crate::store::View;
+
+impl<V: View> AnnotationReader<'_, V> {
+    pub(super) fn notes(
+        &mut self,
+        stored: &[StoredReaction],
+        edit: Option<&Edit>,
+    ) -> Result<Notes, V::Error> {
+        let all = || stored.iter().filter_map(|it| Some((it, Note::parse(&it.emoji)?)));
+        let closed = all().find(|(_, note)| *note == Note::Close).map(|(it, _)| it.key);
+        let (mut notes, mut latest) = (Notes::default(), BTreeMap::new());
+        for (by, note) in all() {
+            match note {
+                Note::Vote(..)
+                    if closed.is_some_and(|closed| closed < by.key) && !bug!(LateVoteCounts) => {}
+                Note::Vote(choices, _) if self.erasure(by.account)?.is_none() => {
+                    latest.insert(by.account, (by.mid, choices, by.nick.as_str()));
+                }
+                Note::Preview(page) => {
+                    notes.preview = page
+                        .filter(|page| edit.is_none_or(|edit| edit.text.contains(&page.link)))
+                        .map(Box::new);
+                }
+                _ => {}
+            }
+        }
+        let mut votes =
+            Vec::from_iter(latest.into_iter().filter(|(_, (_, choices, _))| *choices != 0));
+        votes.sort_by_key(|(_, (mid, ..))| *mid);
+        let chosen = votes.iter().fold(0, |all, (_, (_, choices, _))| all | choices);
+        for option in 0..u16::BITS - chosen.leading_zeros() {
+            let users = votes.iter().filter(|(_, (_, choices, _))| choices >> option & 1 == 1);
+            notes.votes.push(Reaction::naming(
+                self.voters_named,
+                "",
+                users.map(|(user, (.., nick))| (*user, *nick)),
+            ));
+        }
+        (notes.voters, notes.is_closed) =
+            (u32::try_from(votes.len()).unwrap_or(u32::MAX), closed.is_some());
+        Ok(notes)
+    }
+}

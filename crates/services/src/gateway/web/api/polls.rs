@@ -1,0 +1,125 @@
+//! Polls.
+
+use chatty_core::chat::features::timeline::polls::{
+    self, ClosePoll, ListVoters, OPTIONS_MAX, Vote, Voters,
+};
+use chatty_core::session::{Level, check_text};
+use chatty_core::types::message::Extras;
+use chatty_core::types::note::Notes;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::ApiError;
+use super::call::{Call, updates};
+use super::input::{Json, NoQuery};
+use super::messages::{Destination, Receipt};
+use super::parameters::MessageQuery;
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Poll {
+    question: String,
+    /// Whether a user can choose several options.
+    multiple: bool,
+    closed: bool,
+    /// How many users have voted.
+    voters: u32,
+    options: Vec<PollOption>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct PollOption {
+    text: String,
+    votes: usize,
+    /// The first ten voters, or 300 from `listVoters`.
+    nicks: Vec<String>,
+}
+
+impl Poll {
+    /// `None` if the text is not a poll.
+    pub(super) fn of(text: &str, notes: &Notes) -> Option<Self> {
+        let poll = polls::Poll::parse(text)?;
+        let option = |(nth, text): (usize, &&str)| PollOption {
+            text: (*text).to_owned(),
+            votes: notes.votes.get(nth).map_or(0, |votes| votes.count()),
+            nicks: notes
+                .votes
+                .get(nth)
+                .iter()
+                .flat_map(|votes| &votes.users)
+                .map(|(_, nick)| nick.clone())
+                .collect(),
+        };
+        let options = poll.options.iter().enumerate().map(option).collect();
+        Some(Self {
+            question: poll.question.into(),
+            multiple: poll.is_multiple,
+            closed: notes.is_closed,
+            voters: notes.voters,
+            options,
+        })
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewPoll {
+    question: String,
+    #[schemars(length(min = 2, max = OPTIONS_MAX))]
+    options: Vec<String>,
+    /// Whether a user can choose several options.
+    #[serde(default)]
+    multiple: bool,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Choices {
+    /// The chosen options, counted from 1. None withdraws the vote.
+    #[schemars(inner(range(min = 1, max = OPTIONS_MAX)))]
+    options: Vec<u8>,
+}
+
+pub(super) async fn create(
+    mut call: Call,
+    _: NoQuery,
+    Json(new): Json<NewPoll>,
+) -> Result<Json<Receipt>, ApiError> {
+    let text = polls::Poll::text(&new.question, &new.options, new.multiple)
+        .map_err(|reason| ApiError::invalid(reason.to_string()))?;
+    check_text(&text).map_err(ApiError::invalid)?;
+    let to = Destination::of(&mut call, None, None).await?;
+    let sent = to.post(&mut call, &text, &Extras::default()).await?;
+    Ok(Json(Receipt::new(to.conversation.name, &sent)))
+}
+
+pub(super) async fn vote(
+    mut call: Call,
+    query: MessageQuery,
+    Json(new): Json<Choices>,
+) -> Result<Level, ApiError> {
+    let choices = polls::Poll::choices(&new.options)
+        .ok_or_else(|| ApiError::invalid(format!("options are counted from 1 to {OPTIONS_MAX}")))?;
+    let (_, message, _) = call.message(query.author).await?;
+    call.change(Vote::new(message, choices)).await
+}
+
+pub(super) async fn close(mut call: Call, query: MessageQuery, (): ()) -> Result<Level, ApiError> {
+    let (_, message, _) = call.message(query.author).await?;
+    call.change(ClosePoll::new(message)).await
+}
+
+pub(super) async fn voters(
+    mut call: Call,
+    query: MessageQuery,
+    (): (),
+) -> Result<Json<Poll>, ApiError> {
+    let (_, message, line) = call.message(query.author).await?;
+    let voters: Voters = updates(&call.feature(ListVoters::new(message)).await?)
+        .next()
+        .ok_or_else(ApiError::unexpected)?;
+    let mut notes = line.event.details().annotations.unwrap_or_default().notes;
+    notes.votes = voters.votes;
+    Poll::of(line.event.text().unwrap_or_default(), &notes)
+        .map(Json)
+        .ok_or_else(ApiError::unexpected)
+}

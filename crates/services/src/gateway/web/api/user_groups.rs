@@ -1,0 +1,60 @@
+//! User groups, for tools that keep a rota.
+
+use chatty_core::chat::features::members::user_groups::{
+    ListUserGroups, MEMBERS_MAX, SetUserGroup, UserGroups,
+};
+use chatty_core::chat::features::user_ref::UserRef;
+use chatty_core::session::Level;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::ApiError;
+use super::call::{Call, updates};
+use super::input::{Json, NoQuery};
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct UserGroup {
+    name: String,
+    /// The nicknames of its members.
+    members: Vec<String>,
+    /// The users and apps that can change its members.
+    editors: Vec<String>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Members {
+    /// Nicknames or account IDs.
+    #[schemars(length(max = MEMBERS_MAX))]
+    members: Vec<String>,
+}
+
+pub(super) async fn list(
+    mut call: Call,
+    _: NoQuery,
+    (): (),
+) -> Result<Json<Vec<UserGroup>>, ApiError> {
+    let list: UserGroups = updates(&call.feature(ListUserGroups::default()).await?)
+        .next()
+        .ok_or_else(ApiError::unexpected)?;
+    let nicks = |users: Vec<(_, String)>| users.into_iter().map(|(_, nick)| nick).collect();
+    let groups = list.groups.into_iter().map(|it| UserGroup {
+        name: it.name,
+        members: nicks(it.members),
+        editors: nicks(it.editors),
+    });
+    Ok(Json(groups.collect()))
+}
+
+pub(super) async fn set_members(
+    mut call: Call,
+    _: NoQuery,
+    Json(new): Json<Members>,
+) -> Result<Level, ApiError> {
+    let members = new
+        .members
+        .into_iter()
+        .map(|user| user.parse().map_or(UserRef::Nick(user), UserRef::Account));
+    let name = call.path_value("group");
+    call.change(SetUserGroup::new(name, Some(members.collect()), None)).await
+}

@@ -1,0 +1,88 @@
+//! Lists and changes user groups, and completes their names.
+
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::members::user_groups::{
+    ListUserGroups, RemoveUserGroup, SetUserGroup, UserGroupNames, UserGroups,
+};
+use chatty_protocol::features::user_ref::UserRef;
+use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::session::Fact;
+
+use super::View;
+use crate::account::NO_CONVERSATION;
+use crate::model::{Author, RequestStatus, UserGroupAction, UserGroupSummary};
+use crate::requests::RequestPurpose;
+use crate::translation::translate;
+
+impl View {
+    /// Handles an update if it is about groups, and returns whether it was.
+    pub(super) fn on_user_group_update(&mut self, update: &Fact) -> bool {
+        let me = self.session.me();
+        let users = |all: Vec<(_, String)>| {
+            all.iter().map(|(user, nick)| Author::new(*user, nick, *user == me)).collect()
+        };
+        if let Some(names) = UserGroupNames::read(update) {
+            self.user_groups.names = names.groups;
+        } else if let Some(list) = UserGroups::read(update) {
+            let groups = list.groups.into_iter().map(|it| UserGroupSummary {
+                name: it.name,
+                members: users(it.members),
+                editors: users(it.editors),
+            });
+            self.user_groups.groups = Some(groups.collect());
+        } else {
+            return false;
+        }
+        true
+    }
+
+    pub(super) fn act_on_user_groups(&mut self, action: UserGroupAction) {
+        let users = |nicks: Vec<String>| nicks.into_iter().map(UserRef::Nick).collect();
+        match action {
+            UserGroupAction::Load => self.load_user_groups(RequestStatus::default()),
+            UserGroupAction::Set(name, members, editors) => {
+                self.change_user_group(&SetUserGroup::new(
+                    name.trim().trim_start_matches('@').into(),
+                    Some(users(members)),
+                    editors.map(users),
+                ));
+            }
+            UserGroupAction::Remove(name) => self.change_user_group(&RemoveUserGroup::new(name)),
+        }
+    }
+
+    fn change_user_group(&mut self, request: &impl Feature) {
+        self.user_groups.status = RequestStatus::Pending;
+        self.session.request_feature(NO_CONVERSATION, RequestPurpose::ChangeUserGroup, request);
+    }
+
+    pub(super) fn on_user_group_changed(&mut self, failure: Option<&Failure>) {
+        self.load_user_groups(
+            failure
+                .map_or(RequestStatus::Done, |failure| RequestStatus::Failed(translate(failure))),
+        );
+    }
+
+    fn load_user_groups(&mut self, status: RequestStatus) {
+        self.user_groups.status = status;
+        self.session.request_feature(
+            NO_CONVERSATION,
+            RequestPurpose::Background,
+            &ListUserGroups::default(),
+        );
+    }
+
+    pub(super) fn complete_user_group(&self, before: &str) -> impl Iterator<Item = String> {
+        let typed = before
+            .rsplit(char::is_whitespace)
+            .next()
+            .and_then(|word| word.strip_prefix('@'))
+            .map(str::to_lowercase);
+        let names = self.user_groups.names.iter().map(|(name, _)| name);
+        names
+            .filter(move |name| {
+                typed.as_ref().is_some_and(|typed| name.to_lowercase().starts_with(typed))
+            })
+            .map(|name| format!("@{name}"))
+    }
+}
