@@ -65,7 +65,10 @@ fn variables(guests: &str) -> String {
 /// The output has the time from a click to the bot's update.
 fn in_browser(bot: &str, options: &str) {
     if Browser::is_available() {
-        println!("{}", run(&[&variables("no"), &format!(r#"bot="{bot}" {options}"#), CLUSTER, IN_BROWSER]));
+        println!(
+            "{}",
+            run(&[&variables("no"), &format!(r#"bot="{bot}" {options}"#), CLUSTER, IN_BROWSER])
+        );
     }
 }
 
@@ -86,7 +89,11 @@ mod long {
     fn alertmanager_and_errbot_work_as_documented() {
         let page = fs::read_to_string(repository().join("docs/integrate/apps.md")).unwrap();
         let write = |block: &CodeBlock| {
-            Some(format!("cat >{} <<'END_OF_FILE'\n{}END_OF_FILE\n", block.attribute("file")?, block.code))
+            Some(format!(
+                "cat >{} <<'END_OF_FILE'\n{}END_OF_FILE\n",
+                block.attribute("file")?,
+                block.code
+            ))
         };
         let files: String = code_blocks(&page).iter().filter_map(write).collect();
         let out = run(&[&variables("yes"), CLUSTER, APP, &files, OTHER_PROGRAMS]);

@@ -15,6 +15,7 @@ mod failover;
 mod https;
 mod membership;
 mod page;
+mod previews;
 mod public_name;
 mod sites;
 mod systemd;

@@ -40,6 +40,9 @@ use super::requests::Generate;
 use super::rules::Snapshot;
 use super::steps::{BETWEEN_STEPS, RequestKind};
 use super::{Explorer, Findings};
+use chatty_core::chat::features::members::user_groups::SetUserGroup;
+use chatty_core::chat::features::timeline::plans::{ScheduleMessage, SetReminder};
+use chatty_core::chat::features::timeline::urgent::SendMessage;
 
 impl Explorer {
     /// Sets up the chat.
@@ -109,6 +112,10 @@ impl Explorer {
             self.each::<React>(room, &[by])?;
             self.each::<CreateWebhook>(room, &[by])?;
         }
+        self.script(ada, RequestKind::numbered::<SetUserGroup>(), deck, mia)?;
+        self.script(pat, RequestKind::numbered::<SendMessage>(), vault, max)?;
+        self.each::<ScheduleMessage>(vault, &[max])?;
+        self.each::<SetReminder>(vault, &[max])?;
         self.each::<SendFile>(vault, &[max])?;
         self.each::<GetFileTickets>(vault, &[max, pat])?;
         self.each::<Invite>(deck, &[ada])?;

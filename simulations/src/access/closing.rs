@@ -12,8 +12,10 @@ use chatty_core::types::to_bytes;
 
 use super::cluster::{SERVERS, Session};
 use super::draw::Dice;
+use super::model::Message;
 use super::model::{Canary, Holder, Kind, Subject, canaries_in, canary_text, stored};
 use super::{Explorer, Rule};
+use chatty_core::event::Identity;
 
 /// How soon a deleted room's texts must be gone without a purge.
 const ERASED_WITHIN_S: u64 = 20;
@@ -140,6 +142,8 @@ impl Explorer {
         let known = self.knowledge(0);
         let rooms = known.rooms();
         let purged_ms = self.cluster.now_ms() - 10_000;
+        let events = || self.cluster.servers.disks[0].logs.values().flatten();
+        let was_sent = |message: Identity| events().any(|entry| entry.event.mid == message.mid);
         let gone = stored.into_iter().filter_map(|number| {
             let (is_gone, what) = match *self.model.canaries.get(&number)? {
                 Canary::Topic(room) | Canary::Key(room) if rooms.is_deleted(room) => {
@@ -148,8 +152,15 @@ impl Explorer {
                 Canary::Topic(room) => {
                     (rooms.topic(room) != canary_text(number), "a replaced topic")
                 }
-                Canary::Message(message) => {
-                    let identity = message.identity;
+                // It stays in its author's list, whatever happens to its room.
+                Canary::Scheduled(identity, _) if !was_sent(identity) => {
+                    let is_cancelled = known.holds(Subject::MessageDeleted(identity));
+                    (
+                        is_cancelled || rooms.is_account_deleted(identity.account),
+                        "a scheduled message",
+                    )
+                }
+                Canary::Message(Message { identity, .. }) | Canary::Scheduled(identity, _) => {
                     let is_gone = known.holds(Subject::MessageDeleted(identity))
                         || rooms.is_deleted(identity.room)
                         || rooms

@@ -15,6 +15,7 @@ use super::model::{Canary, Holder, Knowledge, Message, Subject, canary_text};
 
 pub(super) const ISSUER: &str = "https://id.example";
 pub(super) const PROVIDER_USERS: [&str; 2] = ["pat", "pia"];
+pub(super) const USER_GROUP: &str = "crew";
 pub(super) const IMPORT_SOURCE: &str = "export";
 pub(super) const IMPORTED_USERS: [&str; 2] = ["ann", "bob"];
 
@@ -75,6 +76,8 @@ pub(super) enum Scope {
     Anonymous,
     /// All.
     Api,
+    /// All but visitors.
+    Lasting,
     /// All but API tokens.
     Chat,
     /// Also not visitors.
@@ -97,6 +100,8 @@ pub(super) enum Need {
     Administrator,
     Owner,
     App,
+    /// Nobody may do it.
+    Impossible,
 }
 
 /// How many audit entries a request leaves if it changes something.
@@ -227,7 +232,8 @@ impl Draw<'_> {
     /// A new message's text, which mentions the user.
     pub(super) fn text(&mut self) -> String {
         self.intent.message = Some(self.explorer.model.canaries.len());
-        format!("{} hello @{}", self.canary(Canary::Unused), self.nick())
+        let group = if self.one_in(4) { format!(" @{USER_GROUP}") } else { String::new() };
+        format!("{} hello @{}{group}", self.canary(Canary::Unused), self.nick())
     }
 
     /// An earlier message, whose conversation becomes the subject.

@@ -18,6 +18,7 @@ use chatty_core::token::{LoginClaims, Token};
 use chatty_core::types::file_ticket::FileTicket;
 use chatty_core::types::secret::Secret;
 
+use super::cluster::SERVERS;
 use super::cluster::{Cluster, Session};
 
 /// The numbers of the registers whose stored bytes the model looks at.
@@ -151,6 +152,15 @@ pub(super) struct Message {
     pub(super) place: Place,
 }
 
+/// A scheduled message.
+#[derive(Clone, Debug)]
+pub(super) struct Plan {
+    pub(super) message: Identity,
+    pub(super) by: Holder,
+    /// For each server, whether the last check found a reason for it not to send the message.
+    pub(super) is_barred: [bool; SERVERS],
+}
+
 /// Who may read a text.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Place {
@@ -163,6 +173,7 @@ pub(super) enum Place {
 pub(super) enum Canary {
     Unused,
     Message(Message),
+    Scheduled(Identity, Place),
     Topic(RoomId),
     Key(RoomId),
     Status { by: AccountId, expires_ms: u64 },
@@ -196,6 +207,7 @@ pub(super) struct Model {
     pub(super) rooms: Pool<(RoomId, String)>,
     pub(super) credentials: Pool<Credential>,
     pub(super) messages: Pool<Message>,
+    pub(super) scheduled: Pool<Plan>,
     pub(super) links: Pool<Link>,
     pub(super) admissions: BTreeMap<(RoomId, AccountId), Grant>,
     pub(super) webhooks: Pool<Webhook>,

@@ -23,14 +23,17 @@ use chatty_core::types::file_ticket::FileTicket;
 use chatty_core::types::secret::Secret;
 use chatty_core::vector::Vector;
 
+use super::cluster::SERVERS;
 use super::cluster::{Reply, Session};
 use super::draw::{Draw, Intent, Need, Scope};
+use super::model::Plan;
 use super::model::{
     Canary, Credential, Grant, Holder, Kind, Knowledge, Link, Message, Place, Subject, Webhook,
     claims, stored,
 };
 use super::steps::RequestKind;
 use super::{Explorer, Rule};
+use chatty_core::chat::features::timeline::plans::MessageScheduled;
 
 /// Whether an event is one that servers write by themselves or at a later time, and so may not be a request's.
 fn is_background(event: &Event) -> bool {
@@ -38,7 +41,7 @@ fn is_background(event: &Event) -> bool {
     let is_bookkeeping = event.change().is_some_and(|change| {
         matches!((change.feature, change.about), (8 | 51, 3) | (14 | 24 | 43 | 44 | 46..=48, _))
     });
-    is_bookkeeping || event.actor == AccountId::new(0)
+    is_bookkeeping || event.actor == AccountId::new(0) || event.mid.is_scheduled()
 }
 
 impl Explorer {
@@ -186,6 +189,7 @@ impl Explorer {
             Need::Inviter | Need::Administrator => known.has_chat_role(account),
             Need::Owner => known.is_owner(account),
             Need::App => AccountId::is_app(account),
+            Need::Impossible => false,
         };
         let (takes_anyone, takes_failed) = (self.dice.one_in(5), self.dice.one_in(8));
         let takes_limited = self.dice.flip();
@@ -362,7 +366,10 @@ impl Explorer {
         }
         for item in &reply.items {
             if let (Item::Sent(sent), Some(canary)) = (&**item, intent.message) {
-                let written = self.cluster.written_since(server, outcome.start);
+                let written = self
+                    .cluster
+                    .written_since(server, outcome.start)
+                    .filter(|it| !is_background(it));
                 let Some(identity) = written.filter_map(Event::identity).last() else { continue };
                 let between = |to| Place::Between(identity.account, to);
                 let place = sent.to.map_or(Place::Room(sent.room), between);
@@ -382,6 +389,18 @@ impl Explorer {
         self.model.personal_links.extend(personal.map(|it| (id, it.secret)));
 
         let Some(by) = outcome.holder.clone() else { return };
+        for (MessageScheduled { message, .. }, canary) in reply.updates().zip(intent.message) {
+            let is_direct = message.room == RoomId::direct(by.account, user);
+            let place = if is_direct {
+                Place::Between(by.account, user)
+            } else {
+                Place::Room(message.room)
+            };
+            self.model.canaries.insert(canary, Canary::Scheduled(message, place));
+            self.model
+                .scheduled
+                .push((id, Plan { message, by: by.clone(), is_barred: [false; SERVERS] }));
+        }
         let key = &self.cluster.servers.configs[0].token_key;
         let files = reply.updates::<FileTickets>().flat_map(|it| it.files);
         let tickets = files.filter_map(|file| FileTicket::open(&file.ticket, key));

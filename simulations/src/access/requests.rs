@@ -13,7 +13,7 @@ use chatty_core::chat::features::admin::{
 use chatty_core::chat::features::apps::*;
 use chatty_core::chat::features::call::*;
 use chatty_core::chat::features::members::{
-    activity::*, authors::*, away::*, lookup::*, member_list::*, profile::*,
+    activity::*, authors::*, away::*, lookup::*, member_list::*, profile::*, user_groups::*,
 };
 use chatty_core::chat::features::moderation::{admit::*, ban::*, quiet::*, transfer::*};
 use chatty_core::chat::features::room::{
@@ -29,6 +29,9 @@ use chatty_core::chat::features::timeline::{
     flags::*,
     latest::*,
     pins::{ListPins, Pin, Place},
+    plans::*,
+    polls::*,
+    previews::RemovePreview,
     read_messages::*,
     replies::*,
     search::*,
@@ -61,8 +64,10 @@ use chatty_protocol::features::user_ref::UserRef;
 
 use super::Explorer;
 use super::cluster::{FILE_BYTES, PUSH_SERVICE};
+use super::draw::USER_GROUP;
 use super::draw::{Draw, Entries, Need, Scope, password, seed_bytes};
 use super::model::{Canary, Credential, Kind, Link, Subject, Webhook, canary_text};
+use chatty_core::event::Identity;
 
 const HOUR_MS: u64 = 3_600_000;
 const MONTH_MS: u64 = 720 * HOUR_MS;
@@ -366,7 +371,7 @@ generators! { d;
     };
     Api Nothing SendMessage => SendMessageFields {
         to: d.target(),
-        text: d.text(),
+        text: if d.flip() { format!("📊 {}\n○ yes\n○ no", d.text()) } else { d.text() },
         level: Level::Stored,
         reply: None,
         file: None,
@@ -378,6 +383,54 @@ generators! { d;
         Self { to: d.target(), text: d.text(), is_literal: true, reply: None, tags: String::new() };
     Api Nothing CheckUpload => Self::new(FILE_BYTES);
     Chat Nothing StartTyping => Self::new(d.room);
+
+    // Scheduled messages, reminders and polls.
+    Lasting Nothing ScheduleMessage => {
+        let at_ms = d.now_ms() + d.among(&[HOUR_MS, 1000, 4000]);
+        Self::new(d.target(), d.text(), at_ms, None, false)
+    };
+    Lasting Nothing CancelScheduled => {
+        let Explorer { dice, model, .. } = &mut *d.explorer;
+        let own = dice.pick(model.scheduled.iter().filter(|(_, it)| it.message.account == d.me)).filter(|_| !dice.one_in(4));
+        let message = own.or_else(|| dice.pick(&model.scheduled))?.1.message;
+        d.sets(Subject::MessageDeleted(Identity { account: d.me, ..message }), true);
+        Self::new(message, None)
+    };
+    Lasting Nothing SetReminder => {
+        let at_ms = d.now_ms() + d.among(&[HOUR_MS, 1000]);
+        Self::new(d.identity()?, (!d.one_in(4)).then_some(at_ms))
+    };
+    Lasting Nothing ListPlans => Self::default();
+    Lasting Nothing Vote => Self::new(d.identity()?, d.among(&[1, 2, 0]));
+    Api Moderator ClosePoll => {
+        let message = d.identity()?;
+        if message.account == d.me {
+            d.need = Need::Nothing;
+        }
+        (d.entries, d.intent.acts_on) = (Some(Entries::AtMostOne), Some(message.account));
+        Self::new(message)
+    };
+    Api Nothing ListVoters => Self::new(d.identity()?);
+    Api Nothing RemovePreview => {
+        let message = d.identity()?;
+        if message.account != d.me {
+            d.need = Need::Impossible;
+        }
+        Self::new(message)
+    };
+
+    // User groups.
+    Lasting Administrator SetUserGroup => {
+        let (members, editors) = (Some(vec![d.whom()]), d.flip().then(|| vec![d.whom()]));
+        let group = d.knowledge().rooms().user_group(USER_GROUP);
+        if editors.is_none() && group.is_some_and(|(_, editors)| editors.contains(&d.me)) {
+            d.need = Need::Nothing;
+        }
+        d.is_audited();
+        Self::new(USER_GROUP.into(), members, editors)
+    };
+    Full Administrator RemoveUserGroup => Self::new(USER_GROUP.into());
+    Api Nothing ListUserGroups => Self::default();
 
     // Apps.
     Full Administrator CreateApp => Self::new(format!("app{}", d.number() % 100), AppSetup::parse("go", "https://app.invalid"));

@@ -16,6 +16,7 @@ use super::cluster::{
     ACCOUNT_FILE_BYTES_MAX, FILE_BYTES, ROOMS_FOUNDED_MAX, ROOMS_MAX, Reply, SERVERS, Session,
 };
 use super::draw::{Draw, Entries, Need, Scope};
+use super::model::Plan;
 use super::model::{
     Canary, Grant, Holder, Inactivity, Kind, Knowledge, Place, Subject, Webhook, canaries_in,
     stored,
@@ -106,6 +107,7 @@ impl Knowledge<'_> {
             Need::Administrator => is_full && self.has_chat_role(account),
             Need::Owner => is_owner,
             Need::App => account.is_app(),
+            Need::Impossible => false,
         }
     }
 
@@ -202,6 +204,7 @@ impl Draw<'_> {
             let is_in_scope = match (self.scope, kind) {
                 (Scope::Anonymous, _) => false,
                 (Scope::Api, _) => true,
+                (Scope::Lasting, _) => kind != Kind::Visitor,
                 (_, Kind::ApiToken(_)) => false,
                 (Scope::Chat, _) => true,
                 (Scope::Stored, _) => kind != Kind::Visitor,
@@ -375,6 +378,7 @@ impl Explorer {
         self.cluster.servers.delivered.clear();
         self.cluster.pushes.clear();
         self.before = self.snapshot();
+        self.model.scheduled.iter_mut().for_each(|(_, plan)| plan.is_barred = [false; SERVERS]);
     }
 
     /// Judges what clients and push services have received since the last check.
@@ -384,6 +388,13 @@ impl Explorer {
         let is_leaked = |server, account, canary: usize| {
             let place = match self.model.canaries.get(&canary) {
                 Some(Canary::Message(message)) => message.place,
+                Some(Canary::Scheduled(message, _)) if message.account == account => return false,
+                Some(Canary::Scheduled(message, _))
+                    if message.mid.unix_ms() > self.cluster.now_ms() =>
+                {
+                    return true;
+                }
+                Some(Canary::Scheduled(_, place)) => *place,
                 Some(Canary::Topic(room) | Canary::Key(room)) => Place::Room(*room),
                 Some(Canary::Word(by)) => Place::Between(*by, *by),
                 Some(Canary::Unused | Canary::Status { .. }) | None => return false,
@@ -420,8 +431,63 @@ impl Explorer {
         self.report_all(found);
     }
 
+    /// Servers take a moment to apply a change to calls, so this runs before the next step.
+    pub(super) fn check_calls(&mut self) {
+        let mut found = Vec::new();
+        for (known, replica) in (0..SERVERS).map(|n| (self.knowledge(n), self.cluster.replica(n))) {
+            for media in
+                replica.call_media().into_iter().filter(|it| it.is_heard || it.receives.is_some())
+            {
+                let (room, account) = (media.room, media.account);
+                let is_direct = known.rooms().name(room).is_none()
+                    && known.rooms().direct_with(room, account).is_some();
+                let can = |permission| {
+                    is_direct
+                        || authorize(
+                            known.rooms(),
+                            self.cluster.now_ms(),
+                            account,
+                            room,
+                            permission,
+                        )
+                        .is_ok()
+                };
+                if !(is_direct || known.is_inside(room, account)) || !can(Permission::Watch) {
+                    found.push((Rule::Privacy, "an outsider is in a call".into()));
+                } else if media.is_heard && !can(Permission::Say) {
+                    found.push((Rule::Privacy, "a user who can't post is heard in a call".into()));
+                }
+            }
+        }
+        self.report_all(found);
+    }
+
+    /// A server must not send a scheduled message while its author could not.
+    fn check_scheduled(&mut self) {
+        for (index, server) in
+            (0..self.model.scheduled.len()).flat_map(|it| (0..SERVERS).map(move |n| (it, n)))
+        {
+            let (Plan { message, by, is_barred }, known) =
+                (&self.model.scheduled[index].1, self.knowledge(server));
+            let is_outside = known.rooms().name(message.room).is_some()
+                && !known.is_inside(message.room, by.account);
+            let objection = known.objection(by, "a scheduled message is sent for");
+            let objection = objection.or(is_outside
+                .then(|| (Rule::Privacy, "an outsider's scheduled message is sent".into())));
+            let written = || {
+                self.cluster
+                    .written_since(server, EventId { seq: 0, ..self.cluster.position(server) })
+            };
+            let is_sent = objection.is_some() && written().any(|event| event.mid == message.mid);
+            let (was_barred, is_barred) = (is_barred[server], objection.is_some() && !is_sent);
+            self.model.scheduled[index].1.is_barred[server] = is_barred;
+            self.report_all(objection.filter(|_| was_barred && is_sent));
+        }
+    }
+
     pub(super) fn check_step(&mut self) {
         self.check_deliveries();
+        self.check_scheduled();
         let mut found = Vec::new();
         for (_, credential) in &self.model.credentials {
             if let Some(session) = credential.session.filter(|it| self.cluster.is_open(*it)) {
@@ -438,23 +504,6 @@ impl Explorer {
                 if known.rooms().name(room).is_some() && !known.is_inside(room, holder.account) {
                     found.push((Rule::Privacy, "an outsider's file ticket works".into()));
                 }
-            }
-        }
-        for media in
-            replica.call_media().into_iter().filter(|it| it.is_heard || it.receives.is_some())
-        {
-            let (room, account) = (media.room, media.account);
-            let is_direct = known.rooms().name(room).is_none()
-                && known.rooms().direct_with(room, account).is_some();
-            let can = |permission| {
-                is_direct
-                    || authorize(known.rooms(), self.cluster.now_ms(), account, room, permission)
-                        .is_ok()
-            };
-            if !(is_direct || known.is_inside(room, account)) || !can(Permission::Watch) {
-                found.push((Rule::Privacy, "an outsider is in a call".into()));
-            } else if media.is_heard && !can(Permission::Say) {
-                found.push((Rule::Privacy, "a user who can't post is heard in a call".into()));
             }
         }
         for (id, link) in &self.model.links {

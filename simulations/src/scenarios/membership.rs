@@ -50,6 +50,7 @@ pub const SCRIPTS: &[Script] = &[
         .with(|swarm| swarm.limits.attach_lag = 20),
     script("site-away", 4, 4, sites::nothing_waits_for_an_absent_site).with_site(),
     script("site-revocations", 4, 4, sites::many_revocations_precede_a_message).with_site(),
+    script("site-schedules", 4, 4, sites::only_its_site_sends_a_scheduled_message).with_site(),
     script("site-ahead", 4, 4, sites::a_site_returns_ahead).with_site(),
 ];
 

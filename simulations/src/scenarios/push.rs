@@ -1,8 +1,9 @@
-//! Scripts on push notifications. Each has a world of its own, in which Ann writes and Bob has
+//! Scripts on push notifications, scheduled messages, reminders and polls. Each has a world of its own, in which Ann writes and Bob has
 //! subscribed, and asserts exactly which pushes a simulated push service accepts.
 
 mod attention;
 mod delivery;
+mod plans;
 mod recipients;
 mod steps;
 
@@ -36,4 +37,10 @@ pub const SCRIPTS: &[Script] = &[
     script("urgent", attention::servers_are_killed_in_turn),
     script("quiet", attention::only_urgent_messages_disturb),
     script("threads", attention::threads_and_room_mentions_notify),
+    script("plans-with-faults", plans::faults_happen_at_random),
+    script("plans-refused", plans::a_refused_message_fails),
+    script("plans-late", plans::a_late_message_fails),
+    script("plans-cancelled", plans::a_cancellation_is_confirmed_by_all),
+    script("plans-reminder", plans::a_reminder_outlives_its_server),
+    script("poll-closed", plans::a_poll_is_closed_on_one_side),
 ];

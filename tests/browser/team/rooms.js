@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 
-async function create_room(user, name, visibility = "Public") {
+export async function create_room(user, name, visibility = "Public") {
   await user.from_home("Browse or create");
   await user.fill("Room name", name);
   await (await user.find("dialog label", visibility)).click();
@@ -10,7 +10,7 @@ async function create_room(user, name, visibility = "Public") {
   await user.is_in(name);
 }
 
-export async function set_up_the_chat(team) {
+export async function set_up_the_chat(team, { checks = true } = {}) {
   const { ann } = team;
   await ann.visit(team.owner_link);
   await ann.fill("Your name", ann.name);
@@ -19,14 +19,14 @@ export async function set_up_the_chat(team) {
   await ann.submit("Save name");
   await ann.find(".room-intro");
   await ann.lose("button", "Give the chat a name");
-  await ann.check("first-run");
+  if (checks) await ann.check("first-run");
   for (const name of ["random", "general"]) await create_room(ann, name);
   await ann.click("Choose rooms for newcomers");
   for (const name of ["general", "random"]) {
     await ann.role("switch", name).click();
     await ann.find("[aria-checked=true]", name);
   }
-  await ann.check("default-rooms");
+  if (checks) await ann.check("default-rooms");
   await ann.click("Close", "Invite your team", "Create link");
   team.invitation = await ann.top.getByLabel("Invitation link").inputValue();
   await ann.click("Close");

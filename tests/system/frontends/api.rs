@@ -4,6 +4,7 @@ mod activity;
 mod bots;
 mod credentials;
 mod events;
+mod everyday;
 mod privacy;
 mod refusals;
 mod support;

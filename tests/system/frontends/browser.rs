@@ -17,6 +17,7 @@ mod restrictions;
 mod rooms;
 mod composer;
 mod credentials;
+mod everyday;
 mod health;
 mod identities;
 mod messages;

@@ -39,6 +39,8 @@ import { TypingIndicator } from "./composer/composer-bars";
 import { editedEntry, isInThread } from "./messages/message-actions";
 import { focusLastVisible } from "./messages/message-focus";
 import { useMessageActions } from "./messages/use-message-actions";
+import { IsConnected } from "./messages/linked";
+import { ScheduledNote } from "./plans/scheduled";
 import { AddOffer, AddPeopleButton } from "./rooms/add-people";
 import { ArchivedNotice } from "./rooms/archived-notice";
 import { RoomIntro } from "./rooms/room-intro";
@@ -164,9 +166,15 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   }, [isEditingInThread]);
   useShortcuts(runShortcut);
 
+  /** Switches conversations. The Saved page would hide that. */
+  function switchBy(action: Action) {
+    if (panel?.kind === "saved") go(action);
+    else act(action);
+  }
+
   function runShortcut(shortcut: Shortcut) {
     if (shortcut === "jump") setOpen({ kind: "switcher" });
-    else if (shortcut === "next_unread") act("next_unread");
+    else if (shortcut === "next_unread") switchBy("next_unread");
     else if (shortcut === "first_unread") timeline.current?.toFirstUnread();
     else if (shortcut === "newest") timeline.current?.toNewest();
     else if (shortcut === "search") openPanel({ kind: "search" });
@@ -180,7 +188,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       const to =
         "nth" in shortcut ? shortcut.nth - 1 : list.findIndex((entry) => entry.is_active) + shortcut.by;
       const conversationId = list[to]?.id;
-      if (conversationId) act({ open: conversationId });
+      if (conversationId) switchBy({ open: conversationId });
     }
   }
 
@@ -216,11 +224,16 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           {t("apps-recipient", { name: snapshot.apps.draft_recipient })}
         </p>
       )}
+      {snapshot.plans && handle === (isCovered ? threadComposer : composer) && (
+        <ScheduledNote plans={snapshot.plans} conversation={conversation.id} now={snapshot.clock_ms} />
+      )}
       <Composer
         {...{ handle, id, conversation, session, onMount }}
         isInThread={handle === threadComposer}
         canBeUrgent={activity !== null && handle === composer}
+        hasPlans={snapshot.plans !== null}
         redraw={draw}
+        onPoll={() => setOpen({ kind: "poll" })}
         onSent={() => (handle === threadComposer ? draw() : scrollToEnd())}
         onKeys={() => setOpen({ kind: "shortcuts" })}
         onAttach={(source) => files.pick(source, handle === threadComposer)}
@@ -359,7 +372,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   return (
     <NavigationContext.Provider value={navigation}>
       <FilesContext.Provider value={files}>
-        <CallsContext.Provider value={calls}>{app}</CallsContext.Provider>
+        <CallsContext.Provider value={calls}>
+          <IsConnected.Provider value={connectionState === "connected"}>{app}</IsConnected.Provider>
+        </CallsContext.Provider>
       </FilesContext.Provider>
     </NavigationContext.Provider>
   );

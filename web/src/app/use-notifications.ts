@@ -8,6 +8,8 @@ import { threadEntries } from "./messages/message-actions";
 import { clearNotifications, isNotifyingEnabled, notify, shouldOfferNotifications } from "./notifications";
 import { withFullNames } from "./people/notification-names";
 import { syncPush } from "./push";
+import { parseRoute } from "./routing/route";
+import { router } from "./routing/router";
 import { isInstalled } from "./util/home-screen";
 import { localTimeZone, offsetsOf } from "./util/time-zone";
 import { totalMentions } from "./util/unread-counts";
@@ -35,7 +37,9 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
   useEffect(() => {
     session.act("load_push_key");
     const open = (target: NotificationTarget | undefined) => {
-      if (target?.message) latestGo.current({ open_message: target.message });
+      const route = parseRoute(`#${target?.message ?? ""}`);
+      if (route) router.open(route);
+      else if (target?.message) latestGo.current({ open_message: target.message });
       else if (target?.go) latestGo.current({ open: target.go });
     };
     const onMessage = ({ data }: MessageEvent<NotificationTarget | "renew_push">) => {

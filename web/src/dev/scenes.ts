@@ -76,6 +76,8 @@ function initialState(): State {
     rooms: { status: "done", defaults: [] },
     calls: { is_enabled: false, attachment: 1, calls: [], connection: null },
     apps: { apps: [], status: "done", environment: null, draft_recipient: null },
+    plans: { reminders: [], scheduled: [], drafts: [], status: "idle", may_still_be_sent: false },
+    user_groups: { names: [], groups: [], status: "idle" },
     account: initialAccount(),
     people: {
       is_supported: true,

@@ -6,7 +6,7 @@ import type { ConversationId } from "../types.js";
 export interface NotificationTarget {
   /** The conversation to open. */
   go?: ConversationId;
-  /** The link of a message in it, if known. */
+  /** The link of a message in it, if known, or else a route such as `/?saved=scheduled`. */
   message?: string;
 }
 

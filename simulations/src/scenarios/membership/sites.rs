@@ -240,3 +240,23 @@ pub(super) fn a_site_returns_ahead(context: &mut ScenarioContext<'_>) -> Scenari
     let reached = context.send(script, &to, "to the new room")?.room;
     context.require("a name leads to its new room at once", reached != room)
 }
+
+pub(super) fn only_its_site_sends_a_scheduled_message(
+    context: &mut ScenarioContext<'_>,
+) -> ScenarioResult {
+    let ann = context.guest(D)?;
+    let (_, room) = context.create_room(&ann)?;
+    let [sent, cancelled] = [
+        context.schedule(ann.id, &room, "sent", 8000)?,
+        context.schedule(ann.id, &room, "cancelled", 8000)?,
+    ];
+    context.wait_for_sync(&[A, D])?;
+    context.separate(&[D], &MAIN);
+    let is_confirmed = context.cancel(ann.id, cancelled, Some(context.server_name(D).clone()))?;
+    context.require("the site confirms the cancellation by itself", is_confirmed)?;
+    context.advance(Duration::from_secs(20))?;
+    context.require(
+        "the site sends the other",
+        [sent, cancelled].map(|it| context.copies(it)) == [1, 0],
+    )
+}

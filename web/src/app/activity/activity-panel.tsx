@@ -1,5 +1,6 @@
-// The user's Activity, or their saved messages. Each item leads to its message or thread.
+// The user's Activity. Each item leads to its message or thread.
 
+import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { t } from "../../i18n";
 import type { ActivityFilter, ActivityItem, ActivityPanel as Panel, AttentionAction } from "../../types";
@@ -7,9 +8,10 @@ import { AuthorName } from "../components/author-name";
 import { IconButton } from "../components/icon";
 import { SidePanel } from "../components/side-panel";
 import { Avatar } from "../components/avatar";
+import { useNavigation } from "../navigation";
 import { splitAtName } from "../people/names";
 import { usePeople } from "../people/use-people";
-import { MessageText } from "../timeline/message-text";
+import { MessageText, withoutLinks } from "../timeline/message-text";
 import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
 
 const FILTERS: [ActivityFilter, string][] = [
@@ -33,6 +35,8 @@ export const filterNamed = (name: string) => FILTERS.find(([filter]) => filter =
 interface Props {
   panel: Panel;
   unread: number;
+  /** The rows of reminders and failed messages. They count as unread until the user ends each. */
+  due: JSX.Element[];
   now: number;
   act: (action: AttentionAction) => void;
   /** Goes to an item's message or thread. */
@@ -41,9 +45,9 @@ interface Props {
   onClose: () => void;
 }
 
-export function ActivityPanel({ panel, unread, now, act, open, isCovering, onClose }: Props) {
-  const { filter, items, status } = panel;
-  const name = filter === "saved" ? t("activity-panel-saved") : t("activity-panel-activity");
+export function ActivityPanel({ panel, unread, due, now, act, open, isCovering, onClose }: Props) {
+  const { filter, items } = panel;
+  const name = t("activity-panel-activity");
   const body = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => body.current?.scrollTo({ top: 0 }), [filter]);
   // The button is about to disappear, and the focus must not go with it.
@@ -51,65 +55,77 @@ export function ActivityPanel({ panel, unread, now, act, open, isCovering, onClo
     (next ?? body.current)?.focus({ preventScroll: true });
     act(action);
   };
-  const markAll = filter !== "saved" && unread > 0 && (
+  const markAll = unread > due.length && (
     <button class="link" onClick={() => actAndRefocus("mark_activity_read", null)}>
       {t("activity-panel-mark-all-as-read")}
     </button>
   );
-  const isPending = status === "pending";
+  const first = filter === "all" || filter === "unread" ? due : [];
   return (
     <SidePanel {...{ name, isCovering, onClose }} title={name} action={markAll}>
       <div ref={body} class="panel-body activity" tabIndex={-1}>
-        {filter !== "saved" && (
-          <div class="filters" role="group" aria-label={t("activity-panel-filter")}>
-            {FILTERS.map(([one, label]) => (
-              <button key={one} aria-pressed={one === filter} onClick={() => act({ open_activity: one })}>
-                {t(label)}
-              </button>
-            ))}
-          </div>
-        )}
-        <div role="status">
-          <Status panel={panel} retry={() => act({ open_activity: filter })} />
+        <div class="filters" role="group" aria-label={t("activity-panel-filter")}>
+          {FILTERS.map(([one, label]) => (
+            <button key={one} aria-pressed={one === filter} onClick={() => act({ open_activity: one })}>
+              {t(label)}
+            </button>
+          ))}
         </div>
-        <ol onKeyDown={moveFocus}>
+        <div role="status">
+          <ListStatus panel={panel} hasOthers={first.length > 0} />
+        </div>
+        <ol onKeyDown={moveItemFocus}>
+          {first}
           {items.map((item, at) => (
             <Item
               key={item.id}
               {...{ item, now }}
               open={() => open(item.id)}
-              dismiss={() => actAndRefocus({ dismiss_item: item.id }, itemButtons(body.current)[at + 1])}
+              dismiss={() =>
+                actAndRefocus({ dismiss_item: item.id }, itemButtons(body.current)[first.length + at + 1])
+              }
             />
           ))}
         </ol>
-        {panel.has_more && (
-          <button
-            class="secondary"
-            aria-disabled={isPending}
-            onClick={() => isPending || act("load_more_activity")}
-          >
-            {isPending ? t("app-loading") : t("activity-panel-show-older")}
-          </button>
-        )}
+        <ShowOlder panel={panel} />
       </div>
     </SidePanel>
   );
 }
 
-function Status({ panel, retry }: { panel: Panel; retry: () => void }) {
+export function ShowOlder({ panel }: { panel: Panel }) {
+  const { act } = useNavigation();
+  const isPending = panel.status === "pending";
+  if (!panel.has_more) return null;
+  return (
+    <button
+      class="secondary"
+      aria-disabled={isPending}
+      onClick={() => isPending || act({ attention: "load_more_activity" })}
+    >
+      {isPending ? t("app-loading") : t("activity-panel-show-older")}
+    </button>
+  );
+}
+
+/** `hasOthers` tells whether the list has rows besides the panel's items. */
+export function ListStatus({ panel, hasOthers = false }: { panel: Panel; hasOthers?: boolean }) {
+  const { act } = useNavigation();
   const { status, items, filter } = panel;
   if (typeof status === "object")
     return (
       <p class="panel-note warning">
         <bdi>{status.failed}</bdi>{" "}
-        <button class="link" onClick={retry}>
+        <button class="link" onClick={() => act({ attention: { open_activity: filter } })}>
           {t("app-try-again")}
         </button>
       </p>
     );
   if (status !== "done") return items.length > 0 ? null : <p class="panel-note">{t("app-loading")}</p>;
   if (panel.is_incomplete) return <p class="panel-note warning">{t("activity-panel-incomplete")}</p>;
-  return items.length > 0 || panel.has_more ? null : <p class="panel-note">{t(EMPTY[filter])}</p>;
+  return items.length > 0 || hasOthers || panel.has_more ? null : (
+    <p class="panel-note">{t(EMPTY[filter])}</p>
+  );
 }
 
 interface ItemProps {
@@ -121,8 +137,6 @@ interface ItemProps {
 
 function Item({ item, now, open, dismiss }: ItemProps) {
   const { author, kind, time_ms: time, is_unread: isUnread } = item;
-  // A button can't contain links.
-  const excerpt = item.excerpt.map((span) => ("link" in span ? { text: span.link } : span));
   const people = usePeople();
   const place = people.conversationName({ id: item.conversation, name: item.name });
   const title = splitAtName(item.title, item.name)?.join(place) ?? item.title;
@@ -147,15 +161,11 @@ function Item({ item, now, open, dismiss }: ItemProps) {
           <strong>
             <AuthorName author={author} />
           </strong>{" "}
-          <MessageText text={excerpt} />
+          <MessageText text={withoutLinks(item.excerpt)} />
         </span>
       </button>
-      {kind === "saved" ? (
-        <IconButton icon="close" label={t("activity-panel-remove", subject)} onClick={dismiss} />
-      ) : (
-        isUnread && (
-          <IconButton icon="check" label={t("activity-panel-mark-read", subject)} onClick={dismiss} />
-        )
+      {isUnread && (
+        <IconButton icon="check" label={t("activity-panel-mark-read", subject)} onClick={dismiss} />
       )}
     </li>
   );
@@ -164,7 +174,7 @@ function Item({ item, now, open, dismiss }: ItemProps) {
 const itemButtons = (list: Element | null) => [...(list?.querySelectorAll<HTMLElement>(".open-item") ?? [])];
 
 /** The Up and Down keys move from item to item. */
-function moveFocus(event: KeyboardEvent): void {
+export function moveItemFocus(event: KeyboardEvent): void {
   const { key, target, currentTarget: list } = event;
   if ((key !== "ArrowUp" && key !== "ArrowDown") || event.altKey || event.shiftKey) return;
   if (!(list instanceof Element && target instanceof Element)) return;

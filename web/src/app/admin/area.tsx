@@ -6,6 +6,7 @@ import { t } from "../../i18n";
 import { Icon, type IconName } from "../components/icon";
 import { Invitations } from "../dialogs/invite";
 import { useNavigation } from "../navigation";
+import { UserGroups } from "../people/user-groups";
 import type { AdminPage } from "../routing/route";
 import { AppsPage } from "./apps";
 import { AuditPage } from "./audit";
@@ -25,6 +26,7 @@ interface Section {
 
 const SECTIONS: [Section, ...Section[]] = [
   { pages: ["admin", "imported"], icon: "people", title: "shell-people", Content: PeoplePage },
+  { pages: ["groups"], icon: "add_person", title: "groups-title", Content: UserGroups },
   { pages: ["invitations"], icon: "link", title: "admin-invitations", Content: InvitationsPage },
   { pages: ["rooms", "default_rooms"], icon: "hash", title: "shell-rooms", Content: RoomsPage },
   { pages: ["apps"], icon: "code", title: "apps-admin-title", Content: AppsPage },

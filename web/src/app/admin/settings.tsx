@@ -15,7 +15,7 @@ const CHAT_NAME = "chat_name";
 const GROUPS: [string, RegExp][] = [
   ["admin-group-general", /^chat_name$/],
   ["admin-group-access", /^(guests|require_second_factor|limits\.password_length|audit)/],
-  ["admin-group-messages", /^(retention\.|push\.|offline_days)/],
+  ["admin-group-messages", /^(retention\.|push\.|offline_days|link_previews)/],
   ["admin-group-files", /files?_size$/],
 ];
 

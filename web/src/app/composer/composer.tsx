@@ -7,6 +7,7 @@ import { type PasswordIntent, passwordIntentOf } from "../dialogs/account";
 import { SHORTCUTS_COMMANDS } from "../input/shortcuts";
 import { editedEntry, threadEntries } from "../messages/message-actions";
 import { usePeople } from "../people/use-people";
+import { TimeMenu } from "../plans/time-menu";
 import type { MenuItem } from "./composer-menu";
 import { VoiceRecorder } from "./voice-recorder";
 import { EditBar, PausedNote, ReadOnlyNote, ReplyBar, UrgentBar } from "./composer-bars";
@@ -31,6 +32,8 @@ interface Props {
   isInThread: boolean;
   /** Whether to offer making the message urgent. */
   canBeUrgent: boolean;
+  /** Whether the servers support scheduled messages and polls. */
+  hasPlans: boolean;
   session: ChatSession;
   redraw: () => void;
   /** Called after a message or command was submitted. */
@@ -41,6 +44,7 @@ interface Props {
   onPassword: (intent: PasswordIntent) => void;
   /** Called when the user saves an edit that has no text left. */
   onEmptyEdit: (entry: EntryId) => void;
+  onPoll: () => void;
   onAttach: (source: "files" | "camera") => void;
 }
 
@@ -64,10 +68,12 @@ function WithName({
 interface State {
   /** The conversations and threads that have an unsent voice message. */
   recordings: string[];
+  /** Where the menu of Send later is open. */
+  timeMenu: DOMRect | null;
 }
 
 export class Composer extends Component<Props, State> {
-  override state: State = { recordings: [] };
+  override state: State = { recordings: [], timeMenu: null };
   #field = createRef<MessageField>();
   #history = new InputHistory();
   /** The draft that was last synced to the session. */
@@ -241,7 +247,7 @@ export class Composer extends Component<Props, State> {
 
   /** What can be added to a new message. */
   #menu(): MenuItem[] {
-    const { conversation, canBeUrgent, onAttach } = this.props;
+    const { conversation, isInThread, canBeUrgent, hasPlans, onAttach, onPoll } = this.props;
     const record = () => this.setState({ recordings: [...this.state.recordings, this.#destination()] });
     const items: (MenuItem | false)[] = [
       { icon: "file", label: t("composer-attach"), run: () => onAttach("files") },
@@ -251,6 +257,7 @@ export class Composer extends Component<Props, State> {
         run: () => onAttach("camera"),
       },
       { icon: "microphone", label: t("voice-record"), run: record },
+      hasPlans && !isInThread && { icon: "poll", label: t("poll-title"), run: onPoll },
       canBeUrgent &&
         !conversation.is_draft_urgent && {
           icon: "urgent",
@@ -266,7 +273,7 @@ export class Composer extends Component<Props, State> {
   }
 
   #renderField(name: string): JSX.Element {
-    const { id, conversation, session, isInThread, canBeUrgent, onSent } = this.props;
+    const { id, conversation, session, isInThread, canBeUrgent, hasPlans, onSent } = this.props;
     const { draft, composer_mode: mode, read_only_reason: readOnlyReason } = conversation;
     const isEditing = editedEntry(conversation) !== null;
     const isNewMessage = !isEditing && readOnlyReason === null;
@@ -290,6 +297,9 @@ export class Composer extends Component<Props, State> {
         hasCommands={!isEditing}
         onInput={this.#onInput}
         onSubmit={this.#send}
+        onSendLater={
+          hasPlans && isNewMessage && !isUrgent ? (timeMenu) => this.setState({ timeMenu }) : undefined
+        }
         onEditLast={this.#editLast}
         onRecall={this.#recall}
         onBlur={this.flush}
@@ -304,6 +314,17 @@ export class Composer extends Component<Props, State> {
           <ReplyBar author={mode.reply.author} text={mode.reply.text} onCancel={this.cancelMode} />
         )}
         {readOnlyReason !== null && draft && <ReadOnlyNote reason={readOnlyReason} />}
+        {this.state.timeMenu && (
+          <TimeMenu
+            title={t("later-send")}
+            beside={this.state.timeMenu}
+            problem={this.#field.current?.text.trim() ? undefined : t("later-write-first")}
+            onPick={(ms) => this.#switchMode({ plans: { send_later: ms } })}
+            onClose={() =>
+              this.setState({ timeMenu: null }, () => matchMedia("(hover: hover)").matches && this.focus())
+            }
+          />
+        )}
         {this.state.recordings.map((key) => (
           <VoiceRecorder
             key={key}

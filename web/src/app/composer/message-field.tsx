@@ -4,7 +4,7 @@
 import { Component, type ComponentChildren, createPortal, createRef, render } from "preact";
 import { t } from "../../i18n";
 import type { ChatSession } from "../chat-session";
-import { IconButton } from "../components/icon";
+import { Icon, IconButton } from "../components/icon";
 import { hasShortcode, loadEmoji, loadedEmoji, rememberEmoji } from "../emoji/emoji";
 import { EmojiPicker } from "../emoji/emoji-picker";
 import { isMac } from "../input/shortcuts";
@@ -41,6 +41,8 @@ interface Props {
   onSubmit: () => void;
   /** Called for Arrow Up in the empty field. */
   onEditLast?: () => void;
+  /** Adds Send later to the submit button. It is called with that button's position. */
+  onSendLater?: ((beside: DOMRect) => void) | undefined;
   /** Called for Ctrl with Arrow Up or Down. */
   onRecall?: (by: -1 | 1) => void;
   onBlur?: () => void;
@@ -344,7 +346,7 @@ export class MessageField extends Component<Props, State> {
   #suggestionId = (at: number) => `${this.props.id}-suggestion-${String(at)}`;
 
   override render(
-    { id, session, label, placeholder, submitLabel, onBlur, menu, children }: Props,
+    { id, session, label, placeholder, submitLabel, onSendLater, onBlur, menu, children }: Props,
     { suggestions, picker, searched, hasFormatBar }: State,
   ) {
     const tools: MenuItem[] = [
@@ -440,7 +442,21 @@ export class MessageField extends Component<Props, State> {
               onClick={(button) => this.setState({ picker: button.getBoundingClientRect() })}
             />
           </span>
-          <button type="submit">{submitLabel}</button>
+          <span class="send-buttons">
+            <button type="submit">{submitLabel}</button>
+            {onSendLater && (
+              <button
+                type="button"
+                class="send-later"
+                aria-label={t("later-send")}
+                title={t("later-send")}
+                aria-haspopup="dialog"
+                onClick={({ currentTarget }) => onSendLater(currentTarget.getBoundingClientRect())}
+              >
+                <Icon name="down" />
+              </button>
+            )}
+          </span>
         </form>
         {picker &&
           createPortal(

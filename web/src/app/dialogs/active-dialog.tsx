@@ -1,7 +1,7 @@
 // Renders the dialog that is currently open. Only one is open at a time.
 
 import type { ComponentChildren } from "preact";
-import type { EntryId, Profile, Snapshot } from "../../types";
+import type { EntryId, Profile, ScheduledItem, Snapshot } from "../../types";
 import { t } from "../../i18n";
 import { useNavigation } from "../navigation";
 import { AccountDialog, type PasswordIntent } from "./account";
@@ -29,6 +29,9 @@ import { SecondFactorDialog } from "../security/second-factor";
 import { Dialog } from "../components/dialog";
 import type { MessageActions, MessageDialog } from "../messages/message-actions";
 import { MessageDialogs } from "../messages/message-dialogs";
+import { PollDialog } from "../messages/poll";
+import { UserGroupsDialog } from "../people/user-groups";
+import { EditScheduledDialog } from "../plans/scheduled";
 import { type DialogName, isAdminPage } from "../routing/route";
 import type { ChatSession } from "../chat-session";
 import { RoomSettingsDialog } from "../rooms/room-settings";
@@ -47,8 +50,9 @@ interface Prefill {
 
 /** Only the `kind` goes into the address and the history, and only if it is a `DialogName`. */
 export type DialogState =
-  | ({ kind: DialogName | "chat_name" } & Prefill)
+  | ({ kind: DialogName | "chat_name" | "poll" } & Prefill)
   | { kind: "add_to_room"; account: string; nick: string }
+  | { kind: "edit_scheduled"; item: ScheduledItem }
   /** `FileLayer` renders this one. */
   | { kind: "viewer"; entry: EntryId }
   | { kind: "profile"; beside: DOMRect }
@@ -114,6 +118,12 @@ export function ActiveDialog(props: Props) {
   if (open.kind === "app_passwords") return <AppPasswordsDialog {...{ session, now, onClose }} />;
   if (open.kind === "connection") return <ConnectionDialog {...{ snapshot, onClose }} />;
   if (open.kind === "add_to_room") return <AddToRoomDialog {...{ snapshot, onClose }} person={open} />;
+  if (open.kind === "user_groups") return <UserGroupsDialog {...{ snapshot, onClose }} />;
+  if (open.kind === "edit_scheduled")
+    return (
+      snapshot.plans && <EditScheduledDialog {...{ now, onClose }} item={open.item} plans={snapshot.plans} />
+    );
+  if (open.kind === "poll") return <PollDialog onClose={onClose} />;
   if (!conversation || open.kind === "viewer") return null;
   if (open.kind === "members") {
     return (
@@ -137,7 +147,7 @@ export function ActiveDialog(props: Props) {
   if ("entry" in open)
     return (
       <MessageDialogs
-        {...{ open, conversation, session, hasActivity, onClose }}
+        {...{ open, conversation, snapshot, session, hasActivity, onClose }}
         actions={props.messageActions}
       />
     );

@@ -7,6 +7,8 @@ import type { ChatSession } from "../chat-session";
 import { useNavigation } from "../navigation";
 import { PeoplePanel } from "../people/people-panel";
 import { ProfilePanel } from "../people/profile-panel";
+import { dueRows } from "../plans/plan-rows";
+import { SavedPage } from "../plans/saved-page";
 import { PinsPanel } from "../rooms/pins-panel";
 import type { Panel } from "../routing/route";
 import { SearchPanel } from "../search/search-panel";
@@ -24,10 +26,17 @@ export function ActivePanel({ panel, session, snapshot, isCovering }: Props) {
   // The directory keeps its search while a profile covers it.
   const [peopleQuery, setPeopleQuery] = useState("");
   const frame = { isCovering, onClose: closePanel };
-  const { activity, clock_ms: now } = snapshot;
+  const { activity, plans, clock_ms: now } = snapshot;
   switch (panel.kind) {
     case "people":
-      return <PeoplePanel {...frame} typed={peopleQuery} setTyped={setPeopleQuery} />;
+      return (
+        <PeoplePanel
+          {...frame}
+          typed={peopleQuery}
+          setTyped={setPeopleQuery}
+          hasGroups={snapshot.user_groups.names.length > 0}
+        />
+      );
     case "profile":
       return <ProfilePanel {...frame} {...{ session, snapshot }} who={panel.value} />;
     case "pins":
@@ -38,14 +47,20 @@ export function ActivePanel({ panel, session, snapshot, isCovering }: Props) {
       );
     case "search":
       return <SearchPanel {...frame} field={searchField} snapshot={snapshot} act={act} />;
-    case "activity":
     case "saved":
+      return (
+        activity?.panel && (
+          <SavedPage tab={panel.value} saved={activity.panel} {...{ plans, now }} onClose={closePanel} />
+        )
+      );
+    case "activity":
       return (
         activity?.panel && (
           <ActivityPanel
             {...frame}
             panel={activity.panel}
             unread={activity.unread}
+            due={dueRows(plans, now)}
             now={now}
             act={(attention) => act({ attention })}
             open={(id) => {

@@ -47,6 +47,14 @@ export function ActionBar({ entry, actions, isCompact, isInThread, open }: Props
           onClick={() => (isInThread ? actions.reply(entry) : actions.openThread(entry))}
         />
       )}
+      {entry.link !== null && !isCompact && (
+        <IconButton
+          icon="forward"
+          label={t("forward-action")}
+          opensDialog
+          onClick={(button) => open("forward", button)}
+        />
+      )}
       {entry.can_edit && !isCompact && (
         <IconButton icon="edit" label={t("message-edit")} onClick={() => actions.edit(entry)} />
       )}

@@ -1,8 +1,8 @@
-// The dialogs about one message: its menu, the emoji picker, who reacted, and the question before deleting it.
+// The dialogs about one message: its menu, the emoji picker, who reacted, a reminder, forwarding and deleting.
 
 import { useEffect } from "preact/hooks";
 import { t } from "../../i18n";
-import type { ActiveConversation, TimelineEntry } from "../../types";
+import type { ActiveConversation, Snapshot, TimelineEntry } from "../../types";
 import { AuthorName } from "../components/author-name";
 import type { ChatSession } from "../chat-session";
 import { Confirm } from "../components/confirm";
@@ -12,8 +12,10 @@ import { QUICK_REACTIONS } from "../emoji/emoji";
 import { EmojiGlyph } from "../emoji/emoji-glyph";
 import { EmojiPicker } from "../emoji/emoji-picker";
 import { usePeople } from "../people/use-people";
+import { ReminderMenu } from "../plans/time-menu";
 import { summaryOf } from "../timeline/message-text";
 import { QuickReactions } from "./action-bar";
+import { ForwardDialog } from "./linked";
 import { type MessageActions, type MessageDialog, isInThread, threadEntries } from "./message-actions";
 import { moveButtonFocus } from "./message-focus";
 import { reactorsOf } from "./reactions";
@@ -21,6 +23,7 @@ import { reactorsOf } from "./reactions";
 interface Props {
   open: MessageDialog;
   conversation: ActiveConversation;
+  snapshot: Snapshot;
   session: ChatSession;
   actions: MessageActions;
   /** Whether the server can save messages and mark them as unread. */
@@ -29,7 +32,7 @@ interface Props {
 }
 
 export function MessageDialogs(props: Props) {
-  const { open, conversation, session, actions, onClose } = props;
+  const { open, conversation, snapshot, session, actions, onClose } = props;
   const people = usePeople();
   const entry = [...conversation.entries, ...threadEntries(conversation)].find(({ id }) => id === open.entry);
   // The message may be deleted while its dialog is open.
@@ -63,6 +66,17 @@ export function MessageDialogs(props: Props) {
           </ul>
         </Dialog>
       );
+    case "remind":
+      return entry.link === null ? null : (
+        <ReminderMenu
+          link={entry.link}
+          isSet={entry.reminder_ms !== undefined}
+          beside={open.beside}
+          onClose={onClose}
+        />
+      );
+    case "forward":
+      return <ForwardDialog {...{ entry, conversation, onClose }} conversations={snapshot.conversations} />;
     case "delete_message":
       return (
         <Confirm
@@ -84,6 +98,7 @@ export function MessageDialogs(props: Props) {
 function MessageMenu({
   open,
   conversation,
+  snapshot,
   entry,
   actions,
   hasActivity,
@@ -141,6 +156,8 @@ function MessageMenu({
               entry.is_saved ? t("message-unsave") : t("message-save"),
               ({ id, is_saved: isSaved }) => actions.act({ attention: { set_saved: [id, !isSaved] } }),
             )}
+          {snapshot.plans && isStored && item("clock", t("reminder-set"), next("remind"))}
+          {isStored && item("forward", t("forward-action"), next("forward"))}
           {hasActivity && isStored && item("unread", t("message-mark-unread"), actions.markUnread)}
           {entry.reactions.length > 0 && item("people", t("message-view-reactions"), next("reactions"))}
           {entry.text.length > 0 && item("copy", t("message-copy-text"), actions.copyText)}

@@ -5,6 +5,7 @@ import { t } from "../../i18n";
 import type { Profile } from "../../types";
 import { SidePanel } from "../components/side-panel";
 import { useRovingFocus } from "../input/roving-focus";
+import { useNavigation } from "../navigation";
 import { PersonRow, searchNote } from "./person-row";
 import { openProfile } from "./store";
 import { usePeople, usePeopleSearch } from "./use-people";
@@ -12,11 +13,13 @@ import { usePeople, usePeopleSearch } from "./use-people";
 interface Props {
   typed: string;
   setTyped: (typed: string) => void;
+  hasGroups: boolean;
   isCovering: boolean;
   onClose: () => void;
 }
 
-export function PeoplePanel({ typed, setTyped, ...props }: Props): JSX.Element {
+export function PeoplePanel({ typed, setTyped, hasGroups, ...props }: Props): JSX.Element {
+  const { openDialog } = useNavigation();
   const people = usePeople();
   const search = usePeopleSearch(typed);
   const blocked = people
@@ -35,6 +38,11 @@ export function PeoplePanel({ typed, setTyped, ...props }: Props): JSX.Element {
           value={typed}
           onInput={(event) => setTyped(event.currentTarget.value)}
         />
+        {hasGroups && !typed && (
+          <button class="link" aria-haspopup="dialog" onClick={() => openDialog({ kind: "user_groups" })}>
+            {t("groups-title")}
+          </button>
+        )}
         {blocked.length > 0 && !typed && (
           <details>
             <summary>{t("people-blocked-list", { count: blocked.length })}</summary>

@@ -3,23 +3,32 @@
 import type { JSX } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
-import type { Profile } from "../../types";
+import type { Author, Profile } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { Avatar } from "../components/avatar";
 import { Icon } from "../components/icon";
 import { PersonRow, searchNote } from "./person-row";
 import { usePeople, usePeopleSearch } from "./use-people";
 
-interface Props {
+interface Props<Chosen> {
   label: string;
-  chosen: Profile[];
-  onChange: (chosen: Profile[]) => void;
+  chosen: (Chosen | Profile)[];
+  onChange: (chosen: (Chosen | Profile)[]) => void;
   /** The accounts that aren't offered, besides the user's own. */
   exclude?: string[];
+  /** Whether the user can choose themselves. */
+  offersMe?: boolean;
   max?: number;
 }
 
-export function PeoplePicker({ label, chosen, onChange, exclude = [], max = Infinity }: Props): JSX.Element {
+export function PeoplePicker<Chosen extends Author | Profile>({
+  label,
+  chosen,
+  onChange,
+  exclude = [],
+  offersMe = false,
+  max = Infinity,
+}: Props<Chosen>): JSX.Element {
   const id = useId();
   const people = usePeople();
   const field = useRef<HTMLInputElement>(null);
@@ -29,7 +38,11 @@ export function PeoplePicker({ label, chosen, onChange, exclude = [], max = Infi
   const [selected, setSelected] = useState<string | undefined>(undefined);
   const search = usePeopleSearch(typed);
   const isFull = chosen.length >= max;
-  const hidden = new Set([people.me()?.account, ...exclude, ...chosen.map(({ account }) => account)]);
+  const hidden = new Set([
+    !offersMe && people.me()?.account,
+    ...exclude,
+    ...chosen.map(({ account }) => account),
+  ]);
   const offered = isFull ? [] : search.people.filter(({ account }) => !hidden.has(account));
   // With nothing typed or selected, Enter submits the form.
   const at = Math.max(
@@ -46,7 +59,7 @@ export function PeoplePicker({ label, chosen, onChange, exclude = [], max = Infi
   };
   useLayoutEffect(loadMoreAtEnd, [search.people.length, search.status]);
 
-  const change = (to: Profile[]): void => {
+  const change = (to: typeof chosen): void => {
     onChange(to);
     setTyped("");
     setSelected(undefined);

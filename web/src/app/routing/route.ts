@@ -7,6 +7,7 @@ import type { ConversationId } from "../../types";
 export const ADMIN_PAGES = [
   "admin",
   "imported",
+  "groups",
   "invitations",
   "rooms",
   "default_rooms",
@@ -39,6 +40,7 @@ export const DIALOGS = [
   "status",
   "switcher",
   "tokens",
+  "user_groups",
   "webhooks",
 ] as const;
 

@@ -72,6 +72,11 @@ class Router {
     };
   }
 
+  /** Goes to a route, as a link to it would. */
+  open(route: Route): void {
+    location.hash = formatRoute(route);
+  }
+
   /** Reports what the app shows. */
   show(route: Route): void {
     this.#shown = route;

@@ -45,13 +45,16 @@ export function useLayout({ session, snapshot, act, redraw, focusComposer, scrol
   const needsMemberDrawer = !hasMemberPanel && active !== null && "room" in active.id;
   const dialog = requestedDialog?.kind === "members" && !needsMemberDrawer ? null : requestedDialog;
 
-  const latest = useRef({ panels, isWide, focusComposer });
-  latest.current = { panels, isWide, focusComposer };
+  // Saved is a page of its own, even in a wide window.
+  const isBeside = isWide && panels.shown?.kind !== "saved";
+
+  const latest = useRef({ panels, isBeside, focusComposer });
+  latest.current = { panels, isBeside, focusComposer };
   const navigation = useMemo((): Navigation => {
     const refocus = () => afterRender(() => latest.current.focusComposer());
     const uncover = () => {
       setHome(false);
-      if (latest.current.isWide) return;
+      if (latest.current.isBeside) return;
       latest.current.panels.revealThread();
       latest.current.panels.closeActivity();
     };
@@ -106,7 +109,7 @@ export function useLayout({ session, snapshot, act, redraw, focusComposer, scrol
     redraw,
     onSwitched,
   });
-  const isCovered = panels.shown ? !isWide : hasHome;
+  const isCovered = panels.shown ? !isBeside : hasHome;
   return {
     navigation,
     panels,

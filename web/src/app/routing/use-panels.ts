@@ -22,18 +22,25 @@ export interface Panels {
 /** A link that leads to the thread. A reply's will do if the first message is gone. */
 const linkOf = ({ root, replies }: Thread): string => root?.link ?? replies[0]?.link ?? "";
 
-function topmost(overlay: Panel | undefined, { active, search, activity }: Snapshot): Panel | undefined {
+function topmost(
+  overlay: Panel | undefined,
+  { active, search, activity }: Snapshot,
+  savedTab: string,
+): Panel | undefined {
   if (overlay) return overlay.kind === "search" ? { kind: "search", value: search?.query ?? "" } : overlay;
   if (active?.thread) return { kind: "thread", value: linkOf(active.thread) };
   const filter = activity?.panel?.filter;
-  return filter === "saved" ? { kind: "saved", value: "" } : filter && { kind: "activity", value: filter };
+  return filter === "saved"
+    ? { kind: "saved", value: savedTab }
+    : filter && { kind: "activity", value: filter };
 }
 
 export function usePanels(snapshot: Snapshot, act: (action: Action) => void): Panels {
   /** The panels above the thread, the topmost last. */
   const [overlays, setOverlays] = useState<Panel[]>([]);
+  const [savedTab, setSavedTab] = useState("");
   const { active, search, activity } = snapshot;
-  const shown = topmost(overlays.at(-1), snapshot);
+  const shown = topmost(overlays.at(-1), snapshot, savedTab);
   const hasThread = Boolean(active?.thread);
   const isEditingInThread = active !== null && hasThread && isInThread(active, editedEntry(active));
 
@@ -54,6 +61,7 @@ export function usePanels(snapshot: Snapshot, act: (action: Action) => void): Pa
     if (kind === "activity" || kind === "saved") {
       if (!activity) return;
       revealActivity();
+      if (kind === "saved") setSavedTab(value);
       act({ attention: { open_activity: kind === "saved" ? "saved" : filterNamed(value) } });
     } else if (kind === "profile") setOverlays([...overlays.filter((below) => below.kind !== kind), panel]);
     else setOverlays([panel]);

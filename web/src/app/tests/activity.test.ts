@@ -149,6 +149,7 @@ test("a message is saved, removed from the saved ones and marked as unread", asy
   await button(page, "Saved").click();
   await button(page, "Remove: Saved in deck, from cook").click();
   await page.getByText("Nothing saved.").waitFor();
+  await button(page, "Close saved").click();
   await clickAction(row, "More actions");
   await button(page, "Mark as unread").click();
   expect(await sentActions(page)).toContainEqual({ attention: { mark_unread: id } });

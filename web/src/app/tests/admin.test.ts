@@ -151,7 +151,7 @@ test.each([
   for (const name of ADMIN_PAGES) {
     await page.evaluate((name) => (location.hash = `/room/room-deck?dialog=${name}`), name);
     await rendered(page);
-    await page.locator(".admin-list, .admin form").first().waitFor();
+    await page.locator(".admin-list, .admin form, .user-groups").first().waitFor();
     const overflow = await page.locator(".admin-page").evaluate((content) => {
       for (const row of content.querySelectorAll("details")) row.open = true;
       return content.scrollWidth - content.clientWidth;

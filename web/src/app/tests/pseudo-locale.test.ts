@@ -53,7 +53,7 @@ async function problemsOn(page: Page): Promise<string[]> {
   // An event is cut where a name goes.
   const isSupplied = (text: string) =>
     supplied.some((whole) => whole === text || whole.replace(/^\S+ /, "") === text);
-  const asksForDetails = /dialog=(connection|servers)/.test(page.url());
+  const asksForDetails = /dialog=(connection|servers|apps)/.test(page.url());
   // The scene's error for a mistyped command may name commands.
   const isJargon = (text: string) =>
     !asksForDetails && !text.includes("/jion") && JARGON.test(unaccent(text));

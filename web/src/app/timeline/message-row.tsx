@@ -17,6 +17,8 @@ import {
   isMessage,
 } from "../messages/message-actions";
 import { AppButtons } from "../messages/app-buttons";
+import { LinkedMessage, PagePreview } from "../messages/linked";
+import { Poll } from "../messages/poll";
 import { Reactions } from "../messages/reactions";
 import { Acknowledgements, UrgentTag } from "../messages/urgency";
 import { ThreadSummary } from "../thread/thread-summary";
@@ -25,7 +27,7 @@ import { usePeople } from "../people/use-people";
 import { nickColorClass } from "../util/nick-color";
 import { deepEqual } from "../util/deep-equal";
 import { EntryText, MessageText, directionOf } from "./message-text";
-import { dayNumber, formatIso, formatTime, formatDateTime } from "../util/time-format";
+import { dayNumber, formatIso, formatTime, formatDateTime, formatWhen } from "../util/time-format";
 
 /** An album shows its first message twice: as the heading with the author and caption, and as a tile with the photo. */
 export type AlbumPart = "heading" | "tile";
@@ -56,7 +58,8 @@ export class MessageRow extends Component<Props, State> {
     return (
       next.isContinuation !== isContinuation ||
       next.highlight !== highlight ||
-      (entry.thread !== null && dayNumber(next.now) !== dayNumber(now)) ||
+      ((entry.thread ?? entry.reminder_ms ?? entry.quotation) !== undefined &&
+        dayNumber(next.now) !== dayNumber(now)) ||
       !deepEqual(state, this.state) ||
       !deepEqual(next.entry, entry)
     );
@@ -159,6 +162,17 @@ export class MessageRow extends Component<Props, State> {
             {!part && <DeliveryStatus entry={entry} actions={actions} />}
           </div>
         )}
+        {entry.poll && <Poll poll={entry.poll} entry={entry.id} tabIndex={tabIndex} act={actions.act} />}
+        {entry.quotation && !isTile && (
+          <LinkedMessage quotation={entry.quotation} {...{ now, tabIndex }} act={actions.act} />
+        )}
+        {entry.preview && !isTile && (
+          <PagePreview
+            page={entry.preview}
+            tabIndex={tabIndex}
+            remove={() => actions.act({ link: { remove_preview: entry.id } })}
+          />
+        )}
         {file && part !== "heading" && <Attachment entry={entry} file={file} tabIndex={tabIndex} />}
         {isTile && <DeliveryStatus entry={entry} actions={actions} />}
         {urgency && !isTile && (
@@ -177,6 +191,11 @@ export class MessageRow extends Component<Props, State> {
             {entry.is_pinned && (
               <small class="pinned-note">
                 <Icon name="pin" /> {t("timeline-pinned")}
+              </small>
+            )}
+            {entry.reminder_ms !== undefined && (
+              <small class="saved-note">
+                <Icon name="clock" /> {t("reminder-at", { when: formatWhen(entry.reminder_ms, now) })}
               </small>
             )}
             {entry.is_saved && (

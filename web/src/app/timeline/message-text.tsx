@@ -3,7 +3,7 @@
 
 import type { ComponentChildren } from "preact";
 import type { Alignment, TextSpan, TimelineEntry } from "../../types";
-import { Mentioned, ReferenceTabIndex, type Word, Words } from "./references";
+import { Mentioned, OwnGroups, ReferenceTabIndex, type Word, Words } from "./references";
 import { SourceCode } from "./source-code";
 import { t } from "../../i18n";
 
@@ -11,7 +11,7 @@ import { t } from "../../i18n";
 const RTL_START = /^\P{L}*[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
 
 /** Where a link leads, in short: its host or mail address. Null if it isn't safe to open. */
-function destinationOf(link: string): string | null {
+export function destinationOf(link: string): string | null {
   try {
     const { protocol, host, pathname } = new URL(link);
     if (protocol === "mailto:") return pathname;
@@ -162,14 +162,22 @@ export function MessageText({ text }: { text: TextSpan[] }) {
 
 /** A message's text, with its mentions and references. */
 export function EntryText({ entry, tabIndex }: { entry: TimelineEntry; tabIndex: number }) {
+  // A message doesn't say who was in which group, only whether it mentions the user.
+  const isThroughGroup = entry.mentions_me && !entry.text.some((span) => "highlight" in span);
   return (
     <ReferenceTabIndex.Provider value={tabIndex}>
       <Mentioned.Provider value={entry.mentioned}>
-        <MessageText text={entry.rich_text ?? entry.text} />
+        <OwnGroups.Provider value={isThroughGroup ? entry.groups : undefined}>
+          <MessageText text={entry.poll?.question ?? entry.rich_text ?? entry.text} />
+        </OwnGroups.Provider>
       </Mentioned.Provider>
     </ReferenceTabIndex.Provider>
   );
 }
+
+/** For an excerpt in a button, which can't contain links. */
+export const withoutLinks = (text: TextSpan[]): TextSpan[] =>
+  text.map((span) => ("link" in span ? { text: span.link } : span));
 
 /** The text without styles. Quotes and lists keep their marks, and a link's target follows its label. */
 export function plainText(text: TextSpan[]): string {

@@ -20,6 +20,9 @@ export const ReferenceTabIndex = createContext<number | null>(null);
 /** Whom the message names with `@`. Undefined if that isn't recorded, so that nicknames are looked up. */
 export const Mentioned = createContext<Author[] | undefined>(undefined);
 
+/** The user groups through which the message mentions the user. */
+export const OwnGroups = createContext<string[] | undefined>(undefined);
+
 /** `#room`, `@nick` or `:emoji:`, unless it is part of a word, an address or a path. */
 const REFERENCE =
   /(?<![\w/\\&])(?:#[^\s#@]{1,64}|@[\p{L}\p{N}_](?:[.~-]?[\p{L}\p{M}\p{N}_]){0,40}|:[a-z0-9_-]{1,32}:(?!\w))/gu;
@@ -31,6 +34,7 @@ const textOf = (word: Word): string =>
 
 /** The words are searched together, because the name of a room or an emoji may contain a nickname. */
 export function Words({ words }: { words: Word[] }): ComponentChildren {
+  const groups = useContext(OwnGroups);
   let length = 0;
   const placed = words.map((word) => ({ word, start: length, end: (length += textOf(word).length) }));
   const between = (from: number, to: number) =>
@@ -39,6 +43,7 @@ export function Words({ words }: { words: Word[] }): ComponentChildren {
     between(from, to).map(({ word, start }) => {
       const text = textOf(word).slice(Math.max(0, from - start), to - start);
       if ("text" in word) return text;
+      if (groups?.some((name) => `@${name}`.toLowerCase() === text.toLowerCase())) return <mark>{text}</mark>;
       const typed = "mention" in word ? <b class={nickColorClass(text.replace(/^@/, ""))}>{text}</b> : text;
       const shown = text.startsWith("@") ? <Mention nick={text.slice(1)}>{typed}</Mention> : typed;
       return "highlight" in word ? (

@@ -18,6 +18,8 @@ const dayAndYear = formatter({
 });
 const shortDay = formatter({ day: "numeric", month: "short" });
 const shortDayAndYear = formatter({ dateStyle: "medium" });
+const weekdayAndDay = formatter({ weekday: "short", day: "numeric", month: "short" });
+const yearAndTime = formatter({ dateStyle: "medium", timeStyle: "short" });
 const whole = formatter({ dateStyle: "full", timeStyle: "medium" });
 
 /** Clamps the time, because a server's clock may be outside the range of `Date`. */
@@ -49,6 +51,16 @@ export function formatShortDay(ms: number, now: number): string {
 /** `16:02` for today, or else `18 Dec`. */
 export const formatTimeOrDay = (ms: number, now: number) =>
   dayNumber(ms) === dayNumber(now) ? formatTime(ms) : formatShortDay(ms, now);
+
+/** `today 11:30`, `tomorrow 09:00` or `Mon 15 Mar, 09:00`. `named` is the last day that has a word instead of a date. */
+export function formatWhen(ms: number, now: number, named: "today" | "tomorrow" = "tomorrow"): string {
+  const [today, time] = [date(now), formatTime(ms)];
+  const tomorrow = date(now).setDate(today.getDate() + 1);
+  if (dayNumber(ms) === dayNumber(now)) return t("later-today-at", { time });
+  if (named === "tomorrow" && dayNumber(ms) === dayNumber(tomorrow)) return t("later-tomorrow-at", { time });
+  if (Math.abs(ms - now) > 180 * DAY) return yearAndTime().format(date(ms));
+  return `${weekdayAndDay().format(date(ms))}, ${time}`;
+}
 
 /** The full date and time, for tooltips. */
 export const formatDateTime = (ms: number) => whole().format(date(ms));

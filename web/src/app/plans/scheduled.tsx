@@ -1,0 +1,100 @@
+// Scheduled messages: the note above the composer, and the dialog that edits one.
+
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { t } from "../../i18n";
+import type { ConversationId, PlansState, ScheduledItem } from "../../types";
+import { Dialog } from "../components/dialog";
+import { Icon } from "../components/icon";
+import { useNavigation } from "../navigation";
+import { deepEqual } from "../util/deep-equal";
+import { formatWhen } from "../util/time-format";
+import { TimeMenu } from "./time-menu";
+
+interface Props {
+  plans: PlansState;
+  now: number;
+}
+
+export function ScheduledNote({ plans, conversation, now }: Props & { conversation: ConversationId }) {
+  const { openPanel } = useNavigation();
+  const here = plans.scheduled.filter((item) => deepEqual(item.conversation, conversation));
+  const failed = here.filter(({ failure }) => failure !== null).length;
+  const [next] = here;
+  return (
+    <div role="status">
+      {next && (
+        <small class={failed > 0 ? "scheduled-note warning" : "scheduled-note"}>
+          <Icon name="clock" />
+          <span>
+            {failed > 0
+              ? t("scheduled-note-failed", { count: failed })
+              : t("scheduled-note", { count: here.length, when: formatWhen(next.at_ms, now) })}
+            {" · "}
+            <button class="link" onClick={() => openPanel({ kind: "saved", value: "scheduled" })}>
+              {t("scheduled-view")}
+            </button>
+          </span>
+        </small>
+      )}
+    </div>
+  );
+}
+
+export function EditScheduledDialog({
+  item,
+  plans,
+  now,
+  onClose,
+}: Props & { item: ScheduledItem; onClose: () => void }): JSX.Element {
+  const { act } = useNavigation();
+  const [text, setText] = useState(item.text);
+  const [at, setAt] = useState(item.at_ms);
+  const [menu, setMenu] = useState<DOMRect | null>(null);
+  const [isSent, setSent] = useState(false);
+  // It stays open until then, so that a refusal loses no text.
+  const status = isSent ? plans.status : "idle";
+  useEffect(() => {
+    if (status === "done") onClose();
+  }, [status]);
+  const isReady = status !== "pending" && text.trim() !== "";
+  const isPast = at <= now;
+  const replace = (ms: number | null) => {
+    act({ plans: { replace: [item.link, text.trim(), ms] } });
+    setSent(true);
+  };
+  return (
+    <Dialog name={t("scheduled-edit")} variant="centered compose" onClose={onClose}>
+      <h2>{t("scheduled-edit")}</h2>
+      <label>
+        <small>{t("scheduled-text")}</small>
+        <textarea rows={4} dir="auto" value={text} onInput={(event) => setText(event.currentTarget.value)} />
+      </label>
+      <button
+        class="due"
+        aria-haspopup="dialog"
+        onClick={({ currentTarget }) => setMenu(currentTarget.getBoundingClientRect())}
+      >
+        <Icon name="clock" />
+        <span class="when">{isPast ? t("later-pick") : formatWhen(at, now)}</span>
+        <Icon name="down" />
+      </button>
+      {typeof status === "object" && (
+        <p class="warning" role="alert">
+          {status.failed}
+        </p>
+      )}
+      <div class="dialog-buttons">
+        <button class="secondary" disabled={!isReady} onClick={() => replace(null)}>
+          {t("scheduled-send-now")}
+        </button>
+        <button class="primary" disabled={!isReady || isPast} onClick={() => replace(at)}>
+          {status === "pending" ? t("app-please-wait") : t("composer-save")}
+        </button>
+      </div>
+      {menu && (
+        <TimeMenu title={t("later-send")} beside={menu} onPick={setAt} onClose={() => setMenu(null)} />
+      )}
+    </Dialog>
+  );
+}

@@ -1,0 +1,58 @@
+// Reminders and scheduled messages. `tests/browser/everyday.js` uses them with real servers.
+
+import { afterEach, expect, test, vi } from "vitest";
+import { NOW, room } from "../../dev/conversation-fixtures";
+import { TIME_CHOICES, fieldValueOf } from "../plans/times";
+import { button, sent, site, update, violations } from "./helpers";
+
+const chatty = await site();
+afterEach(() => vi.unstubAllEnvs());
+
+const scheduled = (text: string, failure: string | null) => ({
+  ...{ at_ms: NOW + 60_000, link: `message/${text}`, conversation: room("deck"), name: "deck" },
+  ...{ text, failure },
+});
+
+test.each([
+  ["2027-03-27T22:00+01:00", "2027-03-28T09:00+02:00", "2027-03-29T09:00+02:00"],
+  ["2027-03-27T23:30+01:00", "2027-03-28T09:00+02:00", "2027-03-29T09:00+02:00"],
+  ["2027-10-30T08:00+02:00", "2027-10-31T09:00+01:00", "2027-11-01T09:00+01:00"],
+  ["2027-10-31T00:30+02:00", "2027-11-01T09:00+01:00", "2027-11-01T09:00+01:00"],
+  ["2027-10-25T08:00+02:00", "2027-10-26T09:00+02:00", "2027-11-01T09:00+01:00"],
+])("at %s in Berlin, tomorrow and Monday are at nine although the clocks change", (now, ...expected) => {
+  vi.stubEnv("TZ", "Europe/Berlin");
+  const times = TIME_CHOICES.slice(2).map(([, timeAfter]) => timeAfter(Date.parse(now)));
+  expect(times).toEqual(expected.map(Date.parse));
+  expect(times.map(fieldValueOf)).toEqual(expected.map((time) => time.slice(0, 16)));
+});
+
+test("a message that was not sent is at the top of Activity, with the reason", async () => {
+  const page = await chatty.open();
+  await update(page, { plans: { scheduled: [scheduled("<b>late</b>", "the room is archived")] } });
+  await page.getByText("1 scheduled message was not sent").waitFor();
+  await button(page, "Activity").click();
+  await page
+    .locator(".item:first-child", { hasText: "Not sent: the room is archived <b>late</b>" })
+    .waitFor();
+  expect(await violations(page)).toEqual([]);
+  await button(page, "Edit scheduled message").click();
+  await button(page, "Send now").click();
+  await sent(page, { plans: { replace: ["message/<b>late</b>", "<b>late</b>", null] } });
+  await update(page, { plans: { status: { failed: "Open that conversation first" } } });
+  await page.getByRole("dialog").getByRole("alert").waitFor();
+});
+
+test("a notification opens the scheduled messages, where a cancellation says that it is unconfirmed", async () => {
+  const page = await chatty.open();
+  await update(page, { plans: { scheduled: [scheduled("soup", null)] } });
+  await page.getByText("1 message scheduled for").waitFor();
+  await page.evaluate(() => {
+    const data = { message: "/?saved=scheduled" };
+    navigator.serviceWorker.dispatchEvent(new MessageEvent("message", { data }));
+  });
+  await button(page, "Cancel scheduled message").click();
+  await button(page, "Delete").click();
+  await sent(page, { plans: { cancel: "message/soup" } });
+  await update(page, { plans: { scheduled: [], status: "done", may_still_be_sent: true } });
+  await page.getByText("the message may still go out").waitFor();
+});
