@@ -1,1 +1,0 @@
-import{p as a,q as b,r as c,s as d}from"./part-chunk-RXFFONIN.js";import"./part-chunk-5WNPOF4X.js";import"./part-chunk-YBCVAZBX.js";export{d as drawRegion,a as readImage,c as shrinkEmoji,b as shrinkPhoto};
