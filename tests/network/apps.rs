@@ -52,10 +52,10 @@ mkdir data
 PYTHONPATH=$repository/target/tools/errbot python3 -m errbot.cli &
 is_connected() { ann app list --json | grep -q '"state":"connected"'; }
 eventually is_connected
-answers() { ann send ops '!echo loud and' && has_arrived 'bot: loud and'; }
+answers() { ann send ops '!echo loud and' && [[ $(ann history ops --json) == *'"text":"loud and"'* ]]; }
 eventually answers
 echo '=== result'
-ann app list --json | grep -o '"refused":null'
+ann app list --json
 "#;
 
 fn variables(guests: &str) -> String {
@@ -97,6 +97,7 @@ mod long {
         };
         let files: String = code_blocks(&page).iter().filter_map(write).collect();
         let out = run(&[&variables("yes"), CLUSTER, APP, &files, OTHER_PROGRAMS]);
-        assert_eq!(result(&out)[0], r#""refused":null"#);
+        let app = result(&out)[0];
+        assert!(app.contains("connected") && !app.contains("refused"), "{app}");
     }
 }

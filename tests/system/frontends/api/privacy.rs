@@ -22,7 +22,16 @@ fn responses(api: &Api<'_>, room: &str, message: &Value) -> Vec<String> {
         }
     }
     assert!(requests.len() >= 14, "{requests:?}");
-    requests.iter().map(|request| api.json(request, &json!({"text": "hello"})).summary()).collect()
+    let at = "2100-01-01T00:00:00Z";
+    let body = |request: &str| match request.rsplit('/').next().unwrap() {
+        "forward" => json!({"to": "lobby"}),
+        "polls" => json!({"question": "Which?", "options": ["a", "b"]}),
+        "votes" => json!({"options": [1]}),
+        "reminder" => json!({"at": at}),
+        "scheduled" => json!({"text": "hello", "at": at}),
+        _ => json!({"text": "hello"}),
+    };
+    requests.iter().map(|request| api.json(request, &body(request)).summary()).collect()
 }
 
 #[test]

@@ -60,6 +60,7 @@ struct RecipientObject<'a> {
     nick: &'a str,
     account: String,
     acknowledged: bool,
+    waiting: bool,
 }
 
 /// A message's file.
@@ -99,6 +100,7 @@ impl<'a> MessageObject<'a> {
             nick,
             account: account.to_string(),
             acknowledged: message.is_acknowledged_by(*account),
+            waiting: attention.awaits(*account, |user| message.is_acknowledged_by(user)),
         });
         Self {
             kind: None,
