@@ -18,6 +18,8 @@ pub use record::Timestamp;
 pub use tally::Tally;
 pub use write::{ExportSummary, NewFile, STILL_ERASING, Writer};
 
+const GUEST_NOTE: &str = "guest who becomes an external member when invited, if all servers are upgraded and strangers can't join the chat";
+
 /// The source that a cluster's exports name.
 pub fn source_of(cluster: chatty_protocol::id::ClusterId) -> String {
     format!("chatty:{cluster}")

@@ -167,6 +167,10 @@ mod chosen {
         ScheduledUnchecked = "scheduled-unchecked",
         /// A vote counts although its poll was closed before.
         LateVoteCounts = "late-vote-counts",
+        /// A server that lacks an external member's record takes them for a full member.
+        ExternalNeedsRecord = "external-needs-record",
+        /// An external member can look up anyone.
+        ExternalSeesEveryone = "external-sees-everyone",
         /// A user who loses access to a room stays in its call.
         RemovedStaysInCall = "removed-stays-in-call",
         /// A user who can't post is heard in a call.

@@ -7,6 +7,7 @@
 //! - `steps.rs`: the steps of a story
 //! - `draw.rs` and `requests.rs`: drawing a request
 //! - `perform.rs`: sending it, and collecting the credentials in its response
+//! - `external.rs`: comparing what an external member receives with and without what is hidden from them
 //! - `rules.rs` and `closing.rs`: the checks after each step, and at the end
 
 mod cast;
@@ -14,6 +15,7 @@ mod closing;
 mod cluster;
 mod command;
 mod draw;
+mod external;
 mod model;
 mod perform;
 mod requests;

@@ -53,7 +53,7 @@ impl Explorer {
         &self.model.credentials[index].1
     }
 
-    fn new_mid(&mut self) -> Mid {
+    pub(super) fn new_mid(&mut self) -> Mid {
         Mid::at(self.cluster.now_ms(), self.dice.number().into())
     }
 
@@ -181,7 +181,7 @@ impl Explorer {
         }
         let known = Knowledge { model: &self.model, cluster: &self.cluster, server };
         let has_role = |account| match need {
-            Need::Nothing => known.is_inside(room, account),
+            Need::Nothing | Need::Internal => known.is_inside(room, account),
             Need::Moderator | Need::Manager | Need::RoomRole => known.moderates(room, account),
             Need::Founder => {
                 known.is_owner(account) || known.rooms().founder(room) == Some(account)

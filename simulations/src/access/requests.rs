@@ -8,7 +8,7 @@ use chatty_core::chat::features::account::{
 };
 use chatty_core::chat::features::admin::{
     account_list::*, administrators::*, appoint::*, audit::*, census::*, chat_name::*,
-    cluster_settings::*, free_name::*, health::*, identities::*, owner::*, roster::*, suspend::*,
+    cluster_settings::*, external::*, free_name::*, health::*, identities::*, owner::*, roster::*, suspend::*,
 };
 use chatty_core::chat::features::apps::*;
 use chatty_core::chat::features::call::*;
@@ -68,6 +68,7 @@ use super::draw::USER_GROUP;
 use super::draw::{Draw, Entries, Need, Scope, password, seed_bytes};
 use super::model::{Canary, Credential, Kind, Link, Subject, Webhook, canary_text};
 use chatty_core::event::Identity;
+use super::model::FULL_MEMBER;
 
 const HOUR_MS: u64 = 3_600_000;
 const MONTH_MS: u64 = 720 * HOUR_MS;
@@ -214,7 +215,7 @@ generators! { d;
     Api Nothing GetImageTicket => Self;
     Chat Nothing ReadImage => Self::new(d.emoji()?.image);
     Chat Nothing WatchEmoji => Self;
-    Stored Nothing AddEmoji => Self::new(d.among(&["knot", "sail"]).into(), sample_gif(8, b""));
+    Stored Internal AddEmoji => Self::new(d.among(&["knot", "sail"]).into(), sample_gif(8, b""));
     Chat Administrator RemoveEmoji => {
         let emoji = d.emoji()?;
         if emoji.creator == d.me {
@@ -249,13 +250,13 @@ generators! { d;
     Chat Nothing ListAllRooms => Self::default();
     Chat Nothing ListInvitedRooms => Self;
     Api Nothing FindRoom => Self { name: d.name() };
-    Chat Nothing MakeRoom => Self { name: format!("room{}", d.number() % 1000) };
-    Stored Nothing OpenGroupConversation => {
+    Chat Internal MakeRoom => Self { name: format!("room{}", d.number() % 1000) };
+    Stored Internal OpenGroupConversation => {
         let members = Vec::from_iter(d.explorer.model.users.iter().map(|(_, user)| user.0).take(3));
         let third = d.among(&members);
         Self::new(vec![d.newcomer(), UserRef::Account(third)])
     };
-    Stored Nothing CreateGroup => Self { name: None, people: vec![d.newcomer()] };
+    Stored Internal CreateGroup => Self { name: None, people: vec![d.newcomer()] };
     Api Nothing Open =>
         Self { request: d.request, room: d.name(), last: 20, mode: d.among(&[Mode::Join, Mode::Watch]) };
     Chat Nothing JoinRoom => Self { room: d.name(), key: String::new(), last: 20 };
@@ -424,13 +425,13 @@ generators! { d;
         let (members, editors) = (Some(vec![d.whom()]), d.flip().then(|| vec![d.whom()]));
         let group = d.knowledge().rooms().user_group(USER_GROUP);
         if editors.is_none() && group.is_some_and(|(_, editors)| editors.contains(&d.me)) {
-            d.need = Need::Nothing;
+            d.need = Need::Internal;
         }
         d.is_audited();
         Self::new(USER_GROUP.into(), members, editors)
     };
     Full Administrator RemoveUserGroup => Self::new(USER_GROUP.into());
-    Api Nothing ListUserGroups => Self::default();
+    Api Internal ListUserGroups => Self::default();
 
     // Apps.
     Full Administrator CreateApp => Self::new(format!("app{}", d.number() % 100), AppSetup::parse("go", "https://app.invalid"));
@@ -573,8 +574,23 @@ generators! { d;
         Self { account: d.user, term, reason: String::new() }
     };
 
+    // External members.
+    Full Inviter InviteExternal => {
+        d.explorer.close_to_strangers(d.server);
+        Self::new(d.room, d.now_ms() + MONTH_MS, 100)
+    };
+    Full Administrator SetExternal => {
+        d.explorer.close_to_strangers(d.server);
+        let ends_ms = d.among(&[None, None, Some(d.now_ms() + HOUR_MS), Some(d.now_ms())]);
+        let external = (!d.one_in(3)).then(|| External::new(ends_ms));
+        d.sets(Subject::External(d.user), external.map_or(FULL_MEMBER, |_| ends_ms.unwrap_or(u64::MAX)));
+        d.sets(Subject::Administrator(d.user), false);
+        d.intent.acts_on = Some(d.user);
+        Self::new(d.user, external)
+    };
+
     // The owner.
-    Full Nothing ClaimOwnership => {
+    Full Internal ClaimOwnership => {
         let (pass, config) = (OwnerPass { made_ms: d.now_ms(), number: d.number() }, &d.explorer.cluster.servers.configs[0]);
         let secret = pass.seal(&config.token_key, config.me.cluster);
         d.is_audited();

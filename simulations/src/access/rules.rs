@@ -52,9 +52,11 @@ struct Usage {
 /// What a delivery is judged by. It must be wrong both before and after a step.
 #[derive(Clone, Default)]
 pub(super) struct Snapshot {
-    /// The members of the private rooms, by server.
+    /// The members of the rooms, by server.
     members: BTreeMap<(usize, RoomId), BTreeSet<AccountId>>,
-    inactive: BTreeSet<(usize, AccountId)>,
+    private: BTreeSet<(usize, RoomId)>,
+external: BTreeSet<(usize, AccountId)>,
+inactive: BTreeSet<(usize, AccountId)>,
     /// Users who became members at another server. A server that catches up may add and remove them in one step.
     unseen_members: BTreeSet<(usize, RoomId, AccountId)>,
 }
@@ -77,7 +79,7 @@ impl Snapshot {
     fn excludes(&self, server: usize, account: AccountId, place: Place) -> bool {
         match place {
             Place::Room(room) => {
-                self.members.get(&(server, room)).is_some_and(|all| !all.contains(&account))
+                (self.private.contains(&(server, room)) || self.external.contains(&(server, account))) && self.members.get(&(server, room)).is_some_and(|all| !all.contains(&account))
                     && !self.unseen_members.contains(&(server, room, account))
             }
             Place::Between(one, other) => account != one && account != other,
@@ -92,6 +94,7 @@ impl Knowledge<'_> {
         let has_room_role = self.has_room_role(room, account, Rank::Op);
         match need {
             Need::Nothing => true,
+Need::Internal => !self.is_external(account),
             Need::Moderator | Need::Manager | Need::RoomRole | Need::Founder
                 if room.is_conversation() =>
             {
@@ -142,7 +145,8 @@ impl Knowledge<'_> {
                 return None;
             }
             Some(it @ (Inactivity::Suspended | Inactivity::RefusedByProvider)) => format!("{it:?}"),
-            _ if has_lost_identity => "without the imported identity".into(),
+            _ if self.is_external(creator) => "an external member".into(),
+_ if has_lost_identity => "without the imported identity".into(),
             _ => return None,
         };
         Some((Rule::Inactive, format!("a webhook posts, although its creator is {what}")))
@@ -160,7 +164,8 @@ impl Knowledge<'_> {
                 rooms.membership(room, creator),
                 Some((_, Membership::Kicked { .. })) | None
             )
-            || self.holds(Subject::Refused(creator)))
+            || self.was_ever_set(Subject::External(creator))
+|| self.holds(Subject::Refused(creator)))
     }
 
     /// Whether the user who made a grant lacks the role for it.
@@ -229,7 +234,7 @@ impl Draw<'_> {
         let mut webhooks = known.model.webhooks.iter();
         let webhook = webhooks.find(|(id, _)| Some(*id) == self.intent.webhook);
         objections.extend(webhook.and_then(|(id, it)| known.webhook_objection(*id, it)));
-        let default = if matches!(self.need, Need::Nothing | Need::App) {
+        let default = if matches!(self.need, Need::Nothing | Need::Internal | Need::App) {
             Entries::AtMostOne
         } else {
             Entries::One
@@ -360,9 +365,12 @@ impl Explorer {
         let mut snapshot = Snapshot::default();
         for server in 0..SERVERS {
             let known = self.knowledge(server);
-            for (_, (room, _)) in self.model.rooms.iter().filter(|(_, it)| known.is_private(it.0)) {
-                snapshot.members.insert((server, *room), known.rooms().members(*room).collect());
-            }
+            for (_, (room, _)) in &self.model.rooms {
+snapshot.members.insert((server, *room), known.rooms().members(*room).collect());
+snapshot.private.extend(known.is_private(*room).then_some((server, *room)));
+}
+let external = self.model.users.iter().filter(|(_, user)| known.is_external(user.0));
+snapshot.external.extend(external.map(|(_, user)| (server, user.0)));
             let subscribers = self.model.subscriptions.values().map(|holder| holder.account);
             let inactive = subscribers.filter(|account| known.inactivity(*account).is_some());
             snapshot.inactive.extend(inactive.map(|account| (server, account)));

@@ -76,10 +76,10 @@ pub(super) struct Action {
     pub(super) name: &'static str,
     /// How often it is drawn, in a story that has it.
     weight: u64,
-    kind: ActionKind,
+        pub(super) kind: ActionKind,
 }
 
-enum ActionKind {
+pub(super) enum ActionKind {
     Request(RequestKind),
     /// It returns whether it had an effect.
     Other(fn(&mut Explorer, usize) -> bool),
@@ -144,6 +144,8 @@ pub(super) static ACTIONS: LazyLock<Vec<Action>> = LazyLock::new(|| {
         plain!(Detach, Api),
         // `perform.rs` sends `Attach` and `Unattended` for every new session.
         Action::other("new guest", 2, Explorer::add_guest),
+        Action::other("new external member", 2, Explorer::add_external),
+        Action::other("comparison for an external member", 1, Explorer::compare_for_external),
         Action::other("restart", 2, Explorer::restart),
         Action::other("wipe", 2, Explorer::wipe),
         Action::other("backup", 2, Explorer::back_up),

@@ -268,6 +268,13 @@ limit-own-conversations = du hast das Limit von { $max } neuen Unterhaltungen er
 ## User groups, reminders, scheduled messages and polls
 
 user-group-forbidden = nur Admins können eine Gruppe erstellen oder festlegen, wer sie bearbeiten darf; eine App oder ein API-Token braucht dieses Recht
+external-needs-shared-room = externe Mitglieder können nur mit den Personen in ihren Räumen Nachrichten austauschen
+external-members-exist = dieser Chat hat externe Mitglieder, deshalb ist der Beitritt nur mit Einladung möglich; mach sie zuerst zu vollen Mitgliedern oder lösche ihre Konten
+external-needs-closed-chat = externe Mitglieder brauchen einen Chat, dem Fremde nicht beitreten können; schalte zuerst „Alle können beitreten“ aus
+external-not-possible = du kannst weder dich selbst noch eine App zum externen Mitglied machen
+external-forbidden = externe Mitglieder können das nicht; frag einen Administrator
+external-has-no-role = ein externes Mitglied kann keine Rolle haben
+external-ended = dein Zugang ist abgelaufen; bitte einen Administrator, ihn zu verlängern
 user-group-visitor = { $nick } muss sich registrieren, um in einer Gruppe sein zu können
 no-such-user-group = keine Gruppe heißt „{ $name }“
 limit-user-group = wähle höchstens { $max } Personen

@@ -299,6 +299,13 @@ limit-own-conversations = you have reached the limit of { $max } new conversatio
 ## User groups, reminders, scheduled messages and polls
 
 user-group-forbidden = only administrators can create a group or choose its editors; an app or an API token must be an editor's
+external-needs-shared-room = external members can only exchange messages with the people in their rooms
+external-members-exist = this chat has external members, so people can only join by invitation; make them full members or delete their accounts first
+external-needs-closed-chat = external members need a chat that strangers can't join; turn off "Anyone can join" first
+external-not-possible = you can't make yourself or an app an external member
+external-forbidden = external members can't do that; ask an administrator
+external-has-no-role = an external member can't have a role
+external-ended = your access has ended; ask an administrator to extend it
 user-group-visitor = { $nick } must register before they can be in a group
 no-such-user-group = no group is named “{ $name }”
 limit-user-group = choose at most { $max } people

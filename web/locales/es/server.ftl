@@ -286,6 +286,13 @@ limit-own-conversations = alcanzaste el límite de { $max } conversaciones nueva
 ## User groups, reminders, scheduled messages and polls
 
 user-group-forbidden = solo los administradores pueden crear un grupo o elegir a sus editores; una app o un token de API debe ser de un editor
+external-needs-shared-room = los miembros externos solo pueden intercambiar mensajes con las personas de sus salas
+external-members-exist = este chat tiene miembros externos, así que solo se puede entrar con invitación; conviértelos antes en miembros de pleno derecho o elimina sus cuentas
+external-needs-closed-chat = los miembros externos necesitan un chat al que no puedan entrar desconocidos; desactiva antes «Cualquiera puede unirse»
+external-not-possible = no puedes convertirte a ti ni a una aplicación en miembro externo
+external-forbidden = los miembros externos no pueden hacer eso; pregunta a un administrador
+external-has-no-role = un miembro externo no puede tener un rol
+external-ended = tu acceso ha terminado; pide a un administrador que lo amplíe
 user-group-visitor = { $nick } tiene que registrarse para poder estar en un grupo
 no-such-user-group = ningún grupo se llama “{ $name }”
 limit-user-group = elige como máximo { $max } personas

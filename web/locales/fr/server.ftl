@@ -272,6 +272,13 @@ limit-own-conversations = vous avez atteint la limite de { $max } nouvelles conv
 ## User groups, reminders, scheduled messages and polls
 
 user-group-forbidden = seuls les administrateurs peuvent créer un groupe ou choisir ses éditeurs ; une application ou un jeton d’API doit appartenir à un éditeur
+external-needs-shared-room = les membres externes ne peuvent échanger des messages qu’avec les personnes de leurs salons
+external-members-exist = ce chat a des membres externes, on ne peut donc le rejoindre que sur invitation ; faites-en d’abord des membres à part entière ou supprimez leurs comptes
+external-needs-closed-chat = les membres externes nécessitent un chat fermé aux inconnus ; désactivez d’abord « Ouvert à tout le monde »
+external-not-possible = vous ne pouvez faire un membre externe ni de vous-même ni d’une application
+external-forbidden = les membres externes ne peuvent pas faire cela ; demandez à un administrateur
+external-has-no-role = un membre externe ne peut pas avoir de rôle
+external-ended = votre accès a pris fin ; demandez à un administrateur de le prolonger
 user-group-visitor = { $nick } doit s’inscrire pour pouvoir faire partie d’un groupe
 no-such-user-group = aucun groupe ne s’appelle « { $name } »
 limit-user-group = choisissez au plus { $max } personnes

@@ -274,6 +274,13 @@ limit-own-conversations = あなたが開始した会話が上限の{ $max }件�
 ## User groups, reminders, scheduled messages and polls
 
 user-group-forbidden = グループの作成と編集者の指定は管理者のみ行えます。アプリやAPIトークンは編集者のものである必要があります
+external-needs-shared-room = 外部メンバーがメッセージをやり取りできるのは、同じルームの人だけです
+external-members-exist = このチャットには外部メンバーがいるため、招待でのみ参加できます。先に通常のメンバーにするか、アカウントを削除してください
+external-needs-closed-chat = 外部メンバーを使うには、誰でも参加できる状態をやめる必要があります。先に「誰でも参加可能」をオフにしてください
+external-not-possible = 自分自身やアプリを外部メンバーにすることはできません
+external-forbidden = 外部メンバーはこの操作を行えません。管理者に依頼してください
+external-has-no-role = 外部メンバーにはロールを付与できません
+external-ended = アクセス期間が終了しました。管理者に延長を依頼してください
 user-group-visitor = グループに入るには、先に{ $nick }さんが登録する必要があります
 no-such-user-group = 「{ $name }」というグループはありません
 limit-user-group = 選択できるのは{ $max }人までです

@@ -40,6 +40,7 @@ pub(crate) struct BulkExport {
     ids: PostIds,
     /// The public channels of teams that some users can't join.
     closed: BTreeSet<String>,
+guests: BTreeSet<String>,
 }
 
 impl BulkExport {
@@ -89,13 +90,19 @@ impl BulkExport {
         if !has_version {
             return Err(source.invalid(NO_VERSION));
         }
-        let (names, closed) = directory.finish(catalog);
+        let guests = std::mem::take(&mut directory.guests);
+let (names, closed) = directory.finish(catalog);
         survey.name_source(source_name, catalog).map_err(|problem| source.invalid(problem))?;
-        Ok(Self { file, names, ids: survey.into_ids(), closed })
+        Ok(Self { file, names, ids: survey.into_ids(), closed, guests })
     }
 }
 
 impl Reader for BulkExport {
+fn is_guest(&self, user: &str) -> bool {
+self.guests.contains(user)
+}
+
+
     fn layout(&self) -> Layout {
         Layout::Lines
     }

@@ -42,6 +42,7 @@ pub(crate) struct Workspace {
     uploads: Uploads,
     /// The files that hold messages.
     days: Vec<String>,
+guests: BTreeSet<String>,
 }
 
 impl Workspace {
@@ -70,9 +71,9 @@ impl Workspace {
         let (channels, rooms) = Channels::load(source, &folders, &days, catalog)?;
         rooms.iter().flat_map(|room| &room.owner).for_each(|user| users.count_channel_of(user));
         let names = Names { emoji: custom_emoji::load(source, catalog)?, ..Names::default() };
-        let mut workspace = Self { names, channels, uploads, days };
+        let mut workspace = Self { names, channels, uploads, days, guests: BTreeSet::new() };
         survey::run(&workspace, source, &mut users, catalog)?;
-        workspace.names.users = users.finish(is_grid, catalog);
+        workspace.names.users = users.finish(is_grid, &mut workspace.guests, catalog);
         workspace.add_rooms(rooms, catalog);
         workspace.note_unread_days(source, catalog);
         for folder in folders.iter().filter(|folder| !folder.is_empty()) {
@@ -104,6 +105,11 @@ impl Workspace {
 }
 
 impl Reader for Workspace {
+fn is_guest(&self, user: &str) -> bool {
+self.guests.contains(user)
+}
+
+
     fn layout(&self) -> Layout {
         Layout::Array
     }

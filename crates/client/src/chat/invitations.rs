@@ -7,6 +7,7 @@ use chatty_protocol::features::invite::{
 };
 
 use super::{Chat, unexpected_answer};
+use chatty_protocol::features::admin::external::InviteExternal;
 
 impl Chat {
     /// Like [`Self::invite`], but also returns the invitation's ID and whom it admits.
@@ -29,7 +30,16 @@ impl Chat {
             .ok_or_else(unexpected_answer)
     }
 
-    /// The active invitations that this user can revoke, newest first: their own, and those to the rooms that they
+    /// Like [`Self::create_invitation`], for external members.
+///
+/// # Errors
+/// See [`Failure`].
+pub async fn invite_external(&self, room: &str, until_ms: u64, people: u32) -> Result<CreatedInvitation, Failure> {
+let request = InviteExternal::new(self.room_id(room).await?, until_ms, people);
+self.query_updates(request).await?.pop().ok_or_else(unexpected_answer)
+}
+
+/// The active invitations that this user can revoke, newest first: their own, and those to the rooms that they
     /// moderate. The owner gets all.
     ///
     /// # Errors

@@ -10,6 +10,7 @@ use crate::store::Query;
 use crate::types::id::{AccountId, EventId};
 use crate::types::time::Now;
 use crate::types::vector::Vector;
+use crate::chat::features::admin::external;
 
 impl Replica {
     /// Records whether the configuration admits guests on any listener. If not, the directory lists everyone.
@@ -49,7 +50,8 @@ impl Replica {
         setting: Setting,
         value: Option<&str>,
     ) -> Result<EventId, String> {
-        let (now, by) = (self.node.tick(now), Author::without_session(AccountId::new(0)));
+        external::check_setting(&self.chat.rooms, setting, value).map_err(|(_, reason)| String::from(reason))?;
+let (now, by) = (self.node.tick(now), Author::without_session(AccountId::new(0)));
         let written = self.chat.write_change(
             &mut self.node,
             now,

@@ -11,6 +11,7 @@ use crate::read::normalize::nick;
 use crate::record::User;
 use crate::slack::files::download_url;
 use crate::slack::{first_text, text};
+use std::collections::BTreeSet;
 
 /// Collects users until all are known, because their names depend on each other.
 #[derive(Default)]
@@ -95,11 +96,10 @@ impl Users {
         }
     }
 
-    /// Adds the users and the source to the catalog. Returns the users' names by ID.
+    /// Adds the users and the source to the catalog, and collects the guests. Returns the users' names by ID.
     pub(super) fn finish(
         mut self,
-        is_grid: bool,
-        catalog: &mut Catalog,
+        is_grid: bool, guests: &mut BTreeSet<String>, catalog: &mut Catalog,
     ) -> BTreeMap<String, String> {
         while self.rename_namesakes() {}
         let own = self.teams.iter().max_by_key(|(_, team)| *team).map_or("", |(id, _)| id);
@@ -112,10 +112,9 @@ impl Users {
         for (id, Person { user, team, is_guest, .. }) in self.by_id {
             let is_external = !is_grid && !team.is_empty() && team != own;
             if (is_guest || is_external) && !user.bot && !user.deactivated {
-                let note =
-                    "guest or external user, who can read every public room if you invite them";
-                catalog.notes.add(note, || user.name.clone());
-            }
+                catalog.notes.add(crate::GUEST_NOTE, || user.name.clone());
+guests.insert(id.clone());
+}
             names.insert(id, user.name.clone());
             catalog.add_user(user);
         }

@@ -227,8 +227,8 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         }
         Some(Command::Own { .. }) => commands::links::own(context, secret).await,
         Some(Command::Accept { yes, .. }) => commands::links::accept(context, secret, *yes).await,
-        Some(Command::Invite { room, days, people }) => {
-            commands::invitations::invite(context, room.as_deref(), *days, *people).await
+        Some(Command::Invite { room, days, people, external }) => {
+            commands::invitations::invite(context, room.as_deref(), *days, *people, *external).await
         }
         Some(Command::Webhook(action)) => commands::webhooks::run(context, action).await,
         Some(Command::Invitations(options)) => commands::invitations::run(context, options).await,

@@ -60,7 +60,8 @@ impl<'a> Grantor<'a> {
     pub(crate) fn was_never_suspended(&self) -> bool {
         let register = registers::suspension(self.account).raw();
         let at_the_time = suspension(self.rooms, self.granted.hlc.ms(), self.account);
-        self.was_owner || self.is_unchanged(register) && at_the_time.is_none()
+        let stayed_internal = self.is_unchanged(registers::external(self.account).raw());
+self.was_owner || self.is_unchanged(register) && at_the_time.is_none() && stayed_internal
     }
 
     fn kept_role(&self, room: RoomId) -> bool {

@@ -151,7 +151,7 @@ fn check_terms(request: &Invite, now_ms: u64) -> Result<(), Refusal> {
     Err((Why::Invalid, reason))
 }
 
-fn authorize_invitation(request: &Invite, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+pub(crate) fn authorize_invitation(request: &Invite, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
     let Some(room) = request.room else { return context.require_rank(ChatRank::Inviter) };
     context.authorize(room, Permission::LetIn)?;
     // Inviting through a role in the chat is administration.
@@ -219,7 +219,19 @@ impl FeatureHandler for Invite {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_terms(self, context.clock_ms())?;
+create(self, context, |_, _| Ok(()))
+}
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let id = id(&context.new_secret(), context.token_key())?;
+        answer_with_links(context, StoredInvitation::find(context.rooms(), id));
+        Ok(())
+    }
+}
+
+/// Creates an invitation, after what `prepare` writes for its ID.
+pub(crate) fn create(request: &Invite, context: &mut RequestContext<'_>, prepare: impl FnOnce(&mut RequestContext<'_>, u128) -> Result<(), Refusal>) -> Result<(), Refusal> {
+        check_terms(request, context.clock_ms())?;
         let invites_all = context.chat_rank() >= ChatRank::Inviter;
         let audience =
             if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts };
@@ -227,9 +239,10 @@ impl FeatureHandler for Invite {
             return Ok(());
         }
         check_capacity(context, audience)?;
-        let Self { room, until_ms, people: users } = *self;
+        let Invite { room, until_ms, people: users } = *request;
         let terms = Invitation { room, until_ms, people: users, lets_in: audience };
         let id = id(&context.new_secret(), context.token_key())?;
+prepare(context, id)?;
         context.change(registers::invitation(id), &(terms, Trailing::of(context.login())))?;
         // The register is not on disk yet. It will be newer than everything that is.
         let stored = StoredInvitation {
@@ -244,11 +257,10 @@ impl FeatureHandler for Invite {
         Ok(())
     }
 
-    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let id = id(&context.new_secret(), context.token_key())?;
-        answer_with_links(context, StoredInvitation::find(context.rooms(), id));
-        Ok(())
-    }
+/// Whether an invitation's newcomers become external members.
+pub(crate) fn admits_external(rooms: &Rooms, id: u128) -> bool {
+let identity = StoredInvitation::find(rooms, id).and_then(|stored| Some(stored.invitee?.identity.bits()));
+identity.into_iter().chain([id]).any(|id| rooms.has(registers::admits_external(id)))
 }
 
 fn answer_with_links(context: &mut RequestContext<'_>, stored: Option<StoredInvitation>) {

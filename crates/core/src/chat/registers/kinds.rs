@@ -36,6 +36,7 @@ use crate::types::image::ImageChange;
 use crate::types::strings::name::fold;
 use crate::types::token::LoginClaims;
 use crate::types::{annotation, audit, first_sixteen, flag, image, setting_table};
+use crate::chat::features::admin::external::External;
 
 macro_rules! registers {
     (@merge First) => { |_| Merge::First };
@@ -350,6 +351,13 @@ registers! {
     // Apart from the group, so that an editor's change can't undo an administrator's.
     USER_GROUP_MEMBERS = 85 since 6, revokes Nothing, notifies [Everyone] {
         user_group_members(name: &str) at (cluster(), hash(&fold(name))) => Vec<AccountId>, Last;
+    }
+    EXTERNAL = 86 since 6, revokes RoomAccess, notifies [] {
+        external(user: AccountId) at (cluster(), user.bits()) => Option<External>, Last;
+    }
+    ADMITS_EXTERNAL = 87 since 6, revokes Nothing, notifies [] {
+        /// The newcomers of this invitation, or of this imported identity's, become external members.
+        admits_external(id: u128) at (cluster(), id) => (), First;
     }
 }
 

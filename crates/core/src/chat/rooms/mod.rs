@@ -19,6 +19,7 @@ pub(crate) mod authors;
 pub(crate) mod bans;
 pub(crate) mod cluster_settings;
 mod deleted_accounts;
+mod external;
 pub(crate) mod identities;
 pub(crate) mod imported;
 pub(crate) mod imported_direct;
@@ -318,8 +319,8 @@ impl Rooms {
 
     /// An account's rank in a room. A founder who transferred the room remains a moderator.
     pub fn rank(&self, room: RoomId, account: AccountId) -> Rank {
-        if self.founder(room) == Some(account) {
-            return Rank::Founder;
+        if self.founder(room) == Some(account) && !self.is_external(account) {
+return Rank::Founder;
         }
         match self.role(room, account) {
             Rank::Op if !self.is_account_deleted(account) => Rank::Op,
@@ -329,14 +330,16 @@ impl Rooms {
 
     /// Whether an account was made a moderator of a room, or created it.
     fn role(&self, room: RoomId, account: AccountId) -> Rank {
-        match self.registers.get(&RegisterKey::Role(room, account)) {
-            Some(Register::Role { rank, .. }) => (*rank).min(Rank::Op),
-            _ if self.creator(room) == Some(account) => Rank::Op,
-            _ => Rank::Member,
-        }
-    }
+        let role = RegisterKey::Role(room, account);
+let (rank, register) = match self.registers.get(&role) {
+Some(Register::Role { rank, .. }) => ((*rank).min(Rank::Op), role),
+_ if self.creator(room) == Some(account) => (Rank::Op, RegisterKey::Room(room)),
+_ => return Rank::Member,
+};
+if self.keeps_role(account, &register) { rank } else { Rank::Member }
+}
 
-    /// A user's last join, leave or kick in a room. This ignores bans: see [`Self::is_member`].
+/// A user's last join, leave or kick in a room. This ignores bans: see [`Self::is_member`].
     pub fn membership(&self, room: RoomId, account: AccountId) -> Option<(Key, &Membership)> {
         let stored = self.stored_membership(room, account);
         stored.into_iter().chain(self.visit(room, account)).max_by_key(|(key, _)| *key)

@@ -64,6 +64,7 @@ fn object(profile: &UserProfile) -> Value {
         "status": profile.status,
         "photo": profile.photo.map(|id| id.to_string()),
         "online": profile.is_online,
+        "external": profile.is_external,
     })
 }
 

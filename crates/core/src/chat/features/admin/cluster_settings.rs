@@ -154,7 +154,8 @@ impl FeatureHandler for SetClusterSetting {
             .as_deref()
             .map(|it| setting.parse(it).map_err(|_| invalid(it)))
             .transpose()?;
-        if setting == REQUIRE_SECOND_FACTOR
+        super::external::check_setting(context.rooms(), setting, value.as_deref())?;
+if setting == REQUIRE_SECOND_FACTOR
             && value.as_deref() == Some("yes")
             && context.rooms().password(context.account()).is_some()
             && !context.rooms().has_second_factor(context.account())

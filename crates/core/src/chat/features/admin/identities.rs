@@ -24,6 +24,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::to_bytes;
 use crate::wire::session::{Item, Why};
+use super::external::{self, External};
 
 /// The size of a list entry in bytes, excluding its strings.
 const ENTRY_BYTES: usize = 64;
@@ -82,7 +83,10 @@ impl FeatureHandler for ListIdentities {
         for identity in &mut page {
             identity.details.invitations = validator.pending_for(identity.id);
         }
-        context
+        let guests = page.iter().filter(|it| rooms.has(registers::admits_external(it.id.bits())));
+let guests = guests.map(|it| (it.id, External::default())).collect();
+external::announce(context, guests);
+context
             .answer_list(page, |identities, _| Item::Fact(IdentityList::new(identities).to_fact()));
         context.done();
         Ok(())
@@ -122,7 +126,7 @@ impl FeatureHandler for AssignIdentity {
             }
             rooms.require_account(account)?;
             if !is_unchanged {
-                context.require_eligible(account)?;
+                context.require_active(account)?;
                 check_held_limit(rooms, account)?;
             }
         }

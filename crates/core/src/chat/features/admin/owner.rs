@@ -23,6 +23,7 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret_link::{OwnerPass, SECRET_BYTES_MAX};
 use crate::wire::session::Why;
+use crate::chat::gate::ChatRank;
 
 pub use crate::chat::rooms::ownership::owner;
 
@@ -64,7 +65,7 @@ impl RequestContext<'_> {
 
 impl FeatureHandler for ClaimOwnership {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::FULL, Needs::Secret, Audit::One(&[AuditAction::OwnershipClaimed]));
+        Access::new(Scopes::FULL, Needs::Rule("Its link, and a full member", |_, context| context.require_rank(ChatRank::Member)), Audit::One(&[AuditAction::OwnershipClaimed]));
 
     fn cost(&self) -> u64 {
         cost::WRITE

@@ -77,7 +77,10 @@ fn require_can_post(
     app: AccountId,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    // A direct conversation doesn't exist before its first message.
+    if context.rooms().is_external(context.account()) {
+context.rooms().check_direct(context.account(), app)?;
+}
+// A direct conversation doesn't exist before its first message.
     if room == RoomId::direct(app, context.account()) {
         return Ok(());
     }

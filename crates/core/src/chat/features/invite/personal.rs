@@ -24,6 +24,7 @@ use crate::types::secret::Secret;
 use crate::types::to_bytes;
 use crate::types::token::TokenKey;
 use crate::wire::session::{Item, Why};
+use crate::chat::features::admin::external::mark_invitation;
 
 /// The maximum number of invitations for one identity. They are stored permanently.
 const PER_IDENTITY_MAX: usize = 100;
@@ -74,7 +75,10 @@ fn create_invitation(
     if invitee.round >= PER_IDENTITY_MAX || StoredInvitation::find(rooms, id).is_some() {
         return Ok(false);
     }
-    let lets_in = InvitationAudience::Anybody;
+    if rooms.has(registers::admits_external(identity.bits())) {
+mark_invitation(context, id)?;
+}
+let lets_in = InvitationAudience::Anybody;
     let terms = Invitation { room: None, until_ms: request.until_ms, people: 1, lets_in };
     let value = (invitee, terms, Trailing::of(context.login()));
     context.change(registers::personal_invitation(id), &value)?;

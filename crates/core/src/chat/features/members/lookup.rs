@@ -62,7 +62,8 @@ impl FeatureHandler for FindUsers {
                 Some(context.chat.gateways.users.former(nick).cloned().map(without_rooms).collect())
             }
         };
-        if let Some(found) = found {
+        if let Some(mut found) = found {
+found.retain(|it| !context.rooms().hides_user(context.account(), it.user.account));
             context.answer_list(found, |users, _| Item::Fact(UserList { users }.to_fact()));
             context.done();
         }
@@ -157,7 +158,10 @@ impl FeatureHandler for CountUsers {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let counts = context.gateway().count_users();
+        let mut counts = context.gateway().count_users();
+if context.rooms().is_external(context.account()) {
+counts = UserCounts { online: 1, invisible: 0, online_peak: 1, rooms: 0, ..counts };
+}
         context.answer(Item::Fact(counts.to_fact()));
         context.done();
         Ok(())

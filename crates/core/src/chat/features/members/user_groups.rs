@@ -28,7 +28,8 @@ fn authorize_change(
 ) -> Result<(), Refusal> {
     let group = context.rooms().user_group(&request.name);
     let is_editor = group.is_some_and(|(_, editors)| editors.contains(&context.account()));
-    if (is_editor && request.editors.is_none()) || context.chat_rank() >= ChatRank::Administrator {
+    context.require_rank(ChatRank::Member)?;
+if (is_editor && request.editors.is_none()) || context.chat_rank() >= ChatRank::Administrator {
         return Ok(());
     }
     let reason = text!(
@@ -156,7 +157,7 @@ impl FeatureHandler for RemoveUserGroup {
 }
 
 impl FeatureHandler for ListUserGroups {
-    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Rank(ChatRank::Member), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ

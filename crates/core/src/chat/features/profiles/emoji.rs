@@ -20,6 +20,7 @@ use crate::types::id::RoomId;
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
 use crate::types::to_bytes;
 use crate::wire::session::{Item, Why};
+use crate::types::id::AccountId;
 
 /// The maximum number of custom emoji.
 pub(crate) const EMOJI_MAX: usize = 2000;
@@ -51,6 +52,15 @@ pub(crate) fn emoji_list(rooms: &Rooms) -> EmojiList {
     EmojiList::new(emoji)
 }
 
+/// The list, which doesn't tell an external member who added each.
+pub(super) fn emoji_for(rooms: &Rooms, viewer: AccountId) -> EmojiList {
+let mut list = emoji_list(rooms);
+if rooms.is_external(viewer) {
+list.emoji.iter_mut().for_each(|emoji| emoji.creator = AccountId::default());
+}
+list
+}
+
 impl FeatureHandler for WatchEmoji {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
 
@@ -65,7 +75,7 @@ impl FeatureHandler for WatchEmoji {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.pay_list(context.rooms().features(CUSTOM_EMOJI, RoomId::cluster()).count()) {
             context.chat.sessions.subscriptions.people.watch_emoji(context.id);
-            context.answer(Item::Fact(emoji_list(context.rooms()).to_fact()));
+            context.answer(Item::Fact(emoji_for(context.rooms(), context.account()).to_fact()));
             context.done();
         }
         Ok(())
@@ -113,7 +123,7 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
 }
 
 impl FeatureHandler for AddEmoji {
-    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::WRITE

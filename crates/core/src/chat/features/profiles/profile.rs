@@ -38,6 +38,7 @@ pub(crate) fn user_profile(chat: &Chat, now_ms: u64, account: AccountId) -> User
         || (name.is_empty() && account.is_imported() && is_like_another(&chat.nick_of(account)));
     let mut profile = bare_profile(chat, account);
     (profile.name, profile.is_name_ambiguous) = (name, is_name_ambiguous);
+profile.is_external = rooms.is_external(user);
     if suspension(rooms, now_ms, account).is_some() {
         return profile;
     }
@@ -89,7 +90,8 @@ impl FeatureHandler for GetProfiles {
         let mut profiles = Vec::from_iter(accounts.map(|account| viewer.profile(account)));
         // An unknown account is watched too, because its message can arrive before its name.
         context.chat.sessions.subscriptions.people.watch(context.id, &profiles);
-        profiles.retain(|it| {
+        profiles.retain(|it| !context.rooms().hides_user(context.account(), it.account));
+profiles.retain(|it| {
             it.is_deleted
                 || context.rooms().wanted_nick(it.account).is_some()
                 || (it.account.is_imported() && *it != bare_profile(context.chat, it.account))

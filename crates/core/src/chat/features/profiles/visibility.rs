@@ -1,6 +1,6 @@
 //! Who can see whose profile.
 //!
-//! In a chat that needs an invitation, everyone sees everyone. Where anyone can join, users see only those whom a member
+//! In a chat that needs an invitation, all but external members see everyone. Where anyone can join, users see only those whom a member
 //! list or a direct conversation already shows them.
 
 use std::collections::BTreeMap;
@@ -11,7 +11,6 @@ use crate::chat::access::{Permission, is_public};
 use crate::chat::features::RequestContext;
 use crate::chat::features::profiles::profile::{bare_profile, user_profile};
 use crate::node::Node;
-use crate::node::setting_table::GUESTS;
 use crate::types::id::{AccountId, RoomId};
 
 /// A user who looks at profiles.
@@ -26,7 +25,7 @@ pub(crate) struct Viewer<'a> {
 
 impl<'a> Viewer<'a> {
     pub(crate) fn new(chat: &'a Chat, node: &Node, now_ms: u64, account: AccountId) -> Self {
-        let is_open = node.settings.stored.switch(GUESTS).unwrap_or(!chat.listeners.refuse_guests);
+        let is_open = chat.admits_strangers(node);
         let sees_everyone =
             (!is_open && !account.is_of_visitor()) || chat.rooms.can_administer(account);
         Self { chat, now_ms, account, sees_everyone, public_rooms: BTreeMap::new() }
@@ -40,7 +39,8 @@ impl<'a> Viewer<'a> {
     pub(crate) fn sees(&mut self, other: AccountId) -> bool {
         let Self { chat, now_ms, account, .. } = *self;
         let rooms = &chat.rooms;
-        let mut is_listed_in = |room| {
+if rooms.hides_user(account, other) { return false; }
+let mut is_listed_in = |room| {
             let is_readable = self.public_rooms.entry(room).or_insert_with(|| {
                 is_public(rooms, room)
                     && chat.check_access(now_ms, account, room, Permission::Read).is_ok()

@@ -9,7 +9,7 @@ use super::visibility::Viewer;
 use super::{PROFILES_MAX, ProfileList, UserProfile};
 use crate::chat::Chat;
 use crate::chat::features::Tell as _;
-use crate::chat::features::profiles::emoji::emoji_list;
+use crate::chat::features::profiles::emoji::emoji_for;
 use crate::node::Node;
 use crate::types::id::{AccountId, SessionId};
 use crate::types::image::digest;
@@ -45,7 +45,7 @@ struct Watched {
 }
 
 fn fingerprint(profile: &UserProfile) -> u64 {
-    digest(&to_bytes(&(profile, profile.pause_ms))) as u64
+    digest(&to_bytes(&(profile, profile.pause_ms, profile.is_external))) as u64
 }
 
 impl Watcher {
@@ -129,8 +129,9 @@ impl PeopleWatchers {
                 self.lagging.insert(*id);
                 continue;
             }
-            let mut viewer = Viewer::new(chat, node, now_ms, chat.sessions.account(*id));
-            let profiles = due.into_iter().filter_map(|account| {
+            let own = chat.sessions.account(*id);
+let mut viewer = Viewer::new(chat, node, now_ms, own);
+let profiles = due.into_iter().filter(|it| !chat.rooms.hides_user(own, *it)).filter_map(|account| {
                 let key = (account, viewer.sees(account));
                 let (latest, profile) =
                     current.entry(key).or_insert_with(|| with_fingerprint(viewer.profile(account)));
@@ -159,8 +160,10 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
             chat.answer(node, id, Item::Fact(ProfileList::new(chunk.to_vec()).to_fact()));
         }
     }
-    if !outdated.is_empty() {
-        let list = emoji_list(&chat.rooms);
-        chat.send_update(node, outdated, &list);
-    }
+    let (external, others): (Vec<_>, Vec<_>) = outdated.into_iter().partition(|id| chat.rooms.is_external(chat.sessions.account(*id)));
+for sessions in [external, others] {
+let Some(viewer) = sessions.first().map(|id| chat.sessions.account(*id)) else { continue };
+let list = emoji_for(&chat.rooms, viewer);
+chat.send_update(node, sessions, &list);
+}
 }

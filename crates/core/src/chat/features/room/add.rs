@@ -147,7 +147,7 @@ impl FeatureHandler for FindMentionedOutsiders {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let rooms = context.rooms();
         let users = at_mentions(&self.text, |name| rooms.account(name));
-        let members = mentioned_groups(&self.text, rooms)
+        let members = mentioned_groups(&self.text, rooms, context.account())
             .into_iter()
             .flat_map(|name| rooms.user_group_members(name));
         let members = BTreeSet::from_iter(members.filter(|member| !users.contains(member)));

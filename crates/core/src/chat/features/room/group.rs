@@ -29,6 +29,7 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
 use crate::wire::session::{ROOM_CHARS_MAX, Why};
+use crate::chat::gate::ChatRank;
 
 /// The maximum number of generated names tried for an unnamed group.
 const NAMES_MAX: usize = 100;
@@ -36,7 +37,7 @@ const NAMES_MAX: usize = 100;
 const SUFFIX_CHARS: usize = 7;
 
 impl FeatureHandler for CreateGroup {
-    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
 
     fn cost(&self) -> u64 {
         // One write each for the room, its join policy, the requester and the other members.

@@ -41,7 +41,8 @@ impl FeatureHandler for SendSignal {
             Target::Nick(nick) => direct(context.account_named(nick)?),
             Target::Account(to) => direct(*to),
         };
-        let Request::Feature(feature_request) = context.raw_request else { return Ok(()) };
+        to.map_or(Ok(()), |to| context.rooms().check_direct(from, to))?;
+let Request::Feature(feature_request) = context.raw_request else { return Ok(()) };
         let (nick, time_ms, signal) = (context.nick(), context.clock_ms(), self.signal.clone());
         let received =
             SignalReceived { room, from, nick, to, mid: feature_request.mid, time_ms, signal };

@@ -190,8 +190,12 @@ impl Chat {
         attach.cursor = self.bounded(node, std::mem::take(&mut attach.cursor));
         if attach.token.is_empty() {
             Self::check_writable(node, SESSION)?;
-            if self.sessions.all.get(&id).is_some_and(Session::is_gateway) {
-                let nick = attach.nick.as_deref();
+            let is_external = self.is_external_newcomer(id);
+if self.sessions.all.get(&id).is_some_and(Session::is_gateway) {
+if is_external {
+return Err(refusal(SESSION, Why::BadLink, "open this invitation in a browser, or with `chatty accept`"));
+}
+let nick = attach.nick.as_deref();
                 let account = GatewayContext::new(self, node, now).admit_visitor(id, nick)?;
                 let (seen, need) = (Hlc::default(), Vector::new());
                 return Ok(Admitted { account, credential: Credential::default(), seen, need });
@@ -212,7 +216,8 @@ impl Chat {
                 )
             };
             guests.take(now.time, 1).map_err(too_fast)?;
-            let account = AccountId::of_guest(now.wall_ms, node.rng.bits128());
+            let new_id = if is_external { AccountId::of_external } else { AccountId::of_guest };
+let account = new_id(now.wall_ms, node.rng.bits128());
             let (seen, need) = (Hlc::default(), attach.cursor.clone());
             return Ok(Admitted { account, credential: Credential::default(), seen, need });
         }

@@ -104,7 +104,8 @@ impl Chat {
             let network = network_status(node);
             self.answer(node, id, Item::Fact(network.to_fact()));
         }
-        for (rooms, more) in split_into_chunks(self.room_digests()) {
+        let is_outsider = self.rooms.is_external(self.sessions.account(id)) || (is_new && self.rooms.has_external_members());
+for (rooms, more) in split_into_chunks(self.room_digests(!is_outsider)) {
             self.answer(node, id, Item::Status(Status { rooms, more, ..status.clone() }));
         }
     }
@@ -113,12 +114,12 @@ impl Chat {
     /// share one, because anyone can request the status, and IDs can be derived from two accounts
     /// or a name. A message in the only private room is thus indistinguishable from a direct
     /// message.
-    fn room_digests(&self) -> Vec<RoomDigest> {
+    fn room_digests(&self, has_names: bool) -> Vec<RoomDigest> {
         let (mut rooms, mut others) = (Vec::new(), None);
         // The remains of a deleted room are erased everywhere, and not compared.
         let sums = self.rooms.sums().filter(|(room, _)| !self.rooms.is_deleted(*room));
         for (room, RoomChecksum { messages, digest }) in sums {
-            let name = self.rooms.name(room).filter(|_| access::is_public(&self.rooms, room));
+            let name = self.rooms.name(room).filter(|_| has_names && access::is_public(&self.rooms, room));
             if let Some(name) = name {
                 rooms.push(RoomDigest { room: name.to_string(), messages, digest });
                 continue;

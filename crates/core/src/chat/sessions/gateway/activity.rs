@@ -246,7 +246,8 @@ impl GatewayContext<'_> {
         let watching = nicks.into_iter().map(fold).flat_map(|name| {
             chat.gateways.watchers.range((name.clone(), SessionId(0))..=(name, SessionId(u64::MAX)))
         });
-        let watchers = watching.map(|(_, id)| *id).filter(|id| !neighbors.contains(id)).collect();
+        let sees = |id: &SessionId| !chat.rooms.hides_user(chat.sessions.account(*id), account);
+let watchers = watching.map(|(_, id)| *id).filter(|id| !neighbors.contains(id) && sees(id)).collect();
         Recipients { neighbors, watchers }
     }
 

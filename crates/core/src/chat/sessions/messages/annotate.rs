@@ -104,10 +104,11 @@ impl RequestContext<'_> {
         room: RoomId,
         permission: Permission,
     ) -> Result<(), Refusal> {
-        if self.rooms().direct_with(room, self.account()).is_some() {
-            return Ok(());
-        }
-        self.authorize(room, permission)
+        match self.rooms().direct_with(room, self.account()) {
+Some(_) if matches!(permission, Permission::Read | Permission::Download) => Ok(()),
+Some(other) => self.rooms().check_direct(self.account(), other),
+None => self.authorize(room, permission),
+}
     }
 
     /// Checks that [`Self::annotate`] would succeed, before other writes that belong to it.
@@ -158,7 +159,7 @@ impl RequestContext<'_> {
         let Self { chat, node, now, id, lookup, .. } = self;
         let mentioned = match (&kind, &*lookup) {
             (AnnotationKind::Edit { text, .. }, MessageLookup::Found(before)) => {
-                mentioned_users(text, &chat.rooms, &before.details().mentioned)
+                mentioned_users(text, &chat.rooms, account, &before.details().mentioned)
             }
             _ => MentionedUsers::UNRECORDED,
         };

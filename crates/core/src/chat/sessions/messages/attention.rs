@@ -103,7 +103,7 @@ impl Draft<'_> {
     ) -> Result<Vec<GroupMention>, Refusal> {
         let (mut groups, named, limit) =
             (Vec::new(), recipients.clone(), mentioned.len() + GROUP_MENTIONS_MAX);
-        for name in mentioned_groups(text, &chat.rooms) {
+        for name in mentioned_groups(text, &chat.rooms, self.author) {
             let mut members = chat.rooms.user_group_members(name);
             members
                 .retain(|member| *member != self.author && chat.is_participant(self.room, *member));
@@ -210,7 +210,7 @@ impl Draft<'_> {
         details.attention = attention;
         if let Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) = self.body {
             details.mentioned =
-                mentioned_users(details.caption(text), &chat.rooms, &MentionedUsers::UNRECORDED);
+                mentioned_users(details.caption(text), &chat.rooms, self.author, &MentionedUsers::UNRECORDED);
         }
         let mut bytes = details.encode_after(self.body, besides);
         if bytes.len() > BODY_BYTES_MAX {

@@ -224,7 +224,7 @@ impl Chat {
                 return Ok((room, Body::Msg(Msg { nick, text })));
             }
             Target::Account(to) => *to,
-            Target::Nick(to) => self.rooms.account(to).ok_or_else(|| {
+            Target::Nick(to) => self.rooms.account_for(account, to).ok_or_else(|| {
                 refusal(
                     request,
                     Why::NoSuchPerson,
@@ -233,7 +233,8 @@ impl Chat {
             })?,
         };
         // A message that was accepted before its recipient was deleted can still be retried.
-        if self.rooms.wanted_nick(to).is_none() && !self.rooms.is_account_deleted(to) {
+        let is_unknown = self.rooms.wanted_nick(to).is_none() && !self.rooms.is_account_deleted(to);
+if is_unknown || self.rooms.hides_user(account, to) {
             return Err(refusal(
                 request,
                 Why::NoSuchPerson,
@@ -284,7 +285,10 @@ impl Chat {
                 text!("recipient-deleted", "that account was deleted"),
             ));
         }
-        if let Some(file) = &extras.file {
+        if let Body::Direct(direct) = body {
+self.rooms.check_direct(self.sessions.account(id), direct.to).map_err(refused)?;
+}
+if let Some(file) = &extras.file {
             files::check_limits(node, self.sessions.account(id), file.size, file.stored_bytes())
                 .map_err(refused)?;
         }

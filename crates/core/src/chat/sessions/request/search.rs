@@ -46,8 +46,10 @@ pub(crate) struct PendingSearch {
 fn shown_as(context: &RequestContext<'_>, name: &str) -> Result<Option<AccountId>, Refusal> {
     const NAMED_MAX: usize = 5;
     let rooms = context.rooms();
-    match rooms.with_name(name)[..] {
-        _ if rooms.account(name).is_some() => Ok(None),
+    let mut users = rooms.with_name(name);
+users.retain(|user| !rooms.hides_user(context.account(), *user));
+match users[..] {
+_ if context.account_named(name).is_ok() => Ok(None),
         [] => Ok(None),
         [user] => Ok(Some(user)),
         ref users => {

@@ -34,7 +34,7 @@ impl Chat {
     ) -> Result<(RoomId, &'a str), Refusal> {
         let (by_id, name) = id_and_name(room_ref);
         let room = match by_id {
-            Some(room) if self.is_room(node, room, name) => room,
+            Some(room) if self.is_room(node, id, room, name) => room,
             Some(_) => NO_ROOM,
             None => {
                 let room = self.room_of(node, id, name)?;
@@ -77,9 +77,9 @@ impl Chat {
 
     /// Whether an ID belongs to a room and not, for example, to a direct conversation. An unknown
     /// ID counts as a room not replicated here yet if the name would yield it.
-    fn is_room(&self, node: &Node, room: RoomId, name: &str) -> bool {
-        self.rooms.name(room).is_some()
-            || self.id_for_name(node, name).is_ok_and(|found| found == room)
+    fn is_room(&self, node: &Node, id: SessionId, room: RoomId, name: &str) -> bool {
+(self.rooms.name(room).is_some() && !self.rooms.hides_room(self.sessions.account(id), room))
+            || self.id_for_name(node, id, name).is_ok_and(|found| found == room)
     }
 
     /// Resolves a name for a session, whether or not the room exists.
@@ -89,17 +89,22 @@ impl Chat {
         id: SessionId,
         name: &str,
     ) -> Result<RoomId, Refusal> {
-        let room = self.id_for_name(node, name)?;
+        let room = self.id_for_name(node, id, name)?;
         self.record_alias(id, room, name);
         Ok(room)
     }
 
-    fn id_for_name(&self, node: &Node, name: &str) -> Result<RoomId, Refusal> {
-        if let Some(room) = self.rooms.find(name) {
+    fn id_for_name(&self, node: &Node, id: SessionId, name: &str) -> Result<RoomId, Refusal> {
+let account = self.sessions.account(id);
+if let Some(room) = self.rooms.find(name).filter(|room| !self.rooms.hides_room(account, *room)) {
             return Ok(room);
         }
         validate_room(name).map_err(|error| (Why::Invalid, error))?;
-        // First-release servers know only one spelling, and must derive the same room from it.
+        // The ID that the name would get tells how many rooms have had it.
+if self.rooms.is_external(account) {
+return Ok(NO_ROOM);
+}
+// First-release servers know only one spelling, and must derive the same room from it.
         let all_know = node.check_changes_supported().is_ok();
         Ok(if all_know { self.rooms.next_id_for(name) } else { RoomId::public(name) })
     }
@@ -132,7 +137,7 @@ impl Chat {
                 Err(unknown)
             });
         }
-        let found = self.id_for_name(node, name)?;
+        let found = self.id_for_name(node, id, name)?;
         let Some(room) = self.resolve_by_send_time(node, id, mid, found, name) else {
             let reason = text!(
                 "target-room-replaced",
@@ -226,7 +231,7 @@ impl Chat {
             let is_it = |other: &Opened| self.rooms.find(&other.room) == Some(room);
             all.iter().any(|other| is_it(other) && fold(&other.room) != fold(name))
         };
-        if let Ok(found) = self.id_for_name(node, name)
+        if let Ok(found) = self.id_for_name(node, id, name)
             && self.rooms.shares_a_name(found)
             && let NameResolution::Room(room) = self.rooms.resolve_historic(name, since.ms())
             && !is_named_otherwise(room)

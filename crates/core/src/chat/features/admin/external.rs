@@ -1,0 +1,133 @@
+//! Inviting external members, and converting accounts. `rooms/external.rs` says what is hidden from them.
+
+pub use chatty_protocol::features::admin::external::*;
+
+use super::audit::Draft;
+
+use crate::chat::features::invite::{self, Invite, InvitationId};
+use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell as _, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::registers::{self, EXTERNAL};
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::request::write::Author;
+use crate::node::setting_table::{GUESTS, Setting};
+use crate::text;
+use crate::types::audit::AuditAction;
+use crate::types::id::AccountId;
+use crate::wire::session::{Item, Why};
+
+pub(crate) fn status(rooms: &Rooms, account: AccountId) -> Option<ExternalStatus> {
+    let external = rooms.external(account);
+    (external.is_some() || rooms.has(registers::external(account))).then(|| ExternalStatus::new(external))
+}
+
+/// Sends the external members of a list that follows.
+pub(super) fn announce(context: &mut RequestContext<'_>, accounts: Vec<(AccountId, External)>) {
+    if !accounts.is_empty() {
+        context.answer(Item::Fact(ExternalAccounts::new(accounts).to_fact()));
+    }
+}
+
+/// Refuses a setting with which an external member could come back as a stranger, and see everything.
+pub(crate) fn check_setting(rooms: &Rooms, setting: Setting, value: Option<&str>) -> Result<(), Refusal> {
+    if setting != GUESTS || value != Some("yes") || !rooms.has_external_members() {
+        return Ok(());
+    }
+    let reason = text!("external-members-exist", "this chat has external members, so people can only join by invitation; make them full members or delete their accounts first");
+    Err((Why::Conflict, reason))
+}
+
+fn check_possible(context: &RequestContext<'_>) -> Result<(), Refusal> {
+    context.node.check_feature(EXTERNAL).map_err(|error| (Why::Forbidden, error))?;
+    if !context.chat.admits_strangers(context.node) {
+        return Ok(());
+    }
+    let reason = text!("external-needs-closed-chat", "external members need a chat that strangers can't join; turn off \"Anyone can join\" first");
+    Err((Why::Conflict, reason))
+}
+
+/// Marks an invitation that is about to be written. The mark comes first in the log, so no server has only the invitation.
+pub(crate) fn mark_invitation(context: &mut RequestContext<'_>, id: u128) -> Result<(), Refusal> {
+    context.change_as(Author::without_session(context.account()), registers::admits_external(id), &()).map(drop)
+}
+
+const fn as_invite(request: &InviteExternal) -> Invite {
+    Invite { room: Some(request.room), until_ms: request.until_ms, people: request.people }
+}
+
+impl FeatureHandler for InviteExternal {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rule("An inviter who moderates the room", |request, context| {
+            context.require_rank(ChatRank::Inviter)?;
+            
+            invite::authorize_invitation(&as_invite(request), context)
+        }),
+        Audit::One(&[AuditAction::ExternalInvitationCreated]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        check_possible(context)?;
+        invite::create(&as_invite(self), context, |context, id| {
+            let draft = Draft::new(AuditAction::ExternalInvitationCreated, context.account());
+            context.audit(draft.room(self.room).until(self.until_ms).detail(&InvitationId::of(id).to_string()));
+            mark_invitation(context, id)
+        })
+    }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        as_invite(self).execute_retry(context)
+    }
+}
+
+impl FeatureHandler for SetExternal {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Administrator),
+        Audit::One(&[AuditAction::MadeExternal, AuditAction::MadeFullMember]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (Self { account, external, .. }, rooms) = (*self, context.rooms());
+        context.require_authority_over(account, None)?;
+        if rooms.wanted_nick(account).is_none() {
+            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
+        }
+        rooms.require_account(account)?;
+        // A write would end a full member's roles.
+        if rooms.external(account) == external && (external.is_none() || context.is_caught_up()) {
+            context.done();
+            return Ok(());
+        }
+        let mut draft = Draft::new(AuditAction::MadeFullMember, context.account());
+        if let Some(External { ends_ms, .. }) = external {
+            if account == context.account() || account.is_app() {
+                return Err((Why::Forbidden, text!("external-not-possible", "you can't make yourself or an app an external member")));
+            }
+            check_possible(context)?;
+            draft = Draft::new(AuditAction::MadeExternal, context.account()).until(ends_ms.unwrap_or(0));
+        }
+        context.audit(draft.target(account));
+        context.change(registers::external(account), &external)?;
+        context.done();
+        Ok(())
+    }
+}
+
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    let subject = context.subject();
+    context.review_sessions(subject);
+    context.people_watchers().any_profile_changed();
+    for room in Vec::from_iter(context.rooms().memberships(subject)) {
+        context.members_changed(room);
+    }
+    super::administrators::changed(context);
+}

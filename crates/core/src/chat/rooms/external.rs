@@ -1,0 +1,70 @@
+//! Who is an external member, and what is hidden from them.
+
+use super::{Refusal, Rooms};
+use crate::bugs::bug;
+use crate::chat::access::is_admitted;
+use crate::chat::features::admin::external::External;
+use crate::chat::registers::{self, EXTERNAL};
+use crate::store::register::RegisterKey;
+use crate::text;
+use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::Why;
+
+impl Rooms {
+    /// An external member's terms. Without a record, the ID decides, so that a server that lacks the record can tell too.
+    pub(crate) fn external(&self, account: AccountId) -> Option<External> {
+        let by_id = (account.is_of_external() && !bug!(ExternalNeedsRecord)).then(External::default);
+        let stored = self.get_or(registers::external(account), Some(External::default()));
+        stored.unwrap_or(by_id).filter(|_| self.owner != Some(account))
+    }
+
+    pub(crate) fn is_external(&self, account: AccountId) -> bool {
+        self.external(account).is_some()
+    }
+
+    /// While there are any, nobody joins without an invitation.
+    pub(crate) fn has_external_members(&self) -> bool {
+        let mut accounts = self.subjects(EXTERNAL, RoomId::cluster()).map(AccountId::new);
+        accounts.any(|account| self.is_external(account) && !self.is_account_deleted(account))
+    }
+
+    /// Whether the role in this register still counts. Becoming an external member ends it permanently.
+    pub(super) fn keeps_role(&self, account: AccountId, register: &RegisterKey) -> bool {
+        !self.is_external(account) && self.winner(&registers::external(account).raw()) <= self.winner(register)
+    }
+
+    fn share_a_room(&self, one: AccountId, other: AccountId) -> bool {
+        let mut rooms = self.memberships(other).chain(self.identity_rooms(other));
+        one == other || rooms.any(|room| self.is_member(room, one) && self.name(room).is_some())
+    }
+
+    /// Whether a user must be treated as nonexistent for a viewer.
+    pub(crate) fn hides_user(&self, viewer: AccountId, user: AccountId) -> bool {
+        self.is_external(viewer)
+            && !self.share_a_room(viewer, user)
+            && !self.has_direct(RoomId::direct(viewer, user))
+            && !bug!(ExternalSeesEveryone)
+    }
+
+    /// The same for a room.
+    pub(crate) fn hides_room(&self, viewer: AccountId, room: RoomId) -> bool {
+        self.is_external(viewer) && self.membership(room, viewer).is_none() && !is_admitted(self, room, viewer)
+    }
+
+    /// The holder of a nickname, unless they are hidden from the viewer.
+    pub(crate) fn account_for(&self, viewer: AccountId, nick: &str) -> Option<AccountId> {
+        self.account(nick).filter(|user| !self.hides_user(viewer, *user))
+    }
+
+    /// Checks that two users can write to each other.
+    pub(crate) fn check_direct(&self, from: AccountId, to: AccountId) -> Result<(), Refusal> {
+        if self.hides_user(from, to) {
+            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
+        }
+        if !(self.is_external(from) || self.is_external(to)) || self.share_a_room(from, to) {
+            return Ok(());
+        }
+        let reason = text!("external-needs-shared-room", "external members can only exchange messages with the people in their rooms");
+        Err((Why::Forbidden, reason))
+    }
+}

@@ -1,0 +1,184 @@
+//! External members. What one receives must be the same in a copy of the chat that lacks all that is hidden from them.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use chatty_core::chat::features::account::gateway::StartGateway;
+use chatty_core::chat::features::admin::external::InviteExternal;
+use chatty_core::chat::features::invite::UseInvitation;
+use chatty_core::chat::features::members::profile::Profile;
+use chatty_core::chat::features::timeline::conversations::FollowAccount;
+use chatty_core::id::{AccountId, Mid, RequestId, RoomId};
+use chatty_core::kit::feature_request;
+use chatty_core::session::{Attach, CLIENT_MINOR, Direct, Item, Opened, Request};
+use chatty_core::store::register::RegisterKey;
+use chatty_core::time::Hlc;
+use chatty_core::types::setting_table::GUESTS;
+use chatty_core::vector::Vector;
+
+use super::cluster::{Cluster, SERVERS, Session};
+use super::draw::{Draw, Intent, Scope};
+use super::model::{Kind, stored};
+use super::steps::{ACTIONS, ActionKind, BETWEEN_STEPS, RequestKind};
+use super::{Explorer, Rule};
+
+const REQUESTS_COMPARED: usize = 60;
+/// Their responses may depend on what is hidden: through a link that leads to it, a cursor or a counter.
+const NOT_COMPARED: [&str; 5] = ["UseInvitation", "GetIdentityOffer", "ClaimIdentity", "GetCursor", "Verify"];
+
+/// The rooms that a user has nothing to do with, and the users who have nothing to do with the others.
+fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet<AccountId>) {
+    let (known, model) = (explorer.knowledge(0), &explorer.model);
+    let rooms = known.rooms();
+    let is_own = |room: &RoomId| rooms.membership(*room, viewer).is_some() || rooms.feature(stored::ADMISSIONS, *room, viewer.bits()).is_some();
+    let (own, others): (BTreeSet<_>, BTreeSet<_>) = rooms.rooms().map(|(room, _)| room).partition(is_own);
+    let events = explorer.cluster.servers.disks[0].logs.values().flatten();
+    let authors = BTreeSet::from_iter(events.filter(|it| own.contains(&it.event.room)).map(|it| it.event.actor));
+    let is_involved = |user: &AccountId| {
+        *user == viewer
+            || authors.contains(user)
+            || own.iter().any(|room| rooms.membership(*room, *user).is_some())
+            || rooms.has_direct(RoomId::direct(viewer, *user))
+    };
+    (others, model.users.iter().map(|(_, user)| user.0).filter(|user| !is_involved(user)).collect())
+}
+
+fn remove(cluster: &mut Cluster, rooms: &BTreeSet<RoomId>, users: &BTreeSet<AccountId>) {
+    let is_gone = |room: &RoomId| rooms.contains(room) || users.iter().any(|user| RoomId::own(*user) == *room);
+    for disk in &mut cluster.servers.disks {
+        disk.places.retain(|room, _| !is_gone(room));
+        disk.registers.retain(|register, _| match register {
+            RegisterKey::Nick(user) => !users.contains(user),
+            RegisterKey::Feature(stored::DEFAULT_ROOMS | stored::USER_GROUPS, ..) => false,
+            RegisterKey::Feature(stored::APPS, _, app) => !users.contains(&AccountId::new(*app)),
+            RegisterKey::Room(room) | RegisterKey::Topic(room) | RegisterKey::Member(room, _) | RegisterKey::Role(room, _) | RegisterKey::Feature(_, room, _) => !is_gone(room),
+            _ => true,
+        });
+    }
+}
+
+fn attach(token: &[u8], rooms: Vec<Opened>) -> Request {
+    let (token, cursor, direct) = (token.to_vec(), Vector::new(), Direct::Take);
+    Request::Attach(Attach { minor: CLIENT_MINOR, token, nick: None, cursor, rooms, direct })
+}
+
+/// Takes what a session has received, without cursors and counters.
+fn take(cluster: &mut Cluster, session: Session) -> Vec<Item> {
+    let own = cluster.servers.delivered.drain(..).filter(|it| it.sessions.contains(&session.id));
+    let plain = |mut item: Item| {
+        match &mut item {
+            Item::Token(_) => return None,
+            Item::Welcome(welcome) => welcome.token.clear(),
+            Item::Status(status) => status.vector = Vector::new(),
+            _ => {}
+        }
+        Some(item)
+    };
+    own.map(|it| Arc::unwrap_or_clone(it.item)).filter_map(plain).collect()
+}
+
+impl Explorer {
+    pub(super) fn close_to_strangers(&mut self, server: usize) {
+        _ = self.cluster.operate(server, |replica, now| replica.store_setting(now, GUESTS, Some("no")));
+    }
+
+    /// The owner invites a newcomer, who joins at this server.
+    pub(super) fn add_external(&mut self, server: usize) -> bool {
+        self.invite_external(server).is_some()
+    }
+
+    fn invite_external(&mut self, server: usize) -> Option<usize> {
+        let known = self.knowledge(server);
+        let mut all = self.model.credentials.iter().map(|(_, it)| it);
+        let owner = all.rposition(|it| known.is_owner(it.holder.account) && it.holder.kind.is_full() && !it.has_failed)?;
+        let room = self.dice.pick(&self.model.rooms)?.1.0;
+        self.perform(server, Some(owner), RequestKind::numbered::<InviteExternal>(), room, AccountId::default())?;
+        self.close_to_strangers(server);
+        // A newcomer presents any link of the model.
+        let link = self.model.links.last()?.clone();
+        let (secret, name) = (link.1.secret.clone(), format!("xan{}", self.dice.number() % 1000));
+        let links = std::mem::replace(&mut self.model.links, vec![link]);
+        self.tell(|_| format!("s{}: {name} arrives with that link", server + 1));
+        let index = self.add_newcomer(server, Kind::Guest, &name);
+        self.model.links = links;
+        let credential = self.credential(index?).clone();
+        if !credential.holder.account.is_of_external() {
+            self.report(Rule::Scope, "an invitation for external members admitted someone else");
+        }
+        self.ask(credential.session?, &UseInvitation { secret });
+        index
+    }
+
+    pub(super) fn compare_for_external(&mut self, server: usize) -> bool {
+        let known = self.knowledge(server);
+        let mut all = self.model.credentials.iter().map(|(_, it)| it);
+        let found = all.rposition(|it| known.is_external(it.holder.account) && !it.has_failed);
+        let Some(index) = found.or_else(|| self.invite_external(server)) else { return false };
+        self.check_deliveries();
+        let Some(difference) = self.clone().compare(server, index) else { return false };
+        if let Err((name, [with, without])) = difference {
+            self.tell(|_| format!("s{}: an external member receives {with:?} instead of {without:?}", server + 1));
+            self.report(Rule::Privacy, format!("{name} tells an external member what is hidden"));
+        }
+        true
+    }
+
+    /// Returns the first request after which the two chats differ, or `None` if the user can't take part.
+    fn compare(mut self, server: usize, index: usize) -> Option<Result<(), (&'static str, [Vec<Item>; 2])>> {
+        let credential = self.credential(index).clone();
+        let (me, holder) = (credential.holder.account, credential.holder);
+        self.cluster.partition(None);
+        self.cluster.advance(Duration::from_secs(2));
+        if !self.cluster.is_converged() || !self.knowledge(0).is_external(me) {
+            return None;
+        }
+        let (rooms, users) = hidden(&self, me);
+        let mut chats = [self.cluster.clone(), self.cluster.clone()];
+        remove(&mut chats[1], &rooms, &users);
+        let (is_cut_off, is_gateway) = (self.dice.flip(), self.dice.one_in(3));
+        let since = Hlc::at_ms(self.cluster.now_ms());
+        let open = Vec::from_iter(self.model.rooms.iter().map(|(_, it)| Opened { room: it.1.clone(), since }));
+        let sessions = chats.each_mut().map(|chat| {
+            (0..SERVERS).for_each(|n| chat.restart(n));
+            chat.partition(is_cut_off.then_some(server));
+            let session = chat.connect(server);
+            if is_gateway {
+                let gateway = StartGateway { profile: Profile::default(), device: "irc".into(), fetches_history: false };
+                chat.send(session, feature_request(RequestId(0), Mid::new(0), &gateway));
+            }
+            chat.exchange(session, RequestId(u64::MAX), &attach(&credential.token, open.clone()));
+            chat.send(session, feature_request(RequestId(0), Mid::new(0), &FollowAccount {}));
+            session
+        });
+        // The hidden users are online in the chat that has them.
+        for (_, other) in self.model.credentials.iter().filter(|(_, it)| users.contains(&it.holder.account) && !it.token.is_empty()) {
+            let session = chats[0].connect((server + 1) % SERVERS);
+            chats[0].send(session, attach(&other.token, Vec::new()));
+        }
+        let mut name = "Attach";
+        for _ in 0..REQUESTS_COMPARED {
+            chats.iter_mut().for_each(|chat| chat.advance(BETWEEN_STEPS));
+            let received = [0, 1].map(|n| take(&mut chats[n], sessions[n]));
+            if received[0] != received[1] {
+                return Some(Err((name, received)));
+            }
+            if !chats[0].is_open(sessions[0]) {
+                return (name != "Attach").then_some(Ok(()));
+            }
+            let ActionKind::Request(kind) = ACTIONS[self.dice.below(ACTIONS.len())].kind else { continue };
+            if kind.scope == Scope::Anonymous || NOT_COMPARED.contains(&kind.name) {
+                continue;
+            }
+            self.cluster.servers.now = chats[0].servers.now;
+            let (room, user) = (self.dice.pick(&self.model.rooms)?.1.0, self.dice.pick(&self.model.users)?.1.0);
+            let (request, mid) = (self.cluster.request_id(), self.new_mid());
+            let (holder, scope, need, intent) = (Some(holder.clone()), kind.scope, kind.need, Intent::default());
+            let mut draw = Draw { explorer: &mut self, server, request, mid, holder, me, room, user, scope, need, entries: None, intent };
+            let Some((frame, _)) = (kind.draw)(&mut draw) else { continue };
+            name = kind.name;
+            (0..2).for_each(|n| drop(chats[n].exchange(sessions[n], request, &frame)));
+        }
+        Some(Ok(()))
+    }
+}
