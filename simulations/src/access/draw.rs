@@ -90,8 +90,8 @@ pub(super) enum Scope {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Need {
     Nothing,
-/// Anyone but an external member.
-Internal,
+    /// Anyone but an external member.
+    Internal,
     Moderator,
     /// A moderator, but through a role in the chat only with a full login. The owner need not be in the room.
     Manager,

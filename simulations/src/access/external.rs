@@ -25,16 +25,26 @@ use super::{Explorer, Rule};
 
 const REQUESTS_COMPARED: usize = 60;
 /// Their responses may depend on what is hidden: through a link that leads to it, a cursor or a counter.
-const NOT_COMPARED: [&str; 5] = ["UseInvitation", "GetIdentityOffer", "ClaimIdentity", "GetCursor", "Verify"];
+const NOT_COMPARED: [&str; 5] =
+    ["UseInvitation", "GetIdentityOffer", "ClaimIdentity", "GetCursor", "Verify"];
 
 /// The rooms that a user has nothing to do with, and the users who have nothing to do with the others.
 fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet<AccountId>) {
     let (known, model) = (explorer.knowledge(0), &explorer.model);
     let rooms = known.rooms();
-    let is_own = |room: &RoomId| rooms.membership(*room, viewer).is_some() || rooms.feature(stored::ADMISSIONS, *room, viewer.bits()).is_some();
-    let (own, others): (BTreeSet<_>, BTreeSet<_>) = rooms.rooms().map(|(room, _)| room).partition(is_own);
+    let is_own = |room: &RoomId| {
+        rooms.membership(*room, viewer).is_some()
+            || rooms.feature(stored::ADMISSIONS, *room, viewer.bits()).is_some()
+    };
+    let (own, mut others): (BTreeSet<_>, BTreeSet<_>) =
+        rooms.rooms().map(|(room, _)| room).partition(is_own);
+    // Of two rooms with one name, one has a suffix, which says that the name is taken.
+    let name = |room: &RoomId| rooms.name(*room)?.split('~').next();
+    others.retain(|room| own.iter().all(|it| name(it) != name(room)));
     let events = explorer.cluster.servers.disks[0].logs.values().flatten();
-    let authors = BTreeSet::from_iter(events.filter(|it| own.contains(&it.event.room)).map(|it| it.event.actor));
+    let authors = BTreeSet::from_iter(
+        events.filter(|it| own.contains(&it.event.room)).map(|it| it.event.actor),
+    );
     let is_involved = |user: &AccountId| {
         *user == viewer
             || authors.contains(user)
@@ -45,14 +55,21 @@ fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet
 }
 
 fn remove(cluster: &mut Cluster, rooms: &BTreeSet<RoomId>, users: &BTreeSet<AccountId>) {
-    let is_gone = |room: &RoomId| rooms.contains(room) || users.iter().any(|user| RoomId::own(*user) == *room);
+    let is_gone = |room: &RoomId| {
+        rooms.contains(room) || users.iter().any(|user| RoomId::own(*user) == *room)
+    };
     for disk in &mut cluster.servers.disks {
         disk.places.retain(|room, _| !is_gone(room));
         disk.registers.retain(|register, _| match register {
             RegisterKey::Nick(user) => !users.contains(user),
-            RegisterKey::Feature(stored::DEFAULT_ROOMS | stored::USER_GROUPS, ..) => false,
+            RegisterKey::Feature(stored::USER_GROUPS, ..) => false,
+            RegisterKey::Feature(stored::DEFAULT_ROOMS, _, room) => !is_gone(&RoomId::new(*room)),
             RegisterKey::Feature(stored::APPS, _, app) => !users.contains(&AccountId::new(*app)),
-            RegisterKey::Room(room) | RegisterKey::Topic(room) | RegisterKey::Member(room, _) | RegisterKey::Role(room, _) | RegisterKey::Feature(_, room, _) => !is_gone(room),
+            RegisterKey::Room(room)
+            | RegisterKey::Topic(room)
+            | RegisterKey::Member(room, _)
+            | RegisterKey::Role(room, _)
+            | RegisterKey::Feature(_, room, _) => !is_gone(room),
             _ => true,
         });
     }
@@ -80,7 +97,9 @@ fn take(cluster: &mut Cluster, session: Session) -> Vec<Item> {
 
 impl Explorer {
     pub(super) fn close_to_strangers(&mut self, server: usize) {
-        _ = self.cluster.operate(server, |replica, now| replica.store_setting(now, GUESTS, Some("no")));
+        _ = self
+            .cluster
+            .operate(server, |replica, now| replica.store_setting(now, GUESTS, Some("no")));
     }
 
     /// The owner invites a newcomer, who joins at this server.
@@ -91,9 +110,17 @@ impl Explorer {
     fn invite_external(&mut self, server: usize) -> Option<usize> {
         let known = self.knowledge(server);
         let mut all = self.model.credentials.iter().map(|(_, it)| it);
-        let owner = all.rposition(|it| known.is_owner(it.holder.account) && it.holder.kind.is_full() && !it.has_failed)?;
+        let owner = all.rposition(|it| {
+            known.is_owner(it.holder.account) && it.holder.kind.is_full() && !it.has_failed
+        })?;
         let room = self.dice.pick(&self.model.rooms)?.1.0;
-        self.perform(server, Some(owner), RequestKind::numbered::<InviteExternal>(), room, AccountId::default())?;
+        self.perform(
+            server,
+            Some(owner),
+            RequestKind::numbered::<InviteExternal>(),
+            room,
+            AccountId::default(),
+        )?;
         self.close_to_strangers(server);
         // A newcomer presents any link of the model.
         let link = self.model.links.last()?.clone();
@@ -118,14 +145,25 @@ impl Explorer {
         self.check_deliveries();
         let Some(difference) = self.clone().compare(server, index) else { return false };
         if let Err((name, [with, without])) = difference {
-            self.tell(|_| format!("s{}: an external member receives {with:?} instead of {without:?}", server + 1));
+            let same = with.iter().zip(&without).take_while(|(one, other)| one == other).count();
+            let (with, without) = (with.get(same), without.get(same));
+            self.tell(|_| {
+                format!(
+                    "s{}: an external member receives {with:?} instead of {without:?}",
+                    server + 1
+                )
+            });
             self.report(Rule::Privacy, format!("{name} tells an external member what is hidden"));
         }
         true
     }
 
     /// Returns the first request after which the two chats differ, or `None` if the user can't take part.
-    fn compare(mut self, server: usize, index: usize) -> Option<Result<(), (&'static str, [Vec<Item>; 2])>> {
+    fn compare(
+        mut self,
+        server: usize,
+        index: usize,
+    ) -> Option<Result<(), (&'static str, [Vec<Item>; 2])>> {
         let credential = self.credential(index).clone();
         let (me, holder) = (credential.holder.account, credential.holder);
         self.cluster.partition(None);
@@ -138,13 +176,19 @@ impl Explorer {
         remove(&mut chats[1], &rooms, &users);
         let (is_cut_off, is_gateway) = (self.dice.flip(), self.dice.one_in(3));
         let since = Hlc::at_ms(self.cluster.now_ms());
-        let open = Vec::from_iter(self.model.rooms.iter().map(|(_, it)| Opened { room: it.1.clone(), since }));
+        let open = Vec::from_iter(
+            self.model.rooms.iter().map(|(_, it)| Opened { room: it.1.clone(), since }),
+        );
         let sessions = chats.each_mut().map(|chat| {
             (0..SERVERS).for_each(|n| chat.restart(n));
             chat.partition(is_cut_off.then_some(server));
             let session = chat.connect(server);
             if is_gateway {
-                let gateway = StartGateway { profile: Profile::default(), device: "irc".into(), fetches_history: false };
+                let gateway = StartGateway {
+                    profile: Profile::default(),
+                    device: "irc".into(),
+                    fetches_history: false,
+                };
                 chat.send(session, feature_request(RequestId(0), Mid::new(0), &gateway));
             }
             chat.exchange(session, RequestId(u64::MAX), &attach(&credential.token, open.clone()));
@@ -152,7 +196,12 @@ impl Explorer {
             session
         });
         // The hidden users are online in the chat that has them.
-        for (_, other) in self.model.credentials.iter().filter(|(_, it)| users.contains(&it.holder.account) && !it.token.is_empty()) {
+        for (_, other) in self
+            .model
+            .credentials
+            .iter()
+            .filter(|(_, it)| users.contains(&it.holder.account) && !it.token.is_empty())
+        {
             let session = chats[0].connect((server + 1) % SERVERS);
             chats[0].send(session, attach(&other.token, Vec::new()));
         }
@@ -166,15 +215,32 @@ impl Explorer {
             if !chats[0].is_open(sessions[0]) {
                 return (name != "Attach").then_some(Ok(()));
             }
-            let ActionKind::Request(kind) = ACTIONS[self.dice.below(ACTIONS.len())].kind else { continue };
+            let ActionKind::Request(kind) = ACTIONS[self.dice.below(ACTIONS.len())].kind else {
+                continue;
+            };
             if kind.scope == Scope::Anonymous || NOT_COMPARED.contains(&kind.name) {
                 continue;
             }
             self.cluster.servers.now = chats[0].servers.now;
-            let (room, user) = (self.dice.pick(&self.model.rooms)?.1.0, self.dice.pick(&self.model.users)?.1.0);
+            let (room, user) =
+                (self.dice.pick(&self.model.rooms)?.1.0, self.dice.pick(&self.model.users)?.1.0);
             let (request, mid) = (self.cluster.request_id(), self.new_mid());
-            let (holder, scope, need, intent) = (Some(holder.clone()), kind.scope, kind.need, Intent::default());
-            let mut draw = Draw { explorer: &mut self, server, request, mid, holder, me, room, user, scope, need, entries: None, intent };
+            let (holder, scope, need, intent) =
+                (Some(holder.clone()), kind.scope, kind.need, Intent::default());
+            let mut draw = Draw {
+                explorer: &mut self,
+                server,
+                request,
+                mid,
+                holder,
+                me,
+                room,
+                user,
+                scope,
+                need,
+                entries: None,
+                intent,
+            };
             let Some((frame, _)) = (kind.draw)(&mut draw) else { continue };
             name = kind.name;
             (0..2).for_each(|n| drop(chats[n].exchange(sessions[n], request, &frame)));

@@ -32,9 +32,9 @@ pub(super) mod stored {
     pub const MODES: u16 = 38;
     pub const MASKS: u16 = 39;
     pub const DEFAULT_ROOMS: u16 = 57;
-pub const SIGN_ONS: u16 = 63;
-pub const APPS: u16 = 81;
-pub const USER_GROUPS: u16 = 84;
+    pub const SIGN_ONS: u16 = 63;
+    pub const APPS: u16 = 81;
+    pub const USER_GROUPS: u16 = 84;
 }
 
 pub(super) const FULL_MEMBER: u64 = 1;
@@ -44,8 +44,8 @@ pub(super) const FULL_MEMBER: u64 = 1;
 pub(super) enum Subject {
     Administrator(AccountId),
     SuspendedUntil(AccountId),
-/// When their access ends, or [`FULL_MEMBER`].
-External(AccountId),
+    /// When their access ends, or [`FULL_MEMBER`].
+    External(AccountId),
     FactorRequired,
     /// The number from which the password is made. So is that of a factor.
     Password(AccountId),
@@ -296,15 +296,17 @@ impl<'a> Knowledge<'a> {
     }
 
     pub(super) fn is_external(self, account: AccountId) -> bool {
-let stored = self.value(Subject::External(account));
-(stored > FULL_MEMBER || (stored == 0 && account.is_of_external())) && !self.is_owner(account)
-}
+        let stored = self.value(Subject::External(account));
+        (stored > FULL_MEMBER || (stored == 0 && account.is_of_external()))
+            && !self.is_owner(account)
+    }
 
-pub(super) fn is_administrator(self, account: AccountId) -> bool {
+    pub(super) fn is_administrator(self, account: AccountId) -> bool {
         let is_by_group = self.holds(Subject::ProviderAdministrator(account))
             && self.holds(Subject::Linked(account))
             && !self.has_lapsed(account);
-        (is_by_group || self.holds(Subject::Administrator(account))) && !self.is_external(account)
+        (is_by_group || self.holds(Subject::Administrator(account)))
+            && !self.is_external(account)
             && !self.rooms().is_account_deleted(account)
     }
 
@@ -328,14 +330,16 @@ pub(super) fn is_administrator(self, account: AccountId) -> bool {
     pub(super) fn inactivity(self, account: AccountId) -> Option<Inactivity> {
         let (is_owner, soon_ms) = (self.is_owner(account), self.cluster.now_ms() + 60_000);
         // Sessions end within a second.
-let has_ended = (FULL_MEMBER + 1..self.cluster.now_ms() - 2000).contains(&self.value(Subject::External(account)));
-let lacks_factor = self.holds(Subject::FactorRequired)
+        let has_ended = (FULL_MEMBER + 1..self.cluster.now_ms() - 2000)
+            .contains(&self.value(Subject::External(account)));
+        let lacks_factor = self.holds(Subject::FactorRequired)
             && self.holds(Subject::Password(account))
             && !self.holds(Subject::Factor(account))
             && !self.was_ever_set(Subject::Linked(account));
         if self.rooms().is_account_deleted(account) {
             Some(Inactivity::Deleted)
-        } else if !is_owner && (self.value(Subject::SuspendedUntil(account)) > soon_ms || has_ended) {
+        } else if !is_owner && (self.value(Subject::SuspendedUntil(account)) > soon_ms || has_ended)
+        {
             Some(Inactivity::Suspended)
         } else if !is_owner && self.has_lapsed(account) {
             let is_refused = self.holds(Subject::Refused(account));
@@ -383,7 +387,8 @@ let lacks_factor = self.holds(Subject::FactorRequired)
 
     /// Whether roles count for a user in a room.
     pub(super) fn is_inside(self, room: RoomId, account: AccountId) -> bool {
-        !(self.is_private(room) || self.is_external(account)) || self.rooms().is_member(room, account)
+        !(self.is_private(room) || self.is_external(account))
+            || self.rooms().is_member(room, account)
     }
 
     pub(super) fn has_room_role(self, room: RoomId, account: AccountId, rank: Rank) -> bool {

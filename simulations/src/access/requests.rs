@@ -8,7 +8,8 @@ use chatty_core::chat::features::account::{
 };
 use chatty_core::chat::features::admin::{
     account_list::*, administrators::*, appoint::*, audit::*, census::*, chat_name::*,
-    cluster_settings::*, external::*, free_name::*, health::*, identities::*, owner::*, roster::*, suspend::*,
+    cluster_settings::*, external::*, free_name::*, health::*, identities::*, owner::*, roster::*,
+    suspend::*,
 };
 use chatty_core::chat::features::apps::*;
 use chatty_core::chat::features::call::*;
@@ -66,9 +67,9 @@ use super::Explorer;
 use super::cluster::{FILE_BYTES, PUSH_SERVICE};
 use super::draw::USER_GROUP;
 use super::draw::{Draw, Entries, Need, Scope, password, seed_bytes};
+use super::model::FULL_MEMBER;
 use super::model::{Canary, Credential, Kind, Link, Subject, Webhook, canary_text};
 use chatty_core::event::Identity;
-use super::model::FULL_MEMBER;
 
 const HOUR_MS: u64 = 3_600_000;
 const MONTH_MS: u64 = 720 * HOUR_MS;

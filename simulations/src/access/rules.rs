@@ -1,6 +1,7 @@
 //! Judges a request by what the model expected, and the state and the deliveries after each step.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use chatty_core::chat::access::{Permission, authorize};
 use chatty_core::chat::features::invite::LinkPreview;
@@ -55,8 +56,8 @@ pub(super) struct Snapshot {
     /// The members of the rooms, by server.
     members: BTreeMap<(usize, RoomId), BTreeSet<AccountId>>,
     private: BTreeSet<(usize, RoomId)>,
-external: BTreeSet<(usize, AccountId)>,
-inactive: BTreeSet<(usize, AccountId)>,
+    external: BTreeSet<(usize, AccountId)>,
+    inactive: BTreeSet<(usize, AccountId)>,
     /// Users who became members at another server. A server that catches up may add and remove them in one step.
     unseen_members: BTreeSet<(usize, RoomId, AccountId)>,
 }
@@ -79,7 +80,9 @@ impl Snapshot {
     fn excludes(&self, server: usize, account: AccountId, place: Place) -> bool {
         match place {
             Place::Room(room) => {
-                (self.private.contains(&(server, room)) || self.external.contains(&(server, account))) && self.members.get(&(server, room)).is_some_and(|all| !all.contains(&account))
+                (self.private.contains(&(server, room))
+                    || self.external.contains(&(server, account)))
+                    && self.members.get(&(server, room)).is_some_and(|all| !all.contains(&account))
                     && !self.unseen_members.contains(&(server, room, account))
             }
             Place::Between(one, other) => account != one && account != other,
@@ -94,7 +97,7 @@ impl Knowledge<'_> {
         let has_room_role = self.has_room_role(room, account, Rank::Op);
         match need {
             Need::Nothing => true,
-Need::Internal => !self.is_external(account),
+            Need::Internal => !self.is_external(account),
             Need::Moderator | Need::Manager | Need::RoomRole | Need::Founder
                 if room.is_conversation() =>
             {
@@ -146,7 +149,7 @@ Need::Internal => !self.is_external(account),
             }
             Some(it @ (Inactivity::Suspended | Inactivity::RefusedByProvider)) => format!("{it:?}"),
             _ if self.is_external(creator) => "an external member".into(),
-_ if has_lost_identity => "without the imported identity".into(),
+            _ if has_lost_identity => "without the imported identity".into(),
             _ => return None,
         };
         Some((Rule::Inactive, format!("a webhook posts, although its creator is {what}")))
@@ -165,7 +168,7 @@ _ if has_lost_identity => "without the imported identity".into(),
                 Some((_, Membership::Kicked { .. })) | None
             )
             || self.was_ever_set(Subject::External(creator))
-|| self.holds(Subject::Refused(creator)))
+            || self.holds(Subject::Refused(creator)))
     }
 
     /// Whether the user who made a grant lacks the role for it.
@@ -366,11 +369,11 @@ impl Explorer {
         for server in 0..SERVERS {
             let known = self.knowledge(server);
             for (_, (room, _)) in &self.model.rooms {
-snapshot.members.insert((server, *room), known.rooms().members(*room).collect());
-snapshot.private.extend(known.is_private(*room).then_some((server, *room)));
-}
-let external = self.model.users.iter().filter(|(_, user)| known.is_external(user.0));
-snapshot.external.extend(external.map(|(_, user)| (server, user.0)));
+                snapshot.members.insert((server, *room), known.rooms().members(*room).collect());
+                snapshot.private.extend(known.is_private(*room).then_some((server, *room)));
+            }
+            let external = self.model.users.iter().filter(|(_, user)| known.is_external(user.0));
+            snapshot.external.extend(external.map(|(_, user)| (server, user.0)));
             let subscribers = self.model.subscriptions.values().map(|holder| holder.account);
             let inactive = subscribers.filter(|account| known.inactivity(*account).is_some());
             snapshot.inactive.extend(inactive.map(|account| (server, account)));
@@ -439,8 +442,17 @@ snapshot.external.extend(external.map(|(_, user)| (server, user.0)));
         self.report_all(found);
     }
 
-    /// Servers take a moment to apply a change to calls, so this runs before the next step.
-    pub(super) fn check_calls(&mut self) {
+    /// Servers take a moment to apply a change to calls.
+    fn check_calls(&mut self) {
+        for _ in 0..2 {
+            if !self.call_violations().is_empty() {
+                self.pass(Duration::from_millis(100));
+            }
+        }
+        self.report_all(self.call_violations());
+    }
+
+    fn call_violations(&self) -> Vec<(Rule, String)> {
         let mut found = Vec::new();
         for (known, replica) in (0..SERVERS).map(|n| (self.knowledge(n), self.cluster.replica(n))) {
             for media in
@@ -467,7 +479,7 @@ snapshot.external.extend(external.map(|(_, user)| (server, user.0)));
                 }
             }
         }
-        self.report_all(found);
+        found
     }
 
     /// A server must not send a scheduled message while its author could not.
@@ -496,6 +508,7 @@ snapshot.external.extend(external.map(|(_, user)| (server, user.0)));
     pub(super) fn check_step(&mut self) {
         self.check_deliveries();
         self.check_scheduled();
+        self.check_calls();
         let mut found = Vec::new();
         for (_, credential) in &self.model.credentials {
             if let Some(session) = credential.session.filter(|it| self.cluster.is_open(*it)) {

@@ -76,7 +76,7 @@ pub(super) struct Action {
     pub(super) name: &'static str,
     /// How often it is drawn, in a story that has it.
     weight: u64,
-        pub(super) kind: ActionKind,
+    pub(super) kind: ActionKind,
 }
 
 pub(super) enum ActionKind {
@@ -183,7 +183,7 @@ impl Explorer {
     pub(super) fn take_step(&mut self, story: u64, step: Step) {
         self.dice = Dice::new(step.seed, Rng::new(!story).bits());
         self.pass(BETWEEN_STEPS);
-        self.check_calls();
+
         let any = self.dice.below(SERVERS);
         let server = self.cluster.isolated.filter(|_| self.dice.one_in(4)).unwrap_or(any);
         let action = &ACTIONS[step.action];

@@ -33,7 +33,8 @@ fn external_member_sees_one_public_room_in_every_interface() {
     for command in [&["join"][..], &["who"], &["history"]] {
         let outcome = |room| {
             let result = xan.run(&[command, &[room]].concat());
-            format!("{:?} {:?} {}", result.status, result.objects, result.errors).replace(room, "ROOM")
+            format!("{:?} {:?} {}", result.status, result.objects, result.errors)
+                .replace(room, "ROOM")
         };
         assert_eq!(outcome("staff"), outcome("other"));
     }
@@ -43,9 +44,17 @@ fn external_member_sees_one_public_room_in_every_interface() {
 
     let token = xan.ok(&["token", "create", "test"]).remove(0);
     let authorization = format!("Authorization: Bearer {}", token["token"].as_str().unwrap());
-    let get = |path: &str| http_request("GET", &format!("{}/api/v1{path}", cluster.web_address("s1")), &[&authorization], b"");
+    let get = |path: &str| {
+        http_request(
+            "GET",
+            &format!("{}/api/v1{path}", cluster.web_address("s1")),
+            &[&authorization],
+            b"",
+        )
+    };
     let users = get("/users").ok();
-    let users = users["users"].as_array().unwrap().iter().map(|it| json!([it["nick"], it["external"]]));
+    let users =
+        users["users"].as_array().unwrap().iter().map(|it| json!([it["nick"], it["external"]]));
     assert_eq!(Value::from_iter(users), json!([["ann", false], ["xan", true]]));
     assert_eq!(get("/rooms/staff/messages").status, 404);
 
@@ -56,7 +65,10 @@ fn external_member_sees_one_public_room_in_every_interface() {
         lines.extend(irc.command(command));
     }
     let seen = format!("{lines:?}");
-    assert!(seen.contains("#parents") && !seen.contains("staff") && !seen.contains("bob"), "{seen}");
+    assert!(
+        seen.contains("#parents") && !seen.contains("staff") && !seen.contains("bob"),
+        "{seen}"
+    );
 
     ann.ok(&["add", "staff", "xan"]);
     assert_eq!(xan.history("staff"), ["salaries"]);
@@ -73,8 +85,14 @@ fn guest_of_an_import_becomes_an_external_member() {
     let channel = |id, name, members: &[&str]| json!({"id": id, "name": name, "creator": "U1", "members": members});
     for (file, content) in [
         ("users.json", json!([user("U1", "eva", false), user("U2", "gil", true)])),
-        ("channels.json", json!([channel("C1", "project", &["U1", "U2"]), channel("C2", "staff", &["U1"])])),
-        ("project/2023-11-14.json", json!([{"type": "message", "user": "U2", "ts": "1700000000.000100", "text": "hello"}])),
+        (
+            "channels.json",
+            json!([channel("C1", "project", &["U1", "U2"]), channel("C2", "staff", &["U1"])]),
+        ),
+        (
+            "project/2023-11-14.json",
+            json!([{"type": "message", "user": "U2", "ts": "1700000000.000100", "text": "hello"}]),
+        ),
     ] {
         fs::write(export.join(file), content.to_string()).unwrap();
     }

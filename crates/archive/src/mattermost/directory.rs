@@ -44,7 +44,7 @@ pub(super) struct Directory {
     conversations: BTreeMap<String, Room>,
     users: BTreeMap<String, User>,
     emoji: BTreeMap<String, Emoji>,
-pub(super) guests: BTreeSet<String>,
+    pub(super) guests: BTreeSet<String>,
 }
 
 fn has_role(object: &Value, role: &str) -> bool {
@@ -88,10 +88,10 @@ impl Directory {
             "user" | "bot" => {
                 self.add_memberships(&id, object);
                 let is_guest = has_role(object, "system_guest");
-self.guests.extend(is_guest.then(|| id.clone()));
-self.add_user(source, id, kind == "bot", object);
-return is_guest.then_some(crate::GUEST_NOTE);
-}
+                self.guests.extend(is_guest.then(|| id.clone()));
+                self.add_user(source, id, kind == "bot", object);
+                return is_guest.then_some(crate::GUEST_NOTE);
+            }
             "emoji" => {
                 let path = file_path(source, text(object, "image"));
                 self.emoji.insert(id.clone(), Emoji { name: id, path, ..Emoji::default() });

@@ -40,7 +40,7 @@ pub(crate) struct BulkExport {
     ids: PostIds,
     /// The public channels of teams that some users can't join.
     closed: BTreeSet<String>,
-guests: BTreeSet<String>,
+    guests: BTreeSet<String>,
 }
 
 impl BulkExport {
@@ -91,17 +91,16 @@ impl BulkExport {
             return Err(source.invalid(NO_VERSION));
         }
         let guests = std::mem::take(&mut directory.guests);
-let (names, closed) = directory.finish(catalog);
+        let (names, closed) = directory.finish(catalog);
         survey.name_source(source_name, catalog).map_err(|problem| source.invalid(problem))?;
         Ok(Self { file, names, ids: survey.into_ids(), closed, guests })
     }
 }
 
 impl Reader for BulkExport {
-fn is_guest(&self, user: &str) -> bool {
-self.guests.contains(user)
-}
-
+    fn is_guest(&self, user: &str) -> bool {
+        self.guests.contains(user)
+    }
 
     fn layout(&self) -> Layout {
         Layout::Lines

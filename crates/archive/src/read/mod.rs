@@ -177,11 +177,11 @@ impl Archive {
     }
 
     /// Whether a user was a guest, who could see only the rooms that they were added to.
-pub fn is_guest(&self, user: &str) -> bool {
-self.input.reader.is_guest(user)
-}
+    pub fn is_guest(&self, user: &str) -> bool {
+        self.input.reader.is_guest(user)
+    }
 
-/// Its messages, oldest first. Each has an author's name, a valid text and valid reactions.
+    /// Its messages, oldest first. Each has an author's name, a valid text and valid reactions.
     pub fn messages(&self) -> Messages<'_> {
         Messages { archive: self, next: 0, window: Vec::new().into_iter().flatten() }
     }

@@ -18,9 +18,9 @@ pub(crate) trait Reader: Send + Sync {
     /// How its files separate their records.
     fn layout(&self) -> Layout;
 
-fn is_guest(&self, _user: &str) -> bool {
-false
-}
+    fn is_guest(&self, _user: &str) -> bool {
+        false
+    }
 
     /// The files that hold messages.
     fn files(&self, source: &Source) -> Vec<String>;

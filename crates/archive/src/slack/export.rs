@@ -42,7 +42,7 @@ pub(crate) struct Workspace {
     uploads: Uploads,
     /// The files that hold messages.
     days: Vec<String>,
-guests: BTreeSet<String>,
+    guests: BTreeSet<String>,
 }
 
 impl Workspace {
@@ -105,10 +105,9 @@ impl Workspace {
 }
 
 impl Reader for Workspace {
-fn is_guest(&self, user: &str) -> bool {
-self.guests.contains(user)
-}
-
+    fn is_guest(&self, user: &str) -> bool {
+        self.guests.contains(user)
+    }
 
     fn layout(&self) -> Layout {
         Layout::Array

@@ -31,15 +31,20 @@ impl Chat {
     }
 
     /// Like [`Self::create_invitation`], for external members.
-///
-/// # Errors
-/// See [`Failure`].
-pub async fn invite_external(&self, room: &str, until_ms: u64, people: u32) -> Result<CreatedInvitation, Failure> {
-let request = InviteExternal::new(self.room_id(room).await?, until_ms, people);
-self.query_updates(request).await?.pop().ok_or_else(unexpected_answer)
-}
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn invite_external(
+        &self,
+        room: &str,
+        until_ms: u64,
+        people: u32,
+    ) -> Result<CreatedInvitation, Failure> {
+        let request = InviteExternal::new(self.room_id(room).await?, until_ms, people);
+        self.query_updates(request).await?.pop().ok_or_else(unexpected_answer)
+    }
 
-/// The active invitations that this user can revoke, newest first: their own, and those to the rooms that they
+    /// The active invitations that this user can revoke, newest first: their own, and those to the rooms that they
     /// moderate. The owner gets all.
     ///
     /// # Errors

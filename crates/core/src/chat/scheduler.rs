@@ -231,7 +231,9 @@ fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled)
 fn can_post(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> bool {
     let Identity { room, account, .. } = plan.message;
     match plan.content.to {
-        Some(to) => !chat.rooms.is_account_deleted(to) && chat.rooms.check_direct(account, to).is_ok(),
+        Some(to) => {
+            !chat.rooms.is_account_deleted(to) && chat.rooms.check_direct(account, to).is_ok()
+        }
         None => {
             chat.rooms.name(room).is_some()
                 && chat.check_access(now_ms, account, room, Permission::Say).is_ok()

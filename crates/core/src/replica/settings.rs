@@ -2,6 +2,7 @@
 
 use super::Replica;
 use crate::chat::features::admin::cluster_settings::erasure_query;
+use crate::chat::features::admin::external;
 use crate::chat::registers;
 use crate::chat::sessions::request::write::Author;
 use crate::node::setting_table::{Setting, SettingValues};
@@ -10,7 +11,6 @@ use crate::store::Query;
 use crate::types::id::{AccountId, EventId};
 use crate::types::time::Now;
 use crate::types::vector::Vector;
-use crate::chat::features::admin::external;
 
 impl Replica {
     /// Records whether the configuration admits guests on any listener. If not, the directory lists everyone.
@@ -50,8 +50,9 @@ impl Replica {
         setting: Setting,
         value: Option<&str>,
     ) -> Result<EventId, String> {
-        external::check_setting(&self.chat.rooms, setting, value).map_err(|(_, reason)| String::from(reason))?;
-let (now, by) = (self.node.tick(now), Author::without_session(AccountId::new(0)));
+        external::check_setting(&self.chat.rooms, setting, value)
+            .map_err(|(_, reason)| String::from(reason))?;
+        let (now, by) = (self.node.tick(now), Author::without_session(AccountId::new(0)));
         let written = self.chat.write_change(
             &mut self.node,
             now,

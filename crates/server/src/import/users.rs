@@ -34,7 +34,7 @@ pub(super) fn send(
         }
         let has_profile = user != without_profile(record);
         user.is_external = archive.is_guest(&record.id);
-let Response::User { is_new, stores_profile } = server.call(&Request::User(user))? else {
+        let Response::User { is_new, stores_profile } = server.call(&Request::User(user))? else {
             return Err(unexpected());
         };
         if has_profile && !stores_profile {

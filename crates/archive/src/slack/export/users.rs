@@ -99,7 +99,9 @@ impl Users {
     /// Adds the users and the source to the catalog, and collects the guests. Returns the users' names by ID.
     pub(super) fn finish(
         mut self,
-        is_grid: bool, guests: &mut BTreeSet<String>, catalog: &mut Catalog,
+        is_grid: bool,
+        guests: &mut BTreeSet<String>,
+        catalog: &mut Catalog,
     ) -> BTreeMap<String, String> {
         while self.rename_namesakes() {}
         let own = self.teams.iter().max_by_key(|(_, team)| *team).map_or("", |(id, _)| id);
@@ -113,8 +115,8 @@ impl Users {
             let is_external = !is_grid && !team.is_empty() && team != own;
             if (is_guest || is_external) && !user.bot && !user.deactivated {
                 catalog.notes.add(crate::GUEST_NOTE, || user.name.clone());
-guests.insert(id.clone());
-}
+                guests.insert(id.clone());
+            }
             names.insert(id, user.name.clone());
             catalog.add_user(user);
         }

@@ -369,9 +369,9 @@ pub enum Command {
         /// How many people may use it.
         #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10_000))]
         people: u32,
-/// Newcomers become external members, who see only the rooms that they are added to, and the people in those.
-#[arg(long, requires = "room")]
-external: bool,
+        /// Newcomers become external members, who see only the rooms that they are added to, and the people in those.
+        #[arg(long, requires = "room")]
+        external: bool,
     },
     /// Create, list or revoke a room's webhooks.
     ///

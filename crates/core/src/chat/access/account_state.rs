@@ -93,7 +93,9 @@ pub(crate) fn check_active(
         Inactivity::Suspended | Inactivity::LacksFactor | Inactivity::SignOnExpired => false,
     };
     // An external member could read the app's rooms with its token.
-let is_inactive = |(user, _)| check_active(rooms, now_ms, user, Scope::Webhook).is_err() || rooms.is_external(user);
+    let is_inactive = |(user, _)| {
+        check_active(rooms, now_ms, user, Scope::Webhook).is_err() || rooms.is_external(user)
+    };
     if rooms.app(account).is_some_and(is_inactive) {
         let reason = text!(
             "app-paused",
@@ -125,9 +127,12 @@ pub(crate) fn factor_required() -> Refusal {
 /// The message for a currently suspended user, or `None` if not suspended. The owner never is.
 pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Text> {
     if rooms.external(account).and_then(|it| it.ends_ms).is_some_and(|ends_ms| ends_ms <= now_ms) {
-return Some(text!("external-ended", "your access has ended; ask an administrator to extend it"));
-}
-let (term, reason, _) = rooms.get(registers::suspension(account))?;
+        return Some(text!(
+            "external-ended",
+            "your access has ended; ask an administrator to extend it"
+        ));
+    }
+    let (term, reason, _) = rooms.get(registers::suspension(account))?;
     let duration = match term {
         Term::Over => return None,
         Term::Until(until_ms) => Some(format_duration(until_ms.checked_sub(now_ms)?)?),

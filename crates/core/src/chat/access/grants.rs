@@ -61,7 +61,7 @@ impl<'a> Grantor<'a> {
         let register = registers::suspension(self.account).raw();
         let at_the_time = suspension(self.rooms, self.granted.hlc.ms(), self.account);
         let stayed_internal = self.is_unchanged(registers::external(self.account).raw());
-self.was_owner || self.is_unchanged(register) && at_the_time.is_none() && stayed_internal
+        self.was_owner || self.is_unchanged(register) && at_the_time.is_none() && stayed_internal
     }
 
     fn kept_role(&self, room: RoomId) -> bool {

@@ -23,6 +23,7 @@ use chatty_protocol::features::room::modes::MaskList;
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
 
 use crate::bugs::bug;
+use crate::chat::registers::EXTERNAL;
 use crate::chat::rooms::Refusal;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::bans::StoredBan;
@@ -34,7 +35,6 @@ use crate::chat::rooms::rules::is_archived;
 use crate::store::register::Membership;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
-use crate::chat::registers::EXTERNAL;
 pub(crate) use account_state::{Inactivity, check_active, factor_required, is_removed, suspension};
 pub use chatty_protocol::features::room::flags::archived_reason;
 pub(crate) use denied::{
@@ -211,7 +211,7 @@ pub(crate) fn check_permission(
     permission: Permission,
 ) -> Result<(), Denied> {
     let rules = rules_for(rooms, room, by);
-let removal = match uncommitted {
+    let removal = match uncommitted {
         Some(removal) if removal.ban.is_some() => Some(removal),
         uncommitted => removal_of(rooms, now_ms, by, room).or(uncommitted),
     };
@@ -302,8 +302,12 @@ pub(crate) fn role_suffices(
 
 /// A room's rules as they apply to a user. For an external member, every room is private and hidden.
 fn rules_for(rooms: &Rooms, room: RoomId, account: AccountId) -> RoomRules {
-let rules = RoomRules::of(rooms, room);
-if rooms.is_external(account) { RoomRules { door: Door::Invited, listing: Listing::Hidden, ..rules } } else { rules }
+    let rules = RoomRules::of(rooms, room);
+    if rooms.is_external(account) {
+        RoomRules { door: Door::Invited, listing: Listing::Hidden, ..rules }
+    } else {
+        rules
+    }
 }
 
 /// Whether roles count for a user in a room.
@@ -377,7 +381,9 @@ pub(crate) fn rank(rooms: &Rooms, room: RoomId, member: AccountId, join_policy: 
 
 /// Whether a user was admitted to a room, or matches one of its invitation masks.
 fn is_invited(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    is_admitted(rooms, room, account) || (masks::is_matched(rooms, room, MaskList::Invited, account) && !rooms.is_external(account))
+    is_admitted(rooms, room, account)
+        || (masks::is_matched(rooms, room, MaskList::Invited, account)
+            && !rooms.is_external(account))
 }
 
 fn access_level(
@@ -464,7 +470,7 @@ pub(crate) fn directory_visibility(
     room: RoomId,
 ) -> DirectoryVisibility {
     let RoomRules { door: join_policy, listing, .. } = rules_for(rooms, room, by);
-match (join_policy, listing) {
+    match (join_policy, listing) {
         (Door::Open, Listing::Listed) if key(rooms, room).is_none() => DirectoryVisibility::All,
         _ if rooms.is_member(room, by) => DirectoryVisibility::All,
         (Door::Open, _) if rooms.founder(room) == Some(by) => DirectoryVisibility::All,
@@ -486,7 +492,9 @@ pub(crate) fn is_public(rooms: &Rooms, room: RoomId) -> bool {
 /// Whether some users are not allowed to read a room: it is private, it has a key or ban masks, or there may be
 /// external members.
 pub(crate) fn is_restricted(rooms: &Rooms, room: RoomId) -> bool {
-    RoomRules::of(rooms, room).door == Door::Invited || restricts_readers(rooms, room) || rooms.features(EXTERNAL, RoomId::cluster()).next().is_some()
+    RoomRules::of(rooms, room).door == Door::Invited
+        || restricts_readers(rooms, room)
+        || rooms.features(EXTERNAL, RoomId::cluster()).next().is_some()
 }
 
 /// Refuses a name that leads to `found` if the user may mean a private room instead.

@@ -221,7 +221,10 @@ fn is_allowed(
             && chat.check_access(now_ms, account, room, permission).is_ok()
     };
     !is_removed(&chat.rooms, now_ms, account)
-        && (chat.rooms.direct_with(room, account).map_or_else(is_in_room, |other| chat.rooms.check_direct(account, other).is_ok()))
+        && (chat
+            .rooms
+            .direct_with(room, account)
+            .map_or_else(is_in_room, |other| chat.rooms.check_direct(account, other).is_ok()))
 }
 
 fn tell(chat: &mut Chat, node: &mut Node, id: SessionId, answer: Result<String, CallEnd>) {

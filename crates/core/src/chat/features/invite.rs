@@ -151,7 +151,10 @@ fn check_terms(request: &Invite, now_ms: u64) -> Result<(), Refusal> {
     Err((Why::Invalid, reason))
 }
 
-pub(crate) fn authorize_invitation(request: &Invite, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+pub(crate) fn authorize_invitation(
+    request: &Invite,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
     let Some(room) = request.room else { return context.require_rank(ChatRank::Inviter) };
     context.authorize(room, Permission::LetIn)?;
     // Inviting through a role in the chat is administration.
@@ -219,8 +222,8 @@ impl FeatureHandler for Invite {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-create(self, context, |_, _| Ok(()))
-}
+        create(self, context, |_, _| Ok(()))
+    }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let id = id(&context.new_secret(), context.token_key())?;
@@ -230,37 +233,42 @@ create(self, context, |_, _| Ok(()))
 }
 
 /// Creates an invitation, after what `prepare` writes for its ID.
-pub(crate) fn create(request: &Invite, context: &mut RequestContext<'_>, prepare: impl FnOnce(&mut RequestContext<'_>, u128) -> Result<(), Refusal>) -> Result<(), Refusal> {
-        check_terms(request, context.clock_ms())?;
-        let invites_all = context.chat_rank() >= ChatRank::Inviter;
-        let audience =
-            if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts };
-        if !list::pay_scan(context) {
-            return Ok(());
-        }
-        check_capacity(context, audience)?;
-        let Invite { room, until_ms, people: users } = *request;
-        let terms = Invitation { room, until_ms, people: users, lets_in: audience };
-        let id = id(&context.new_secret(), context.token_key())?;
-prepare(context, id)?;
-        context.change(registers::invitation(id), &(terms, Trailing::of(context.login())))?;
-        // The register is not on disk yet. It will be newer than everything that is.
-        let stored = StoredInvitation {
-            id,
-            terms,
-            creator: context.account(),
-            created: Key::MAX,
-            invitee: None,
-            login: None,
-        };
-        answer_with_links(context, Some(stored));
-        Ok(())
+pub(crate) fn create(
+    request: &Invite,
+    context: &mut RequestContext<'_>,
+    prepare: impl FnOnce(&mut RequestContext<'_>, u128) -> Result<(), Refusal>,
+) -> Result<(), Refusal> {
+    check_terms(request, context.clock_ms())?;
+    let invites_all = context.chat_rank() >= ChatRank::Inviter;
+    let audience =
+        if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts };
+    if !list::pay_scan(context) {
+        return Ok(());
     }
+    check_capacity(context, audience)?;
+    let Invite { room, until_ms, people: users } = *request;
+    let terms = Invitation { room, until_ms, people: users, lets_in: audience };
+    let id = id(&context.new_secret(), context.token_key())?;
+    prepare(context, id)?;
+    context.change(registers::invitation(id), &(terms, Trailing::of(context.login())))?;
+    // The register is not on disk yet. It will be newer than everything that is.
+    let stored = StoredInvitation {
+        id,
+        terms,
+        creator: context.account(),
+        created: Key::MAX,
+        invitee: None,
+        login: None,
+    };
+    answer_with_links(context, Some(stored));
+    Ok(())
+}
 
 /// Whether an invitation's newcomers become external members.
 pub(crate) fn admits_external(rooms: &Rooms, id: u128) -> bool {
-let identity = StoredInvitation::find(rooms, id).and_then(|stored| Some(stored.invitee?.identity.bits()));
-identity.into_iter().chain([id]).any(|id| rooms.has(registers::admits_external(id)))
+    let identity =
+        StoredInvitation::find(rooms, id).and_then(|stored| Some(stored.invitee?.identity.bits()));
+    identity.into_iter().chain([id]).any(|id| rooms.has(registers::admits_external(id)))
 }
 
 fn answer_with_links(context: &mut RequestContext<'_>, stored: Option<StoredInvitation>) {

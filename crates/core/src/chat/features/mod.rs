@@ -123,7 +123,7 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::OWNER => admin::owner::changed(context),
         kinds::ADMINISTRATOR => admin::administrators::changed(context),
         kinds::EXTERNAL => admin::external::changed(context),
-kinds::USED => invite::used(context),
+        kinds::USED => invite::used(context),
         kinds::SUSPENDED => admin::suspend::changed(context),
         kinds::CLUSTER_SETTING => admin::cluster_settings::changed(context),
 
@@ -220,15 +220,19 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
     }
     updates.extend(account::favourites::favourites_of(&chat.rooms, account).map(|it| it.to_fact()));
     updates.extend(admin::external::status(&chat.rooms, account).map(|it| it.to_fact()));
-let is_internal = !chat.rooms.is_external(account);
-updates.extend(room::defaults::default_rooms(&chat.rooms).filter(|_| is_internal).map(|it| it.to_fact()));
+    let is_internal = !chat.rooms.is_external(account);
+    updates.extend(
+        room::defaults::default_rooms(&chat.rooms).filter(|_| is_internal).map(|it| it.to_fact()),
+    );
     updates.extend(
         account::login::status::login_status_if_in_use(&chat.rooms, account).map(|it| it.to_fact()),
     );
     let warning = account::second_factor::wrong_codes(&chat.rooms, now_ms, account);
     updates.extend(warning.map(|it| it.to_fact()));
     updates.extend(admin::offline::offline_policy(&chat.rooms).map(|it| it.to_fact()));
-    updates.extend(members::user_groups::names(&chat.rooms).filter(|_| is_internal).map(|it| it.to_fact()));
+    updates.extend(
+        members::user_groups::names(&chat.rooms).filter(|_| is_internal).map(|it| it.to_fact()),
+    );
     updates
 }
 

@@ -20,9 +20,15 @@ impl<'a> TextField<'a> {
 impl RequestContext<'_> {
     pub(crate) fn resolve_user(&self, user: &UserRef) -> Result<AccountId, Refusal> {
         let rooms = self.rooms();
-match user {
+        match user {
             UserRef::Nick(nick) => self.account_named(nick),
-            UserRef::Account(account) if (rooms.wanted_nick(*account).is_some() || rooms.is_account_deleted(*account)) && !rooms.hides_user(self.account(), *account) => Ok(*account),
+            UserRef::Account(account)
+                if (rooms.wanted_nick(*account).is_some()
+                    || rooms.is_account_deleted(*account))
+                    && !rooms.hides_user(self.account(), *account) =>
+            {
+                Ok(*account)
+            }
             UserRef::Account(_) => {
                 Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")))
             }

@@ -34,7 +34,7 @@ use crate::wire::session::Why;
 /// A role in the chat as a whole. Each has the permissions of the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ChatRank {
-External,
+    External,
     Member,
     Inviter,
     Administrator,
@@ -47,8 +47,8 @@ impl ChatRank {
         if owner(rooms) == Some(account) {
             Self::Owner
         } else if rooms.is_external(account) {
-Self::External
-} else if rooms.is_administrator(account) {
+            Self::External
+        } else if rooms.is_administrator(account) {
             Self::Administrator
         } else if rooms.rank(RoomId::cluster(), account) >= Rank::Op {
             Self::Inviter
@@ -68,22 +68,18 @@ pub(crate) struct Actor {
 impl Actor {
     /// The role that counts with this credential.
     pub(crate) fn rank(self, rooms: &Rooms) -> ChatRank {
-        match ChatRank::of(rooms, self.account) {
-            rank if !self.scope.is_full() => rank.min(ChatRank::Member),
-            ChatRank::Administrator if rooms.lacks_required_login(self.account) => ChatRank::Member,
-            rank @ (ChatRank::External | ChatRank::Member
-            | ChatRank::Inviter
-            | ChatRank::Administrator
-            | ChatRank::Owner) => rank,
-        }
+        let rank = ChatRank::of(rooms, self.account);
+        let lacks_login =
+            rank == ChatRank::Administrator && rooms.lacks_required_login(self.account);
+        if lacks_login || !self.scope.is_full() { rank.min(ChatRank::Member) } else { rank }
     }
 
     pub(crate) fn require(self, rooms: &Rooms, required: ChatRank) -> Result<(), Refusal> {
         let reason = if self.rank(rooms) >= required {
             return Ok(());
         } else if rooms.is_external(self.account) {
-text!("external-forbidden", "external members can't do that; ask an administrator")
-} else if ChatRank::of(rooms, self.account) >= required && !self.scope.is_full() {
+            text!("external-forbidden", "external members can't do that; ask an administrator")
+        } else if ChatRank::of(rooms, self.account) >= required && !self.scope.is_full() {
             access::limited_login()
         } else if ChatRank::of(rooms, self.account) >= required {
             text!(
@@ -198,14 +194,17 @@ impl RequestContext<'_> {
 
     /// Checks that a user can be given a role. Only administrators learn why not.
     pub(crate) fn require_eligible(&self, user: AccountId) -> Result<(), Refusal> {
-if self.rooms().is_external(user) {
-return Err((Why::Forbidden, text!("external-has-no-role", "an external member can't have a role")));
-}
-self.require_active(user)
-}
+        if self.rooms().is_external(user) {
+            return Err((
+                Why::Forbidden,
+                text!("external-has-no-role", "an external member can't have a role"),
+            ));
+        }
+        self.require_active(user)
+    }
 
-/// Checks that a user is an active person.
-pub(crate) fn require_active(&self, user: AccountId) -> Result<(), Refusal> {
+    /// Checks that a user is an active person.
+    pub(crate) fn require_active(&self, user: AccountId) -> Result<(), Refusal> {
         let (rooms, now_ms) = (self.rooms(), self.clock_ms());
         if user.is_app() {
             return Err((Why::Forbidden, text!("app-has-no-role", "an app can't have a role")));

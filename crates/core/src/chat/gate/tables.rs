@@ -23,7 +23,7 @@ fn row<R>(name: &str, access: Access<R>) -> [String; 4] {
         Needs::Secret => "Its link, password or code".into(),
         Needs::Rank(ChatRank::Owner) => "The owner".into(),
         Needs::Rank(ChatRank::Member) => "Not an external member".into(),
-Needs::Rank(rank) => format!("{rank:?}"),
+        Needs::Rank(rank) => format!("{rank:?}"),
         Needs::InRoom(permission, _)
         | Needs::InNamedRoom(permission, _)
         | Needs::InConversation(permission, _)

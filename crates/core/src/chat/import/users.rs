@@ -11,6 +11,7 @@ use crate::chat::import::rooms::{
     ImportError, ImportPreview, Importer, check_ready, shortened, write,
 };
 use crate::chat::registers;
+use crate::chat::registers::ADMITS_EXTERNAL;
 use crate::chat::registers::IDENTITY_CONTACT;
 use crate::chat::rooms::profiles::ProfileField;
 use crate::node::Node;
@@ -19,7 +20,6 @@ use crate::types::image::{ImageChange, check_image, digest};
 use crate::types::strings::invisible::is_invisible;
 use crate::types::time::Now;
 use crate::types::to_bytes;
-use crate::chat::registers::ADMITS_EXTERNAL;
 
 /// How much of a source's name and of a user's ID there is stored, in bytes.
 const SOURCE_BYTES_MAX: usize = 100;
@@ -47,8 +47,8 @@ pub struct ImportedUser {
     /// Whether their account was deactivated, so that they get no invitation.
     pub is_deactivated: bool,
     /// Whether they were a guest, so that their invitation makes an external member.
-pub is_external: bool,
-/// Their photo, which must pass [`check_image`].
+    pub is_external: bool,
+    /// Their photo, which must pass [`check_image`].
     #[serde(with = "serde_bytes")]
     pub photo: Option<Vec<u8>>,
 }
@@ -101,10 +101,10 @@ pub(crate) fn import_user(
     let identity = AccountId::imported(source, &user.id);
     check_ready(node)?;
     let mark = registers::admits_external(identity.bits());
-if user.is_external && !chat.rooms.has(mark) && node.check_feature(ADMITS_EXTERNAL).is_ok() {
-write(chat, node, now, identity, mark, &())?;
-}
-// First, so that a deactivated user is never taken for an active one.
+    if user.is_external && !chat.rooms.has(mark) && node.check_feature(ADMITS_EXTERNAL).is_ok() {
+        write(chat, node, now, identity, mark, &())?;
+    }
+    // First, so that a deactivated user is never taken for an active one.
     if !chat.rooms.is_account_deleted(identity) && node.check_feature(IDENTITY_CONTACT).is_ok() {
         write_profile(chat, node, now, identity, user)?;
     }

@@ -9,12 +9,13 @@ impl Rooms {
     pub(crate) fn is_appointed_administrator(&self, account: AccountId) -> bool {
         self.get(registers::administrator(account)) == Some(true)
             && !self.is_account_deleted(account)
-&& self.keeps_role(account, &registers::administrator(account).raw())
+            && self.keeps_role(account, &registers::administrator(account).raw())
     }
 
     /// Whether a user is an administrator, by appointment or through a group at the identity provider.
     pub(crate) fn is_administrator(&self, account: AccountId) -> bool {
-        self.is_appointed_administrator(account) || (self.is_provider_admin(account) && !self.is_external(account))
+        self.is_appointed_administrator(account)
+            || (self.is_provider_admin(account) && !self.is_external(account))
     }
 
     /// Whether a user is the owner or an administrator.

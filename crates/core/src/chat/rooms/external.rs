@@ -13,7 +13,8 @@ use crate::wire::session::Why;
 impl Rooms {
     /// An external member's terms. Without a record, the ID decides, so that a server that lacks the record can tell too.
     pub(crate) fn external(&self, account: AccountId) -> Option<External> {
-        let by_id = (account.is_of_external() && !bug!(ExternalNeedsRecord)).then(External::default);
+        let by_id =
+            (account.is_of_external() && !bug!(ExternalNeedsRecord)).then(External::default);
         let stored = self.get_or(registers::external(account), Some(External::default()));
         stored.unwrap_or(by_id).filter(|_| self.owner != Some(account))
     }
@@ -30,7 +31,8 @@ impl Rooms {
 
     /// Whether the role in this register still counts. Becoming an external member ends it permanently.
     pub(super) fn keeps_role(&self, account: AccountId, register: &RegisterKey) -> bool {
-        !self.is_external(account) && self.winner(&registers::external(account).raw()) <= self.winner(register)
+        !self.is_external(account)
+            && self.winner(&registers::external(account).raw()) <= self.winner(register)
     }
 
     fn share_a_room(&self, one: AccountId, other: AccountId) -> bool {
@@ -48,7 +50,9 @@ impl Rooms {
 
     /// The same for a room.
     pub(crate) fn hides_room(&self, viewer: AccountId, room: RoomId) -> bool {
-        self.is_external(viewer) && self.membership(room, viewer).is_none() && !is_admitted(self, room, viewer)
+        self.is_external(viewer)
+            && self.membership(room, viewer).is_none()
+            && !is_admitted(self, room, viewer)
     }
 
     /// The holder of a nickname, unless they are hidden from the viewer.
@@ -64,7 +68,10 @@ impl Rooms {
         if !(self.is_external(from) || self.is_external(to)) || self.share_a_room(from, to) {
             return Ok(());
         }
-        let reason = text!("external-needs-shared-room", "external members can only exchange messages with the people in their rooms");
+        let reason = text!(
+            "external-needs-shared-room",
+            "external members can only exchange messages with the people in their rooms"
+        );
         Err((Why::Forbidden, reason))
     }
 }

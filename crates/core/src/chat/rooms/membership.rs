@@ -51,7 +51,9 @@ impl Rooms {
 
     /// Whether a user founded a room without ever joining it, as by sending to a new name.
     pub(crate) fn is_unjoined_founder(&self, room: RoomId, account: AccountId) -> bool {
-        self.founder(room) == Some(account) && self.membership(room, account).is_none() && !self.is_external(account)
+        self.founder(room) == Some(account)
+            && self.membership(room, account).is_none()
+            && !self.is_external(account)
     }
 
     /// Who takes over a room from its founder. Moderators come first, then accounts, and among
@@ -59,7 +61,9 @@ impl Rooms {
     pub(crate) fn next_founder(&self, room: RoomId) -> Option<AccountId> {
         let founder = self.founder(room)?;
         self.members(room).filter(|member| *member != founder).min_by_key(|member| {
-            (self.is_external(*member), members::is_quiet(self, room, *member),
+            (
+                self.is_external(*member),
+                members::is_quiet(self, room, *member),
                 self.rank(room, *member) < Rank::Op,
                 self.is_visitor(*member),
                 self.membership(room, *member).map(|(joined, _)| joined),

@@ -320,7 +320,7 @@ impl Rooms {
     /// An account's rank in a room. A founder who transferred the room remains a moderator.
     pub fn rank(&self, room: RoomId, account: AccountId) -> Rank {
         if self.founder(room) == Some(account) && !self.is_external(account) {
-return Rank::Founder;
+            return Rank::Founder;
         }
         match self.role(room, account) {
             Rank::Op if !self.is_account_deleted(account) => Rank::Op,
@@ -331,15 +331,15 @@ return Rank::Founder;
     /// Whether an account was made a moderator of a room, or created it.
     fn role(&self, room: RoomId, account: AccountId) -> Rank {
         let role = RegisterKey::Role(room, account);
-let (rank, register) = match self.registers.get(&role) {
-Some(Register::Role { rank, .. }) => ((*rank).min(Rank::Op), role),
-_ if self.creator(room) == Some(account) => (Rank::Op, RegisterKey::Room(room)),
-_ => return Rank::Member,
-};
-if self.keeps_role(account, &register) { rank } else { Rank::Member }
-}
+        let (rank, register) = match self.registers.get(&role) {
+            Some(Register::Role { rank, .. }) => ((*rank).min(Rank::Op), role),
+            _ if self.creator(room) == Some(account) => (Rank::Op, RegisterKey::Room(room)),
+            _ => return Rank::Member,
+        };
+        if self.keeps_role(account, &register) { rank } else { Rank::Member }
+    }
 
-/// A user's last join, leave or kick in a room. This ignores bans: see [`Self::is_member`].
+    /// A user's last join, leave or kick in a room. This ignores bans: see [`Self::is_member`].
     pub fn membership(&self, room: RoomId, account: AccountId) -> Option<(Key, &Membership)> {
         let stored = self.stored_membership(room, account);
         stored.into_iter().chain(self.visit(room, account)).max_by_key(|(key, _)| *key)

@@ -32,7 +32,7 @@ pub async fn invite(
     room: Option<&str>,
     days: u32,
     people: u32,
-is_external: bool,
+    is_external: bool,
 ) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let room = match room {
@@ -41,10 +41,10 @@ is_external: bool,
     };
     let room = room.as_deref();
     let until_ms = in_days(chat, days).await?;
-let created = match room.filter(|_| is_external) {
-Some(room) => chat.invite_external(room, until_ms, people).await?,
-None => chat.create_invitation(room, until_ms, people).await?,
-};
+    let created = match room.filter(|_| is_external) {
+        Some(room) => chat.invite_external(room, until_ms, people).await?,
+        None => chat.create_invitation(room, until_ms, people).await?,
+    };
     let mut links = created.links;
     if links.is_empty() {
         links.push(link(&context.cluster.url(), LinkPurpose::Join, &created.secret));

@@ -64,8 +64,11 @@ impl FeatureHandler for ListAccounts {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.pay_list(context.rooms().accounts() / SCANNED_PER_ENTRY) {
             let page = account_page(self, context);
-let terms = page.accounts.iter().filter_map(|it| Some((it.account, context.rooms().external(it.account)?)));
-super::external::announce(context, terms.collect());
+            let terms = page
+                .accounts
+                .iter()
+                .filter_map(|it| Some((it.account, context.rooms().external(it.account)?)));
+            super::external::announce(context, terms.collect());
             context.answer(Item::Fact(page.to_fact()));
             context.done();
         }

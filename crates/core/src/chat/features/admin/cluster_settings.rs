@@ -155,7 +155,7 @@ impl FeatureHandler for SetClusterSetting {
             .map(|it| setting.parse(it).map_err(|_| invalid(it)))
             .transpose()?;
         super::external::check_setting(context.rooms(), setting, value.as_deref())?;
-if setting == REQUIRE_SECOND_FACTOR
+        if setting == REQUIRE_SECOND_FACTOR
             && value.as_deref() == Some("yes")
             && context.rooms().password(context.account()).is_some()
             && !context.rooms().has_second_factor(context.account())

@@ -4,8 +4,10 @@ pub use chatty_protocol::features::admin::external::*;
 
 use super::audit::Draft;
 
-use crate::chat::features::invite::{self, Invite, InvitationId};
-use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell as _, cost};
+use crate::chat::features::invite::{self, InvitationId, Invite};
+use crate::chat::features::{
+    CommitContext, FeatureHandler, Refusal, RequestContext, Tell as _, cost,
+};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, EXTERNAL};
 use crate::chat::rooms::Rooms;
@@ -18,7 +20,8 @@ use crate::wire::session::{Item, Why};
 
 pub(crate) fn status(rooms: &Rooms, account: AccountId) -> Option<ExternalStatus> {
     let external = rooms.external(account);
-    (external.is_some() || rooms.has(registers::external(account))).then(|| ExternalStatus::new(external))
+    (external.is_some() || rooms.has(registers::external(account)))
+        .then(|| ExternalStatus::new(external))
 }
 
 /// Sends the external members of a list that follows.
@@ -29,11 +32,18 @@ pub(super) fn announce(context: &mut RequestContext<'_>, accounts: Vec<(AccountI
 }
 
 /// Refuses a setting with which an external member could come back as a stranger, and see everything.
-pub(crate) fn check_setting(rooms: &Rooms, setting: Setting, value: Option<&str>) -> Result<(), Refusal> {
+pub(crate) fn check_setting(
+    rooms: &Rooms,
+    setting: Setting,
+    value: Option<&str>,
+) -> Result<(), Refusal> {
     if setting != GUESTS || value != Some("yes") || !rooms.has_external_members() {
         return Ok(());
     }
-    let reason = text!("external-members-exist", "this chat has external members, so people can only join by invitation; make them full members or delete their accounts first");
+    let reason = text!(
+        "external-members-exist",
+        "this chat has external members, so people can only join by invitation; make them full members or delete their accounts first"
+    );
     Err((Why::Conflict, reason))
 }
 
@@ -42,13 +52,18 @@ fn check_possible(context: &RequestContext<'_>) -> Result<(), Refusal> {
     if !context.chat.admits_strangers(context.node) {
         return Ok(());
     }
-    let reason = text!("external-needs-closed-chat", "external members need a chat that strangers can't join; turn off \"Anyone can join\" first");
+    let reason = text!(
+        "external-needs-closed-chat",
+        "external members need a chat that strangers can't join; turn off \"Anyone can join\" first"
+    );
     Err((Why::Conflict, reason))
 }
 
 /// Marks an invitation that is about to be written. The mark comes first in the log, so no server has only the invitation.
 pub(crate) fn mark_invitation(context: &mut RequestContext<'_>, id: u128) -> Result<(), Refusal> {
-    context.change_as(Author::without_session(context.account()), registers::admits_external(id), &()).map(drop)
+    context
+        .change_as(Author::without_session(context.account()), registers::admits_external(id), &())
+        .map(drop)
 }
 
 const fn as_invite(request: &InviteExternal) -> Invite {
@@ -60,7 +75,7 @@ impl FeatureHandler for InviteExternal {
         Scopes::FULL,
         Needs::Rule("An inviter who moderates the room", |request, context| {
             context.require_rank(ChatRank::Inviter)?;
-            
+
             invite::authorize_invitation(&as_invite(request), context)
         }),
         Audit::One(&[AuditAction::ExternalInvitationCreated]),
@@ -74,7 +89,12 @@ impl FeatureHandler for InviteExternal {
         check_possible(context)?;
         invite::create(&as_invite(self), context, |context, id| {
             let draft = Draft::new(AuditAction::ExternalInvitationCreated, context.account());
-            context.audit(draft.room(self.room).until(self.until_ms).detail(&InvitationId::of(id).to_string()));
+            context.audit(
+                draft
+                    .room(self.room)
+                    .until(self.until_ms)
+                    .detail(&InvitationId::of(id).to_string()),
+            );
             mark_invitation(context, id)
         })
     }
@@ -110,10 +130,17 @@ impl FeatureHandler for SetExternal {
         let mut draft = Draft::new(AuditAction::MadeFullMember, context.account());
         if let Some(External { ends_ms, .. }) = external {
             if account == context.account() || account.is_app() {
-                return Err((Why::Forbidden, text!("external-not-possible", "you can't make yourself or an app an external member")));
+                return Err((
+                    Why::Forbidden,
+                    text!(
+                        "external-not-possible",
+                        "you can't make yourself or an app an external member"
+                    ),
+                ));
             }
             check_possible(context)?;
-            draft = Draft::new(AuditAction::MadeExternal, context.account()).until(ends_ms.unwrap_or(0));
+            draft = Draft::new(AuditAction::MadeExternal, context.account())
+                .until(ends_ms.unwrap_or(0));
         }
         context.audit(draft.target(account));
         context.change(registers::external(account), &external)?;

@@ -8,6 +8,7 @@ pub use chatty_protocol::features::admin::identities::{
 use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use super::census::LIST_ENTRIES_MAX;
+use super::external::{self, External};
 use super::owner::owner;
 use crate::chat::features::invite::Validator;
 use crate::chat::features::{
@@ -24,7 +25,6 @@ use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::to_bytes;
 use crate::wire::session::{Item, Why};
-use super::external::{self, External};
 
 /// The size of a list entry in bytes, excluding its strings.
 const ENTRY_BYTES: usize = 64;
@@ -84,9 +84,9 @@ impl FeatureHandler for ListIdentities {
             identity.details.invitations = validator.pending_for(identity.id);
         }
         let guests = page.iter().filter(|it| rooms.has(registers::admits_external(it.id.bits())));
-let guests = guests.map(|it| (it.id, External::default())).collect();
-external::announce(context, guests);
-context
+        let guests = guests.map(|it| (it.id, External::default())).collect();
+        external::announce(context, guests);
+        context
             .answer_list(page, |identities, _| Item::Fact(IdentityList::new(identities).to_fact()));
         context.done();
         Ok(())

@@ -12,6 +12,7 @@ use crate::chat::access::is_restricted;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
+use crate::chat::gate::ChatRank;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::OWNER;
@@ -23,7 +24,6 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret_link::{OwnerPass, SECRET_BYTES_MAX};
 use crate::wire::session::Why;
-use crate::chat::gate::ChatRank;
 
 pub use crate::chat::rooms::ownership::owner;
 
@@ -64,8 +64,13 @@ impl RequestContext<'_> {
 }
 
 impl FeatureHandler for ClaimOwnership {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::FULL, Needs::Rule("Its link, and a full member", |_, context| context.require_rank(ChatRank::Member)), Audit::One(&[AuditAction::OwnershipClaimed]));
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rule("Its link, and a full member", |_, context| {
+            context.require_rank(ChatRank::Member)
+        }),
+        Audit::One(&[AuditAction::OwnershipClaimed]),
+    );
 
     fn cost(&self) -> u64 {
         cost::WRITE

@@ -78,9 +78,9 @@ fn require_can_post(
     room: RoomId,
 ) -> Result<(), Refusal> {
     if context.rooms().is_external(context.account()) {
-context.rooms().check_direct(context.account(), app)?;
-}
-// A direct conversation doesn't exist before its first message.
+        context.rooms().check_direct(context.account(), app)?;
+    }
+    // A direct conversation doesn't exist before its first message.
     if room == RoomId::direct(app, context.account()) {
         return Ok(());
     }

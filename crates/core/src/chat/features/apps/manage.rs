@@ -233,8 +233,11 @@ impl FeatureHandler for ListApps {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let describe = |app| {
-            let (user, setup) = context.rooms().app(app).filter(|_| !context.rooms().hides_user(context.account(), app))?;
-let details = (context.chat_rank() >= ChatRank::Administrator)
+            let (user, setup) = context
+                .rooms()
+                .app(app)
+                .filter(|_| !context.rooms().hides_user(context.account(), app))?;
+            let details = (context.chat_rank() >= ChatRank::Administrator)
                 .then(|| details(context, app, user, &setup));
             Some(AppInfo::new(app, context.nick_of(app), setup.commands, details))
         };

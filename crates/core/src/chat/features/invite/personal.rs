@@ -10,6 +10,7 @@ pub use chatty_protocol::features::invite::personal::{
 
 use super::validity::{StoredInvitation, Validator};
 use super::{InvitationId, Invite, id};
+use crate::chat::features::admin::external::mark_invitation;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
@@ -24,7 +25,6 @@ use crate::types::secret::Secret;
 use crate::types::to_bytes;
 use crate::types::token::TokenKey;
 use crate::wire::session::{Item, Why};
-use crate::chat::features::admin::external::mark_invitation;
 
 /// The maximum number of invitations for one identity. They are stored permanently.
 const PER_IDENTITY_MAX: usize = 100;
@@ -76,9 +76,9 @@ fn create_invitation(
         return Ok(false);
     }
     if rooms.has(registers::admits_external(identity.bits())) {
-mark_invitation(context, id)?;
-}
-let lets_in = InvitationAudience::Anybody;
+        mark_invitation(context, id)?;
+    }
+    let lets_in = InvitationAudience::Anybody;
     let terms = Invitation { room: None, until_ms: request.until_ms, people: 1, lets_in };
     let value = (invitee, terms, Trailing::of(context.login()));
     context.change(registers::personal_invitation(id), &value)?;

@@ -42,18 +42,23 @@ pub(crate) fn find(
 ) -> Result<Option<Authors>, Refusal> {
     let typed = typed.strip_prefix('@').unwrap_or(typed);
     // No nickname is as long as a hyphenated account ID.
-    let by_id = typed
-        .parse()
-        .ok()
-        .filter(|id| typed.len() > NICK_CHARS_MAX && context.rooms().may_be_author(*id) && !context.rooms().hides_user(context.account(), *id));
+    let by_id = typed.parse().ok().filter(|id| {
+        typed.len() > NICK_CHARS_MAX
+            && context.rooms().may_be_author(*id)
+            && !context.rooms().hides_user(context.account(), *id)
+    });
     let unknown = match by_id.map_or_else(|| context.account_named(typed), Ok) {
         Ok(account) => return Ok(Some(Authors::Known(vec![account]))),
         Err(refusal) => refusal,
     };
     match &context.lookup {
         MessageLookup::Unknown => {}
-        MessageLookup::Found(message) if context.rooms().hides_user(context.account(), message.actor) => return Err(unknown),
-MessageLookup::Found(message) => return Ok(Some(Authors::Former(message.actor))),
+        MessageLookup::Found(message)
+            if context.rooms().hides_user(context.account(), message.actor) =>
+        {
+            return Err(unknown);
+        }
+        MessageLookup::Found(message) => return Ok(Some(Authors::Former(message.actor))),
         MessageLookup::Deleted | MessageLookup::Missing => return Err(unknown),
     }
     let entries = context.rooms().count() + context.rooms().nameless_authors().count();
@@ -61,9 +66,9 @@ MessageLookup::Found(message) => return Ok(Some(Authors::Former(message.actor)))
         return Ok(None);
     }
     let (rooms, name, readable) = (context.rooms(), fold(typed), readable_conversations(context));
-    let mut found = Vec::from_iter(
-        rooms.nameless_authors().filter(|it| fold(&rooms.display_name(*it)) == name && !rooms.hides_user(context.account(), *it)),
-    );
+    let mut found = Vec::from_iter(rooms.nameless_authors().filter(|it| {
+        fold(&rooms.display_name(*it)) == name && !rooms.hides_user(context.account(), *it)
+    }));
     found.extend(webhooks::authors_named(rooms, &name, &readable));
     if context.chat_rank() >= ChatRank::Administrator {
         found.extend(

@@ -63,7 +63,7 @@ impl FeatureHandler for FindUsers {
             }
         };
         if let Some(mut found) = found {
-found.retain(|it| !context.rooms().hides_user(context.account(), it.user.account));
+            found.retain(|it| !context.rooms().hides_user(context.account(), it.user.account));
             context.answer_list(found, |users, _| Item::Fact(UserList { users }.to_fact()));
             context.done();
         }
@@ -159,9 +159,9 @@ impl FeatureHandler for CountUsers {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let mut counts = context.gateway().count_users();
-if context.rooms().is_external(context.account()) {
-counts = UserCounts { online: 1, invisible: 0, online_peak: 1, rooms: 0, ..counts };
-}
+        if context.rooms().is_external(context.account()) {
+            counts = UserCounts { online: 1, invisible: 0, online_peak: 1, rooms: 0, ..counts };
+        }
         context.answer(Item::Fact(counts.to_fact()));
         context.done();
         Ok(())

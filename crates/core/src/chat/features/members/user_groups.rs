@@ -29,7 +29,7 @@ fn authorize_change(
     let group = context.rooms().user_group(&request.name);
     let is_editor = group.is_some_and(|(_, editors)| editors.contains(&context.account()));
     context.require_rank(ChatRank::Member)?;
-if (is_editor && request.editors.is_none()) || context.chat_rank() >= ChatRank::Administrator {
+    if (is_editor && request.editors.is_none()) || context.chat_rank() >= ChatRank::Administrator {
         return Ok(());
     }
     let reason = text!(
@@ -157,7 +157,8 @@ impl FeatureHandler for RemoveUserGroup {
 }
 
 impl FeatureHandler for ListUserGroups {
-    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Rank(ChatRank::Member), Audit::None);
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::Rank(ChatRank::Member), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ

@@ -16,11 +16,11 @@ use crate::chat::rooms::typed::Written;
 use crate::text;
 use crate::types::annotation::{EMOJI_NAME_BYTES_MAX, is_emoji_name};
 use crate::types::audit::AuditAction;
+use crate::types::id::AccountId;
 use crate::types::id::RoomId;
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
 use crate::types::to_bytes;
 use crate::wire::session::{Item, Why};
-use crate::types::id::AccountId;
 
 /// The maximum number of custom emoji.
 pub(crate) const EMOJI_MAX: usize = 2000;
@@ -54,11 +54,11 @@ pub(crate) fn emoji_list(rooms: &Rooms) -> EmojiList {
 
 /// The list, which doesn't tell an external member who added each.
 pub(super) fn emoji_for(rooms: &Rooms, viewer: AccountId) -> EmojiList {
-let mut list = emoji_list(rooms);
-if rooms.is_external(viewer) {
-list.emoji.iter_mut().for_each(|emoji| emoji.creator = AccountId::default());
-}
-list
+    let mut list = emoji_list(rooms);
+    if rooms.is_external(viewer) {
+        list.emoji.iter_mut().for_each(|emoji| emoji.creator = AccountId::default());
+    }
+    list
 }
 
 impl FeatureHandler for WatchEmoji {
@@ -123,7 +123,8 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
 }
 
 impl FeatureHandler for AddEmoji {
-    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::WRITE

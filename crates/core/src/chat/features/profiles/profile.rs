@@ -38,7 +38,7 @@ pub(crate) fn user_profile(chat: &Chat, now_ms: u64, account: AccountId) -> User
         || (name.is_empty() && account.is_imported() && is_like_another(&chat.nick_of(account)));
     let mut profile = bare_profile(chat, account);
     (profile.name, profile.is_name_ambiguous) = (name, is_name_ambiguous);
-profile.is_external = rooms.is_external(user);
+    profile.is_external = rooms.is_external(user);
     if suspension(rooms, now_ms, account).is_some() {
         return profile;
     }
@@ -91,7 +91,7 @@ impl FeatureHandler for GetProfiles {
         // An unknown account is watched too, because its message can arrive before its name.
         context.chat.sessions.subscriptions.people.watch(context.id, &profiles);
         profiles.retain(|it| !context.rooms().hides_user(context.account(), it.account));
-profiles.retain(|it| {
+        profiles.retain(|it| {
             it.is_deleted
                 || context.rooms().wanted_nick(it.account).is_some()
                 || (it.account.is_imported() && *it != bare_profile(context.chat, it.account))

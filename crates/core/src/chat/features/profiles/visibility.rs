@@ -39,8 +39,10 @@ impl<'a> Viewer<'a> {
     pub(crate) fn sees(&mut self, other: AccountId) -> bool {
         let Self { chat, now_ms, account, .. } = *self;
         let rooms = &chat.rooms;
-if rooms.hides_user(account, other) { return false; }
-let mut is_listed_in = |room| {
+        if rooms.hides_user(account, other) {
+            return false;
+        }
+        let mut is_listed_in = |room| {
             let is_readable = self.public_rooms.entry(room).or_insert_with(|| {
                 is_public(rooms, room)
                     && chat.check_access(now_ms, account, room, Permission::Read).is_ok()

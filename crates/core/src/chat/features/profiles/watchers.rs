@@ -130,14 +130,18 @@ impl PeopleWatchers {
                 continue;
             }
             let own = chat.sessions.account(*id);
-let mut viewer = Viewer::new(chat, node, now_ms, own);
-let profiles = due.into_iter().filter(|it| !chat.rooms.hides_user(own, *it)).filter_map(|account| {
-                let key = (account, viewer.sees(account));
-                let (latest, profile) =
-                    current.entry(key).or_insert_with(|| with_fingerprint(viewer.profile(account)));
-                let sent = &mut watcher.profiles.get_mut(&account)?.sent;
-                (std::mem::replace(sent, *latest) != *latest).then(|| profile.clone())
-            });
+            let mut viewer = Viewer::new(chat, node, now_ms, own);
+            let profiles = due
+                .into_iter()
+                .filter(|it| !chat.rooms.hides_user(own, *it))
+                .filter_map(|account| {
+                    let key = (account, viewer.sees(account));
+                    let (latest, profile) = current
+                        .entry(key)
+                        .or_insert_with(|| with_fingerprint(viewer.profile(account)));
+                    let sent = &mut watcher.profiles.get_mut(&account)?.sent;
+                    (std::mem::replace(sent, *latest) != *latest).then(|| profile.clone())
+                });
             updates.push((*id, profiles.collect()));
         }
         updates
@@ -160,10 +164,11 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
             chat.answer(node, id, Item::Fact(ProfileList::new(chunk.to_vec()).to_fact()));
         }
     }
-    let (external, others): (Vec<_>, Vec<_>) = outdated.into_iter().partition(|id| chat.rooms.is_external(chat.sessions.account(*id)));
-for sessions in [external, others] {
-let Some(viewer) = sessions.first().map(|id| chat.sessions.account(*id)) else { continue };
-let list = emoji_for(&chat.rooms, viewer);
-chat.send_update(node, sessions, &list);
-}
+    let (external, others): (Vec<_>, Vec<_>) =
+        outdated.into_iter().partition(|id| chat.rooms.is_external(chat.sessions.account(*id)));
+    for sessions in [external, others] {
+        let Some(viewer) = sessions.first().map(|id| chat.sessions.account(*id)) else { continue };
+        let list = emoji_for(&chat.rooms, viewer);
+        chat.send_update(node, sessions, &list);
+    }
 }

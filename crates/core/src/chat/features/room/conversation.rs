@@ -9,19 +9,20 @@ pub use chatty_protocol::features::room::group::OpenGroupConversation;
 
 use super::group::{CreateGroup, GROUP_MAX, name_of, unavailable};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
+use crate::chat::gate::ChatRank;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::{self, CONVERSATION};
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
 use crate::wire::session::Why;
-use crate::chat::gate::ChatRank;
 
 /// How much of its members' nicknames its name has, in characters.
 const NICKS_CHARS_MAX: usize = 40;
 
 impl FeatureHandler for OpenGroupConversation {
-    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
 
     fn cost(&self) -> u64 {
         as_room(self).cost()

@@ -86,7 +86,11 @@ fn authorize_invitation(
         return Err(not_in(&request.room));
     }
     let is_private = RoomRules::of(context.rooms(), room).door == Door::Invited;
-    if is_private || context.rooms().is_external(context.account()) { context.authorize(room, Permission::LetIn) } else { Ok(()) }
+    if is_private || context.rooms().is_external(context.account()) {
+        context.authorize(room, Permission::LetIn)
+    } else {
+        Ok(())
+    }
 }
 
 impl FeatureHandler for InviteUser {

@@ -20,6 +20,7 @@ use super::policy::{Door, RoomRules};
 use crate::bugs::bug;
 use crate::chat::features::account::push::notify_all_by_default;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::ChatRank;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::GENERATED_NAME;
 use crate::chat::rooms::{Naming, Rooms, imported_direct};
@@ -29,7 +30,6 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
 use crate::wire::session::{ROOM_CHARS_MAX, Why};
-use crate::chat::gate::ChatRank;
 
 /// The maximum number of generated names tried for an unnamed group.
 const NAMES_MAX: usize = 100;
@@ -37,7 +37,8 @@ const NAMES_MAX: usize = 100;
 const SUFFIX_CHARS: usize = 7;
 
 impl FeatureHandler for CreateGroup {
-    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
 
     fn cost(&self) -> u64 {
         // One write each for the room, its join policy, the requester and the other members.

@@ -58,7 +58,10 @@ impl FeatureHandler for GetRoomModes {
         };
         if context.authorize(room, Permission::Read).is_ok() {
             response.topic = context.chat.topic_details(room);
-            response.masks = entries(rooms, context.clock_ms(), room);
+            // They name people who are not in the room.
+            if !rooms.is_external(context.account()) {
+                response.masks = entries(rooms, context.clock_ms(), room);
+            }
             let voiced = modes::voiced_members(rooms, room).take(LISTED_USERS_MAX);
             response.voiced = voiced.map(|account| context.nick_of(account)).collect();
         } else {

@@ -159,7 +159,8 @@ fn refusal_for_owner(request: &DeleteRoom, context: &RequestContext<'_>) -> Opti
 }
 
 impl FeatureHandler for MakeRoom {
-    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Rank(ChatRank::Member), Audit::None);
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::CHAT, Needs::Rank(ChatRank::Member), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::LOOKUP

@@ -94,7 +94,7 @@ fn resolve(
         }
     };
     to.map_or(Ok(()), |to| context.rooms().check_direct(account, to))?;
-// Without the request's time, which an idempotency key doesn't fix.
+    // Without the request's time, which an idempotency key doesn't fix.
     let random =
         first_sixteen(&blake3::hash(&to_bytes(&(context.mid.unwrap_or_default().bits() << 48))));
     Ok((Identity { room, account, mid: Mid::scheduled(request.at_ms, random) }, to))

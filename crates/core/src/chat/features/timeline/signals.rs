@@ -42,7 +42,7 @@ impl FeatureHandler for SendSignal {
             Target::Account(to) => direct(*to),
         };
         to.map_or(Ok(()), |to| context.rooms().check_direct(from, to))?;
-let Request::Feature(feature_request) = context.raw_request else { return Ok(()) };
+        let Request::Feature(feature_request) = context.raw_request else { return Ok(()) };
         let (nick, time_ms, signal) = (context.nick(), context.clock_ms(), self.signal.clone());
         let received =
             SignalReceived { room, from, nick, to, mid: feature_request.mid, time_ms, signal };

@@ -10,6 +10,7 @@
 //! would count later. The use is not refunded either, or a client could create unlimited accounts
 //! with a single-use link by disconnecting each time.
 
+use crate::chat::features::admin::external::External;
 use crate::chat::features::admin::owner;
 use crate::chat::features::invite;
 use crate::chat::features::invite::{UseInvitation, Validator};
@@ -29,7 +30,6 @@ use crate::types::secret_link::OwnerPass;
 use crate::types::time::Now;
 use crate::types::token::AddressHash;
 use crate::wire::session::{Asked, Attach, Why};
-use crate::chat::features::admin::external::External;
 
 /// What is known about a client before it identifies itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
@@ -108,10 +108,11 @@ impl Chat {
         attach: &Attach,
     ) -> Result<(), RequestRejection> {
         let is_closed = attach.token.is_empty() && self.rooms.has_external_members();
-let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
+        let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
         // The setting may have changed since the client connected.
         let is_open = session.client.admission.guests == GuestPolicy::Allowed
-            && node.settings.stored.switch(GUESTS) != Some(false) && !is_closed;
+            && node.settings.stored.switch(GUESTS) != Some(false)
+            && !is_closed;
         if !attach.token.is_empty() || is_open {
             session.client.admission.presented_link = None;
             return Ok(());
@@ -127,17 +128,19 @@ let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
     }
 
     /// Whether anyone can join on some listener of this server.
-pub(crate) fn admits_strangers(&self, node: &Node) -> bool {
-node.settings.stored.switch(GUESTS).unwrap_or(!self.listeners.refuse_guests) && !self.rooms.has_external_members()
-}
+    pub(crate) fn admits_strangers(&self, node: &Node) -> bool {
+        node.settings.stored.switch(GUESTS).unwrap_or(!self.listeners.refuse_guests)
+            && !self.rooms.has_external_members()
+    }
 
-/// Whether a newcomer has presented an invitation for external members.
-pub(super) fn is_external_newcomer(&self, id: SessionId) -> bool {
-let link = self.sessions.all.get(&id).and_then(|session| session.client.admission.presented_link);
-matches!(link, Some(PresentedLink::Invitation(id)) if invite::admits_external(&self.rooms, id))
-}
+    /// Whether a newcomer has presented an invitation for external members.
+    pub(super) fn is_external_newcomer(&self, id: SessionId) -> bool {
+        let link =
+            self.sessions.all.get(&id).and_then(|session| session.client.admission.presented_link);
+        matches!(link, Some(PresentedLink::Invitation(id)) if invite::admits_external(&self.rooms, id))
+    }
 
-fn check_newcomer(&self, node: &Node, now: Now, shown: PresentedLink) -> Result<(), Refusal> {
+    fn check_newcomer(&self, node: &Node, now: Now, shown: PresentedLink) -> Result<(), Refusal> {
         let now_ms = node.clock.client_time_ms(now);
         match shown {
             PresentedLink::Pass(pass) => owner::check_unredeemed(&self.rooms, pass, now_ms),
@@ -164,9 +167,16 @@ fn check_newcomer(&self, node: &Node, now: Now, shown: PresentedLink) -> Result<
         let PresentedLink::Invitation(shown) = shown else { return Ok(()) };
         let by = Author { account, mid: None, seen: self.sessions.seen(id) };
         if account.is_of_external() {
-self.write_change(node, now, by, registers::external(account), &Some(External::default())).map_err(session_refusal)?;
-}
-let written =
+            self.write_change(
+                node,
+                now,
+                by,
+                registers::external(account),
+                &Some(External::default()),
+            )
+            .map_err(session_refusal)?;
+        }
+        let written =
             self.write_change(node, now, by, registers::invitation_use(shown, account), &());
         self.sessions.await_own(id, written.map_err(session_refusal)?);
         self.invitations.record(shown, account);

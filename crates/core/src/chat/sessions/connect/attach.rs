@@ -191,11 +191,15 @@ impl Chat {
         if attach.token.is_empty() {
             Self::check_writable(node, SESSION)?;
             let is_external = self.is_external_newcomer(id);
-if self.sessions.all.get(&id).is_some_and(Session::is_gateway) {
-if is_external {
-return Err(refusal(SESSION, Why::BadLink, "open this invitation in a browser, or with `chatty accept`"));
-}
-let nick = attach.nick.as_deref();
+            if self.sessions.all.get(&id).is_some_and(Session::is_gateway) {
+                if is_external {
+                    return Err(refusal(
+                        SESSION,
+                        Why::BadLink,
+                        "open this invitation in a browser, or with `chatty accept`",
+                    ));
+                }
+                let nick = attach.nick.as_deref();
                 let account = GatewayContext::new(self, node, now).admit_visitor(id, nick)?;
                 let (seen, need) = (Hlc::default(), Vector::new());
                 return Ok(Admitted { account, credential: Credential::default(), seen, need });
@@ -217,7 +221,7 @@ let nick = attach.nick.as_deref();
             };
             guests.take(now.time, 1).map_err(too_fast)?;
             let new_id = if is_external { AccountId::of_external } else { AccountId::of_guest };
-let account = new_id(now.wall_ms, node.rng.bits128());
+            let account = new_id(now.wall_ms, node.rng.bits128());
             let (seen, need) = (Hlc::default(), attach.cursor.clone());
             return Ok(Admitted { account, credential: Credential::default(), seen, need });
         }

@@ -54,11 +54,16 @@ impl Chat {
         let mut not_everywhere = None;
         while let Some(id) = self.sessions.schedule.take_token(now.time) {
             // No event marks the end of an external member's access.
-let (account, now_ms) = (self.sessions.account(id), node.clock.client_time_ms(now));
-if self.rooms.external(account).and_then(|it| it.ends_ms).is_some_and(|ends_ms| ends_ms <= now_ms) {
-self.review_sessions(node, now_ms, account);
-}
-if !self.sessions.all.get(&id).is_some_and(|session| session.is_live()) {
+            let (account, now_ms) = (self.sessions.account(id), node.clock.client_time_ms(now));
+            if self
+                .rooms
+                .external(account)
+                .and_then(|it| it.ends_ms)
+                .is_some_and(|ends_ms| ends_ms <= now_ms)
+            {
+                self.review_sessions(node, now_ms, account);
+            }
+            if !self.sessions.all.get(&id).is_some_and(|session| session.is_live()) {
                 continue; // the session has since closed
             }
             let period = node.config.timing.token_period;

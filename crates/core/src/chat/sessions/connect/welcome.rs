@@ -116,7 +116,9 @@ impl Chat {
         let now_ms = node.clock.client_time_ms(now);
         let (mut rooms, mut closed) = (Vec::new(), Vec::new());
         for Opened { room: name, since } in opened {
-            if let Some(room) = self.rooms.deleted_since(name, *since) && !self.rooms.hides_room(account, room) {
+            if let Some(room) = self.rooms.deleted_since(name, *since)
+                && !self.rooms.hides_room(account, room)
+            {
                 self.record_alias(id, room, name);
                 let reason = ClosedWhy::Kicked { by: String::new(), reason: DELETED_REASON.into() };
                 closed.push(RoomClosed { room, name: name.clone(), why: reason });
@@ -137,9 +139,9 @@ impl Chat {
                 _ => self.reopen_denial(now_ms, account, room, name),
             };
             if let Some(reason) = reason {
-// A room that is hidden from an external member resolves to none, but their client closes rooms by ID.
-let room = if room == RoomId::new(0) { RoomId::public(name) } else { room };
-closed.push(RoomClosed { room, name: name.clone(), why: reason });
+                // A room that is hidden from an external member resolves to none, but their client closes rooms by ID.
+                let room = if room == RoomId::new(0) { RoomId::public(name) } else { room };
+                closed.push(RoomClosed { room, name: name.clone(), why: reason });
                 continue;
             }
             rooms.push(self.opened_room(id, room, name, *since));

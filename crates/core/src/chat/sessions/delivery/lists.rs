@@ -104,8 +104,9 @@ impl Chat {
             let network = network_status(node);
             self.answer(node, id, Item::Fact(network.to_fact()));
         }
-        let is_outsider = self.rooms.is_external(self.sessions.account(id)) || (is_new && self.rooms.has_external_members());
-for (rooms, more) in split_into_chunks(self.room_digests(!is_outsider)) {
+        let is_outsider = self.rooms.is_external(self.sessions.account(id))
+            || (is_new && self.rooms.has_external_members());
+        for (rooms, more) in split_into_chunks(self.room_digests(!is_outsider)) {
             self.answer(node, id, Item::Status(Status { rooms, more, ..status.clone() }));
         }
     }
@@ -119,7 +120,8 @@ for (rooms, more) in split_into_chunks(self.room_digests(!is_outsider)) {
         // The remains of a deleted room are erased everywhere, and not compared.
         let sums = self.rooms.sums().filter(|(room, _)| !self.rooms.is_deleted(*room));
         for (room, RoomChecksum { messages, digest }) in sums {
-            let name = self.rooms.name(room).filter(|_| has_names && access::is_public(&self.rooms, room));
+            let name =
+                self.rooms.name(room).filter(|_| has_names && access::is_public(&self.rooms, room));
             if let Some(name) = name {
                 rooms.push(RoomDigest { room: name.to_string(), messages, digest });
                 continue;

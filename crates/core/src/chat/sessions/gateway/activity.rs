@@ -247,7 +247,8 @@ impl GatewayContext<'_> {
             chat.gateways.watchers.range((name.clone(), SessionId(0))..=(name, SessionId(u64::MAX)))
         });
         let sees = |id: &SessionId| !chat.rooms.hides_user(chat.sessions.account(*id), account);
-let watchers = watching.map(|(_, id)| *id).filter(|id| !neighbors.contains(id) && sees(id)).collect();
+        let watchers =
+            watching.map(|(_, id)| *id).filter(|id| !neighbors.contains(id) && sees(id)).collect();
         Recipients { neighbors, watchers }
     }
 

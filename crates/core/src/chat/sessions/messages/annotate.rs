@@ -105,10 +105,10 @@ impl RequestContext<'_> {
         permission: Permission,
     ) -> Result<(), Refusal> {
         match self.rooms().direct_with(room, self.account()) {
-Some(_) if matches!(permission, Permission::Read | Permission::Download) => Ok(()),
-Some(other) => self.rooms().check_direct(self.account(), other),
-None => self.authorize(room, permission),
-}
+            Some(_) if matches!(permission, Permission::Read | Permission::Download) => Ok(()),
+            Some(other) => self.rooms().check_direct(self.account(), other),
+            None => self.authorize(room, permission),
+        }
     }
 
     /// Checks that [`Self::annotate`] would succeed, before other writes that belong to it.

@@ -209,8 +209,12 @@ impl Draft<'_> {
         let mut details = MessageDetails::with_extras(chat.salts.next(), self.extras.clone());
         details.attention = attention;
         if let Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) = self.body {
-            details.mentioned =
-                mentioned_users(details.caption(text), &chat.rooms, self.author, &MentionedUsers::UNRECORDED);
+            details.mentioned = mentioned_users(
+                details.caption(text),
+                &chat.rooms,
+                self.author,
+                &MentionedUsers::UNRECORDED,
+            );
         }
         let mut bytes = details.encode_after(self.body, besides);
         if bytes.len() > BODY_BYTES_MAX {

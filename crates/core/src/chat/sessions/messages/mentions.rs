@@ -110,9 +110,13 @@ pub(crate) fn at_mentions(text: &str, who: impl Fn(&str) -> Option<AccountId>) -
 /// Whom a text names with `@`. A name that its previous version had keeps its meaning.
 pub(crate) fn mentioned_users(
     text: &str,
-    rooms: &Rooms, author: AccountId, before: &MentionedUsers,
+    rooms: &Rooms,
+    author: AccountId,
+    before: &MentionedUsers,
 ) -> MentionedUsers {
-    let found = named_after_at(text, |name| before.account(name).or_else(|| rooms.account_for(author, name)));
+    let found = named_after_at(text, |name| {
+        before.account(name).or_else(|| rooms.account_for(author, name))
+    });
     if !text.contains('@') || found.len() > MENTIONS_MAX {
         return MentionedUsers::UNRECORDED;
     }
@@ -122,14 +126,18 @@ pub(crate) fn mentioned_users(
 }
 
 /// The user groups that a text mentions outside code and links.
-pub(crate) fn mentioned_groups<'a>(text: &str, rooms: &'a Rooms, author: AccountId) -> Vec<&'a str> {
+pub(crate) fn mentioned_groups<'a>(
+    text: &str,
+    rooms: &'a Rooms,
+    author: AccountId,
+) -> Vec<&'a str> {
     // A longer name of a user wins.
     let meaning =
         |name: &str| rooms.mentioned_group(name).map(Some).or(rooms.account(name).map(|_| None));
     let groups =
         Vec::from_iter(named_after_at(text, meaning).into_iter().filter_map(|(_, group)| group));
     if groups.is_empty() || rooms.is_external(author) {
-return Vec::new();
+        return Vec::new();
     }
     let names = spans(text, &MentionMatcher::new("", [], groups.iter().copied()));
     let is_written = |group: &&str| {

@@ -234,7 +234,7 @@ impl Chat {
         };
         // A message that was accepted before its recipient was deleted can still be retried.
         let is_unknown = self.rooms.wanted_nick(to).is_none() && !self.rooms.is_account_deleted(to);
-if is_unknown || self.rooms.hides_user(account, to) {
+        if is_unknown || self.rooms.hides_user(account, to) {
             return Err(refusal(
                 request,
                 Why::NoSuchPerson,
@@ -286,9 +286,9 @@ if is_unknown || self.rooms.hides_user(account, to) {
             ));
         }
         if let Body::Direct(direct) = body {
-self.rooms.check_direct(self.sessions.account(id), direct.to).map_err(refused)?;
-}
-if let Some(file) = &extras.file {
+            self.rooms.check_direct(self.sessions.account(id), direct.to).map_err(refused)?;
+        }
+        if let Some(file) = &extras.file {
             files::check_limits(node, self.sessions.account(id), file.size, file.stored_bytes())
                 .map_err(refused)?;
         }

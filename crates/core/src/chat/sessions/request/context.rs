@@ -94,7 +94,9 @@ impl RequestContext<'_> {
     pub(crate) fn account_named(&self, nick: &str) -> Result<AccountId, Refusal> {
         let nobody =
             || (Why::NoSuchPerson, text!("no-such-user", "no user is named {nick:?}", nick));
-        self.rooms().account_for(self.account(), nick.strip_prefix('@').unwrap_or(nick)).ok_or_else(nobody)
+        self.rooms()
+            .account_for(self.account(), nick.strip_prefix('@').unwrap_or(nick))
+            .ok_or_else(nobody)
     }
 
     /// Resolves a room name, whether or not the room exists.

@@ -47,9 +47,9 @@ fn shown_as(context: &RequestContext<'_>, name: &str) -> Result<Option<AccountId
     const NAMED_MAX: usize = 5;
     let rooms = context.rooms();
     let mut users = rooms.with_name(name);
-users.retain(|user| !rooms.hides_user(context.account(), *user));
-match users[..] {
-_ if context.account_named(name).is_ok() => Ok(None),
+    users.retain(|user| !rooms.hides_user(context.account(), *user));
+    match users[..] {
+        _ if context.account_named(name).is_ok() => Ok(None),
         [] => Ok(None),
         [user] => Ok(Some(user)),
         ref users => {

@@ -287,8 +287,11 @@ impl Chat {
     /// name, so anyone who guesses the name would recognise it.
     fn redact_damage(&self, reason: &str) -> String {
         let mut words = reason.split(' ').filter_map(|word| word.parse::<RoomId>().ok());
-        let is_public =
-            |room| self.rooms.name(room).is_some() && access::is_public(&self.rooms, room) && !self.rooms.has_external_members();
+        let is_public = |room| {
+            self.rooms.name(room).is_some()
+                && access::is_public(&self.rooms, room)
+                && !self.rooms.has_external_members()
+        };
         if reason.starts_with("room ") && !words.next().is_some_and(is_public) {
             return "data in a non-public room is corrupt".into();
         }

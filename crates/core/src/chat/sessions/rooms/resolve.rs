@@ -78,7 +78,7 @@ impl Chat {
     /// Whether an ID belongs to a room and not, for example, to a direct conversation. An unknown
     /// ID counts as a room not replicated here yet if the name would yield it.
     fn is_room(&self, node: &Node, id: SessionId, room: RoomId, name: &str) -> bool {
-(self.rooms.name(room).is_some() && !self.rooms.hides_room(self.sessions.account(id), room))
+        (self.rooms.name(room).is_some() && !self.rooms.hides_room(self.sessions.account(id), room))
             || self.id_for_name(node, id, name).is_ok_and(|found| found == room)
     }
 
@@ -95,16 +95,18 @@ impl Chat {
     }
 
     fn id_for_name(&self, node: &Node, id: SessionId, name: &str) -> Result<RoomId, Refusal> {
-let account = self.sessions.account(id);
-if let Some(room) = self.rooms.find(name).filter(|room| !self.rooms.hides_room(account, *room)) {
+        let account = self.sessions.account(id);
+        if let Some(room) =
+            self.rooms.find(name).filter(|room| !self.rooms.hides_room(account, *room))
+        {
             return Ok(room);
         }
         validate_room(name).map_err(|error| (Why::Invalid, error))?;
         // The ID that the name would get tells how many rooms have had it.
-if self.rooms.is_external(account) {
-return Ok(NO_ROOM);
-}
-// First-release servers know only one spelling, and must derive the same room from it.
+        if self.rooms.is_external(account) {
+            return Ok(NO_ROOM);
+        }
+        // First-release servers know only one spelling, and must derive the same room from it.
         let all_know = node.check_changes_supported().is_ok();
         Ok(if all_know { self.rooms.next_id_for(name) } else { RoomId::public(name) })
     }

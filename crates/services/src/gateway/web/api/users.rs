@@ -32,8 +32,8 @@ pub(super) struct User {
     /// An ID that changes with their photo, or null if they have none.
     photo: Option<String>,
     online: bool,
-/// Whether they see only the rooms that they were added to.
-external: bool,
+    /// Whether they see only the rooms that they were added to.
+    external: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -58,7 +58,7 @@ impl From<UserProfile> for User {
             status: profile.status.map(status),
             photo: profile.photo.map(|id| id.to_string()),
             online: profile.is_online,
-external: profile.is_external,
+            external: profile.is_external,
         }
     }
 }

@@ -135,7 +135,7 @@ impl StoredWebhook {
             || access::is_silenced(rooms, self.room, self.creator)
             || access::check_active(rooms, now_ms, self.creator, Scope::Webhook).is_err()
             || self.has_lost_identity(rooms)
-|| rooms.is_external(self.creator)
+            || rooms.is_external(self.creator)
     }
 
     /// Whether its creator was in a private room only through an imported identity, which has been reassigned since.

@@ -35,6 +35,7 @@ use crate::chat::features::admin::census::GetCensus;
 use crate::chat::features::admin::chat_name::{GetChatInfo, SetChatName};
 use crate::chat::features::admin::cluster_settings::ListClusterSettings;
 use crate::chat::features::admin::cluster_settings::SetClusterSetting;
+use crate::chat::features::admin::external::{InviteExternal, SetExternal};
 use crate::chat::features::admin::free_name::FreeName;
 use crate::chat::features::admin::health::GetHealth;
 use crate::chat::features::admin::identities::{AssignIdentity, ListIdentities};
@@ -126,7 +127,6 @@ use crate::wire::session::{
     Attach, CLIENT_MINOR, CloseMode, Item, Level, Mode, Opened, Plain, Request, Send, Target,
     Welcome,
 };
-use crate::chat::features::admin::external::{InviteExternal, SetExternal};
 
 /// The founder's spelling. Eve types lowercase, so seeing this spelling is a leak.
 const DEN: &str = "Secret-Den";
@@ -343,8 +343,8 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &ListAccounts::default()),
         numbered_request(n, &ReadAuditLog::default()),
         numbered_request(n, &GetRoster),
-numbered_request(n, &InviteExternal::new(room, crate::kit::WALL_MS + 3_600_000, 1)),
-numbered_request(n, &SetExternal::new(eve.account, None)),
+        numbered_request(n, &InviteExternal::new(room, crate::kit::WALL_MS + 3_600_000, 1)),
+        numbered_request(n, &SetExternal::new(eve.account, None)),
         numbered_request(n, &TestPush(name())),
         numbered_request(n, &FindAuthors::all("nobody")),
         numbered_request(n, &ClearReaction::new(message, "👍".into())),
