@@ -164,6 +164,7 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "apps": AppAction }
   | { "plans": PlanAction }
   | { "poll": PollAction }
+  | { "reports": ReportAction }
   | { "link": LinkAction }
   | { "user_groups": UserGroupAction }
   | { "call": CallAction }
@@ -1159,6 +1160,41 @@ by_ms: number,
 is_urgent: boolean,
 };
 
+export type ReportAction = { "prepare": string }
+  | { "file": [ReportRecipients, string] }
+  | { "delete": string }
+  | { "kick": string }
+  | { "suspend": string }
+  | { "close": string };
+
+export type ReportRecipients = "moderators" | "administrators" | "both";
+
+export type ReportSummary = {
+reporter: Author,
+time_ms: number,
+reason: string,
+text: string,
+};
+
+export type ReportedMessage = {
+link: string,
+author: Author,
+room: string | null,
+reports: Array<ReportSummary>,
+is_deleted: boolean,
+can_open: boolean,
+can_delete: boolean,
+can_kick: boolean,
+can_suspend: boolean,
+failure: string | null,
+};
+
+export type ReportsState = {
+queue: Array<ReportedMessage>,
+choices: Array<ReportRecipients> | null,
+filing: RequestStatus,
+};
+
 export type Request = { "set_nick": string }
   | { "set_away": string | null }
   | { "ignore": string }
@@ -1414,6 +1450,7 @@ calls: CallsState,
 apps: AppsState,
 /** The user's plans, if the view has [them](crate::View::with_plans) and the server supports them. */
 plans: PlansState | null,
+reports: ReportsState | null,
 /** The user groups. */
 user_groups: UserGroupsState,
 };

@@ -171,6 +171,7 @@ impl Machine {
             .with_calls()
             .with_apps()
             .with_plans()
+            .with_reports()
             .with_offline_data(&offline);
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);

@@ -111,6 +111,8 @@ pub(crate) enum RequestPurpose {
     Interaction(u64),
     /// About reminders or scheduled messages.
     Plan(PlanRequest),
+    /// About reports.
+    Report(ReportRequest),
     /// A vote in this poll.
     Vote(Identity, u16),
     /// To read the message of a quotation.
@@ -123,6 +125,17 @@ pub(crate) enum RequestPurpose {
     ChangeApp,
     /// To organise rooms, or for the panel of pins and files.
     Organise(RoomRequest),
+}
+
+/// Why a request about reports was sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ReportRequest {
+    List,
+    Prepare(Identity),
+    File(Identity),
+    Delete(Identity),
+    /// To kick, suspend or close.
+    Handle(Identity),
 }
 
 /// Why a request about plans was sent.

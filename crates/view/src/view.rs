@@ -18,6 +18,7 @@ mod people;
 mod plans;
 mod polls;
 mod quotations;
+mod reports;
 mod user_groups;
 mod offline;
 mod unsent;
@@ -125,6 +126,7 @@ pub struct View {
     apps: apps::Apps,
     plans: plans::Plans,
     polls: polls::Polls,
+    reports: reports::Reports,
     quotations: quotations::Quotations,
     user_groups: UserGroupsState,
     outputs: VecDeque<Output>,
@@ -160,6 +162,7 @@ impl View {
             apps: apps::Apps::default(),
             plans: plans::Plans::default(),
             polls: polls::Polls::default(),
+            reports: reports::Reports::default(),
             quotations: quotations::Quotations::default(),
             user_groups: UserGroupsState::default(),
             outputs: VecDeque::new(),

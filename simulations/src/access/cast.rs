@@ -41,6 +41,7 @@ use super::rules::Snapshot;
 use super::steps::{BETWEEN_STEPS, RequestKind};
 use super::{Explorer, Findings};
 use chatty_core::chat::features::members::user_groups::SetUserGroup;
+use chatty_core::chat::features::moderation::reports::ReportMessage;
 use chatty_core::chat::features::timeline::plans::{ScheduleMessage, SetReminder};
 use chatty_core::chat::features::timeline::urgent::SendMessage;
 
@@ -116,6 +117,7 @@ impl Explorer {
         self.script(pat, RequestKind::numbered::<SendMessage>(), vault, max)?;
         self.each::<ScheduleMessage>(vault, &[max])?;
         self.each::<SetReminder>(vault, &[max])?;
+        self.each::<ReportMessage>(vault, &[max])?;
         self.each::<SendFile>(vault, &[max])?;
         self.each::<GetFileTickets>(vault, &[max, pat])?;
         self.each::<Invite>(deck, &[ada])?;

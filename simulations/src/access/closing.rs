@@ -144,6 +144,8 @@ impl Explorer {
         let purged_ms = self.cluster.now_ms() - 10_000;
         let events = || self.cluster.servers.disks[0].logs.values().flatten();
         let was_sent = |message: Identity| events().any(|entry| entry.event.mid == message.mid);
+        let evidence = known.in_open_reports();
+        stored.retain(|number| !evidence.contains(number));
         let gone = stored.into_iter().filter_map(|number| {
             let (is_gone, what) = match *self.model.canaries.get(&number)? {
                 Canary::Topic(room) | Canary::Key(room) if rooms.is_deleted(room) => {
@@ -176,6 +178,7 @@ impl Explorer {
                     let is_removed = known.holds(Subject::WordRemoved(number));
                     (is_removed || rooms.is_account_deleted(by), "a removed highlight word")
                 }
+                Canary::Report(..) => (true, "a closed report"),
                 Canary::Key(_) | Canary::Unused => return None,
             };
             (is_gone && is_purged).then_some(what)

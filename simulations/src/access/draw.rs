@@ -12,6 +12,7 @@ use chatty_core::types::secret::Secret;
 
 use super::Explorer;
 use super::model::{Canary, Holder, Knowledge, Message, Subject, canary_text};
+use super::reports::Closure;
 
 pub(super) const ISSUER: &str = "https://id.example";
 pub(super) const PROVIDER_USERS: [&str; 2] = ["pat", "pia"];
@@ -107,6 +108,7 @@ pub(super) enum Need {
 /// How many audit entries a request leaves if it changes something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Entries {
+    None,
     One,
     AtMostOne,
     /// One for each of several effects.
@@ -137,6 +139,7 @@ pub(super) struct Intent {
     pub(super) endpoint: Option<String>,
     /// The canary of a new message.
     pub(super) message: Option<usize>,
+    pub(super) closure: Option<Closure>,
     /// The ID in the pool of the webhook that it posts with.
     pub(super) webhook: Option<u64>,
 }

@@ -8,6 +8,7 @@
 //! - `draw.rs` and `requests.rs`: drawing a request
 //! - `perform.rs`: sending it, and collecting the credentials in its response
 //! - `rules.rs` and `closing.rs`: the checks after each step, and at the end
+//! - `reports.rs`: who may read and close a report
 
 mod cast;
 mod closing;
@@ -16,6 +17,7 @@ mod command;
 mod draw;
 mod model;
 mod perform;
+mod reports;
 mod requests;
 mod rules;
 mod steps;

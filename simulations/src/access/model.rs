@@ -9,6 +9,7 @@ use std::fmt;
 use chatty_core::chat::features::account::api_tokens::ApiTokenId;
 use chatty_core::chat::features::admin::owner::owner;
 use chatty_core::chat::features::invite::InvitationId;
+use chatty_core::chat::features::moderation::reports::Recipients;
 use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules};
 use chatty_core::chat::rooms::Rooms;
 use chatty_core::event::{Identity, Rank};
@@ -32,6 +33,7 @@ pub(super) mod stored {
     pub const MODES: u16 = 38;
     pub const MASKS: u16 = 39;
     pub const SIGN_ONS: u16 = 63;
+    pub const REPORTS: u16 = 88;
 }
 
 /// What a fact is about. Its value is a number, and 0 means no or none.
@@ -174,9 +176,14 @@ pub(super) enum Canary {
     Unused,
     Message(Message),
     Scheduled(Identity, Place),
+    /// The reason for reporting a message.
+    Report(Identity, Recipients),
     Topic(RoomId),
     Key(RoomId),
-    Status { by: AccountId, expires_ms: u64 },
+    Status {
+        by: AccountId,
+        expires_ms: u64,
+    },
     Word(AccountId),
 }
 

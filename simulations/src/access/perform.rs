@@ -286,6 +286,14 @@ impl Explorer {
                 Outcome { server, actor, holder, room, user, start, wrote, reply: &reply };
             self.record_facts(&outcome, &intent, login);
             self.judge_success(&expected, start, wrote, reused.is_some());
+            if let Some(by) = &outcome.holder {
+                self.check_queue(server, by, &reply);
+                intent
+                    .closure
+                    .iter()
+                    .filter(|_| reused.is_none())
+                    .for_each(|closure| self.check_closure(session, by, closure));
+            }
             self.collect(&outcome, intent);
         } else {
             self.judge_refusal(&expected, &reply);

@@ -15,7 +15,9 @@ use chatty_core::chat::features::call::*;
 use chatty_core::chat::features::members::{
     activity::*, authors::*, away::*, lookup::*, member_list::*, profile::*, user_groups::*,
 };
-use chatty_core::chat::features::moderation::{admit::*, ban::*, quiet::*, transfer::*};
+use chatty_core::chat::features::moderation::{
+    admit::*, ban::*, quiet::*, reports::*, transfer::*,
+};
 use chatty_core::chat::features::room::{
     add::*, conversation::*, defaults::*, directory::*, entry::*, export::*, export_details::*,
     flags::*, group::*, imported_direct::*, leave::*, modes::*, naming::*, policy::*, webhooks::*,
@@ -417,6 +419,20 @@ generators! { d;
             d.need = Need::Impossible;
         }
         Self::new(message)
+    };
+
+    // Reports.
+    Stored Nothing GetReportRecipients => Self::new(d.identity()?);
+    Stored Nothing ReportMessage => {
+        let message = d.identity()?;
+        let recipients = d.among(&[Recipients::Moderators, Recipients::Administrators, Recipients::Both]);
+        d.entries = Some(Entries::None);
+        Self::new(message, recipients, d.canary(Canary::Report(message, recipients)))
+    };
+    Stored Nothing ListReports => Self::default();
+    Stored Nothing CloseReports => {
+        d.entries = Some(Entries::None);
+        Self::new(d.reported_message()?)
     };
 
     // User groups.

@@ -3,12 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_core::chat::access::{Permission, authorize};
+use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::invite::LinkPreview;
+use chatty_core::chat::features::moderation::reports::Reports;
 use chatty_core::chat::features::room::entry::JoinRoom;
 use chatty_core::chat::features::room::webhooks::ListWebhooks;
 use chatty_core::chat::features::timeline::pins::ListPins;
 use chatty_core::event::{Event, Rank};
 use chatty_core::id::{AccountId, EventId, RoomId};
+use chatty_core::session::Item;
 use chatty_core::store::register::{Membership, Register, RegisterKey};
 use chatty_core::wire::codec::Wire;
 
@@ -300,12 +303,17 @@ impl Explorer {
 
         let entries = BTreeMap::from_iter(written().filter_map(Event::audit_record));
         let is_right = match expected.entries {
+            Entries::None => entries.is_empty(),
             Entries::One if wrote && !may_be_retry => entries.len() == 1,
             Entries::One | Entries::AtMostOne => entries.len() <= 1,
             Entries::Any => true,
         };
         if !is_right {
-            let count = if entries.is_empty() { "no audit entry" } else { "several audit entries" };
+            let count = match entries.len() {
+                0 => "no audit entry",
+                1 => "an audit entry",
+                _ => "several audit entries",
+            };
             found.push((Rule::Audit, format!("{name} left {count}")));
         }
         for entry in entries.values() {
@@ -395,6 +403,7 @@ impl Explorer {
                     return true;
                 }
                 Some(Canary::Scheduled(_, place)) => *place,
+                Some(Canary::Report(..)) => return true,
                 Some(Canary::Topic(room) | Canary::Key(room)) => Place::Room(*room),
                 Some(Canary::Word(by)) => Place::Between(*by, *by),
                 Some(Canary::Unused | Canary::Status { .. }) | None => return false,
@@ -402,6 +411,10 @@ impl Explorer {
             [&self.before, &after].iter().all(|it| it.excludes(server, account, place))
         };
         for delivered in &self.cluster.servers.delivered {
+            // `check_queue` judges these.
+            if matches!(&*delivered.item, Item::Fact(update) if update.number == Reports::NUMBER) {
+                continue;
+            }
             bytes.clear();
             delivered.item.encode_body(&mut bytes);
             for canary in canaries_in(&bytes) {

@@ -24,6 +24,7 @@ mod messages;
 mod moving_in;
 mod offline;
 mod passwords;
+mod reports;
 mod slow_link;
 mod team;
 

@@ -77,6 +77,7 @@ function initialState(): State {
     calls: { is_enabled: false, attachment: 1, calls: [], connection: null },
     apps: { apps: [], status: "done", environment: null, draft_recipient: null },
     plans: { reminders: [], scheduled: [], drafts: [], status: "idle", may_still_be_sent: false },
+    reports: { queue: [], choices: ["both", "administrators"], filing: "idle" },
     user_groups: { names: [], groups: [], status: "idle" },
     account: initialAccount(),
     people: {

@@ -144,6 +144,8 @@ pub enum Action {
     Plans(super::PlanAction),
     /// Concerns a poll.
     Poll(super::PollAction),
+    /// Reports a message, or handles a report.
+    Reports(super::ReportAction),
     /// Concerns a link preview, a quotation or forwarding.
     Link(super::LinkAction),
     /// Concerns user groups.

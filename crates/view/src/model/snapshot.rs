@@ -57,6 +57,8 @@ pub struct Snapshot {
     pub apps: super::AppsState,
     /// The user's plans, if the view has [them](crate::View::with_plans) and the server supports them.
     pub plans: Option<super::PlansState>,
+    /// The reports, if the view has [them](crate::View::with_reports) and the server supports them.
+    pub reports: Option<super::ReportsState>,
     /// The user groups.
     pub user_groups: super::UserGroupsState,
 }

@@ -50,6 +50,7 @@ impl View {
                 self.watch_calls();
                 self.load_apps();
                 self.load_plans();
+                self.load_reports();
                 self.resume_after_login();
                 self.account.login_step.on_attached(
                     &mut self.composer,
@@ -104,6 +105,7 @@ impl View {
         self.people.reset();
         self.messages.reset();
         self.plans.reset();
+        self.reports.reset();
         (self.polls, self.quotations, self.user_groups) = Default::default();
         self.navigation.reset();
         self.search.close();
@@ -172,6 +174,7 @@ impl View {
             && !self.on_call_update(update)
             && !self.on_app_update(update)
             && !self.on_plan_update(update)
+            && !self.on_report_update(update)
             && !self.on_user_group_update(update)
             && !self.polls.on_update(update)
             && !self.route_message_update(update)
@@ -197,6 +200,10 @@ impl View {
             return self.conversations.on_nick_changed(line, entry);
         };
         self.rooms.panel.on_entry(conv, &entry);
+        if entry.target.as_ref().is_some_and(|target| target.0 == me) {
+            // A kick or a new role changes which reports the user has.
+            self.load_reports();
+        }
         if line.event.actor == me
             && entry.mid.is_some()
             && self.conversations.active_id() == Some(conv)

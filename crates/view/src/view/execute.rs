@@ -97,6 +97,7 @@ impl View {
             Action::Apps(action) => self.act_on_app(action),
             Action::Plans(action) => self.act_on_plans(action),
             Action::Poll(action) => self.act_on_poll(action),
+            Action::Reports(action) => self.act_on_reports(action),
             Action::Link(action) => self.act_on_link(action),
             Action::UserGroups(action) => self.act_on_user_groups(action),
             Action::Call(action) => self.act_on_call(action),

@@ -47,6 +47,7 @@ impl View {
             calls: self.render_calls(),
             apps: self.render_apps(),
             plans: self.render_plans(),
+            reports: self.render_reports(),
             user_groups: self.user_groups.clone(),
             uploads: self.files.render_uploads(),
             upload_checks: self.files.uploads.checks().to_vec(),

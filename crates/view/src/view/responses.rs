@@ -244,6 +244,7 @@ impl View {
             }
             (RequestPurpose::ChangeApp, _) => self.on_app_changed(None),
             (RequestPurpose::Plan(request), _) => self.on_plan_response(conv, request, None),
+            (RequestPurpose::Report(request), _) => self.on_report_response(request, None),
             (RequestPurpose::Vote(poll, choices), _) => self.polls.on_answered(poll, choices),
             (RequestPurpose::Quotation(message), answer) => {
                 self.quotations.on_read(message, Some(&answer), &self.session)
@@ -530,6 +531,9 @@ impl View {
             RequestPurpose::ChangeApp => return self.on_app_changed(Some(failure)),
             RequestPurpose::Plan(request) => {
                 return self.on_plan_response(conv, request, Some(failure));
+            }
+            RequestPurpose::Report(request) => {
+                return self.on_report_response(request, Some(failure));
             }
             RequestPurpose::Vote(poll, choices) => {
                 self.polls.on_answered(poll, choices);

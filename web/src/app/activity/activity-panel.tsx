@@ -35,7 +35,7 @@ export const filterNamed = (name: string) => FILTERS.find(([filter]) => filter =
 interface Props {
   panel: Panel;
   unread: number;
-  /** The rows of reminders and failed messages. They count as unread until the user ends each. */
+  /** The rows of reports, reminders and failed messages. They count as unread until the user ends each. */
   due: JSX.Element[];
   now: number;
   act: (action: AttentionAction) => void;
@@ -82,7 +82,10 @@ export function ActivityPanel({ panel, unread, due, now, act, open, isCovering, 
               {...{ item, now }}
               open={() => open(item.id)}
               dismiss={() =>
-                actAndRefocus({ dismiss_item: item.id }, itemButtons(body.current)[first.length + at + 1])
+                actAndRefocus(
+                  { dismiss_item: item.id },
+                  itemButtons(body.current).slice(-items.length)[at + 1],
+                )
               }
             />
           ))}

@@ -60,6 +60,7 @@ const PATHS = {
   server: "M4 4h16v6H4zM4 14h16v6H4zM7.5 7h.1M7.5 17h.1",
   calendar: "M4 6h16v14H4zM4 10h16M8 4v4M16 4v4",
   forward: "M14 5l7 6-7 6v-4q-7-1-11 5 1-9 11-9z",
+  flag: "M5 21V4h13l-3 4.5 3 4.5H5",
   poll: "M6 20v-9M12 20V4M18 20v-6",
   clock: "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M12 7v5l3 2",
 };

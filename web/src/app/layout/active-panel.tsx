@@ -9,6 +9,7 @@ import { PeoplePanel } from "../people/people-panel";
 import { ProfilePanel } from "../people/profile-panel";
 import { dueRows } from "../plans/plan-rows";
 import { SavedPage } from "../plans/saved-page";
+import { reportRows } from "../reports/report-rows";
 import { PinsPanel } from "../rooms/pins-panel";
 import type { Panel } from "../routing/route";
 import { SearchPanel } from "../search/search-panel";
@@ -60,7 +61,7 @@ export function ActivePanel({ panel, session, snapshot, isCovering }: Props) {
             {...frame}
             panel={activity.panel}
             unread={activity.unread}
-            due={dueRows(plans, now)}
+            due={[...reportRows(snapshot.reports, now), ...dueRows(plans, now)]}
             now={now}
             act={(attention) => act({ attention })}
             open={(id) => {

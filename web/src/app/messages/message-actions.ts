@@ -4,7 +4,7 @@ import type { Action, ActiveConversation, Author, EntryId, Focus, TimelineEntry 
 
 /** A dialog about one message. */
 export interface MessageDialog {
-  kind: "message_menu" | "add_reaction" | "reactions" | "delete_message" | "remind" | "forward";
+  kind: "message_menu" | "add_reaction" | "reactions" | "delete_message" | "remind" | "forward" | "report";
   entry: EntryId;
   beside: DOMRect;
 }

@@ -1,4 +1,4 @@
-// The dialogs about one message: its menu, the emoji picker, who reacted, a reminder, forwarding and deleting.
+// The dialogs about one message: its menu, the emoji picker, who reacted, a reminder, forwarding, reporting and deleting.
 
 import { useEffect } from "preact/hooks";
 import { t } from "../../i18n";
@@ -13,6 +13,7 @@ import { EmojiGlyph } from "../emoji/emoji-glyph";
 import { EmojiPicker } from "../emoji/emoji-picker";
 import { usePeople } from "../people/use-people";
 import { ReminderMenu } from "../plans/time-menu";
+import { ReportDialog } from "../reports/report-dialog";
 import { summaryOf } from "../timeline/message-text";
 import { QuickReactions } from "./action-bar";
 import { ForwardDialog } from "./linked";
@@ -77,6 +78,8 @@ export function MessageDialogs(props: Props) {
       );
     case "forward":
       return <ForwardDialog {...{ entry, conversation, onClose }} conversations={snapshot.conversations} />;
+    case "report":
+      return snapshot.reports && <ReportDialog {...{ entry, onClose }} reports={snapshot.reports} />;
     case "delete_message":
       return (
         <Confirm
@@ -167,6 +170,10 @@ function MessageMenu({
             (entry.is_pinned
               ? item("pin", t("message-unpin"), () => actions.act({ rooms: { unpin: link } }))
               : item("pin", t("message-pin"), ({ id }) => actions.act({ pin: id })))}
+          {snapshot.reports &&
+            isStored &&
+            !entry.author?.is_me &&
+            item("flag", t("report-action"), next("report"))}
           {entry.can_delete && item("trash", t("message-delete-item"), next("delete_message"))}
         </div>
       </div>

@@ -110,6 +110,7 @@ test("the menu offers only what is allowed, and closes if its message is deleted
     "Mark as unread",
     "Copy text",
     "Copy link",
+    "Report…",
   ]);
   await update(page, { here: { can_pin: true } });
   const id = await idOf(message(page, "dinner is at"));

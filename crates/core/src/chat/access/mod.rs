@@ -17,6 +17,7 @@ mod account_state;
 mod denied;
 mod grants;
 mod modes;
+pub(crate) mod reports;
 mod scope;
 
 use chatty_protocol::features::room::modes::MaskList;

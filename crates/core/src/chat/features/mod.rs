@@ -111,6 +111,7 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::SETTINGS => account::settings::changed(context),
         kinds::ROOM | kinds::IMPORTED_ROOM => room::policy::changed(context),
         kinds::BANS => moderation::ban::changed(context),
+        kinds::REPORT => moderation::reports::changed(context),
 
         kinds::INVITED => moderation::admit::changed(context),
         kinds::ROOM_MODES | kinds::ROOM_MASKS => room::modes::changed(context),

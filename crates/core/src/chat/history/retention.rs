@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use crate::bugs::bug;
 use crate::chat::features::admin::audit;
+use crate::chat::features::moderation::reports;
 use crate::chat::features::profiles::UserStatus;
 use crate::chat::registers::STATUS_FIELD;
 use crate::chat::rooms::{Rooms, modes};
@@ -153,6 +154,7 @@ impl Chat {
             clear_deleted_topics(self, node, now);
             clear_deleted_keys(self, node, now);
             clear_expired_statuses(self, node, now);
+            reports::close_expired(self, node, now);
             if !std::mem::replace(&mut self.retention.compacting, true) {
                 node.broadcast.compact(None);
             }

@@ -26,6 +26,7 @@ use crate::chat::rooms::modes::Posting;
 use crate::chat::rooms::ownership::Grant;
 use crate::chat::rooms::profiles::ProfileField;
 use crate::chat::rooms::read_state::ReadState;
+use crate::chat::rooms::reports::{Evidence, Route};
 use crate::chat::rooms::rules::{DELETED, FOUNDER, JOIN_POLICY, LISTING, WRITERS};
 use crate::chat::rooms::visitors::VisitorTrace;
 use crate::store::register::FeatureKey;
@@ -350,6 +351,13 @@ registers! {
     // Apart from the group, so that an editor's change can't undo an administrator's.
     USER_GROUP_MEMBERS = 85 since 6, revokes Nothing, notifies [Everyone] {
         user_group_members(name: &str) at (cluster(), hash(&fold(name))) => Vec<AccountId>, Last;
+    }
+    // See `rooms/reports.rs`.
+    REPORT = 88 since 6, revokes Nothing, notifies [] {
+        /// Its route, and the message's ID and the evidence unless it was closed.
+        report(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<(Mid, Evidence<'a>)>), Last;
+        /// The start of the same value, for reading.
+        report_header(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<Mid>), Last;
     }
 }
 

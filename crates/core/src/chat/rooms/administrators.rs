@@ -1,8 +1,8 @@
 //! Who is an administrator.
 
 use super::Rooms;
-use crate::chat::registers;
-use crate::types::id::AccountId;
+use crate::chat::registers::{self, ADMINISTRATOR, PROVIDER_STATE};
+use crate::types::id::{AccountId, RoomId};
 
 impl Rooms {
     /// Whether the owner has made a user an administrator.
@@ -14,6 +14,17 @@ impl Rooms {
     /// Whether a user is an administrator, by appointment or through a group at the identity provider.
     pub(crate) fn is_administrator(&self, account: AccountId) -> bool {
         self.is_appointed_administrator(account) || self.is_provider_admin(account)
+    }
+
+    /// The owner and the administrators, some of them more than once.
+    pub(crate) fn administrators(&self) -> impl Iterator<Item = AccountId> + '_ {
+        let appointed = self.subjects(ADMINISTRATOR, RoomId::cluster()).map(AccountId::new);
+        let signed_on = self.features_everywhere(PROVIDER_STATE).map(|(.., user)| user);
+        self.owner
+            .into_iter()
+            .chain(appointed)
+            .chain(signed_on)
+            .filter(|user| self.can_administer(*user))
     }
 
     /// Whether a user is the owner or an administrator.

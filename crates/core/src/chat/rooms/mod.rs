@@ -32,6 +32,7 @@ pub(crate) mod members;
 pub(crate) mod ownership;
 pub(crate) mod profiles;
 pub(crate) mod read_state;
+pub(crate) mod reports;
 pub(crate) mod rules;
 pub(crate) mod typed;
 pub(crate) mod visitors;

@@ -5,5 +5,6 @@ pub mod ban;
 pub mod kick;
 pub mod quiet;
 pub mod removed;
+pub mod reports;
 pub mod roles;
 pub mod transfer;

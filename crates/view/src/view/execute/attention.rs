@@ -57,6 +57,7 @@ impl View {
         match action {
             AttentionAction::Shown(shown) => self.attention.screen.set(shown),
             AttentionAction::OpenActivity(filter) => {
+                self.load_reports();
                 self.search.close();
                 self.attention.panel = Some(Panel::new(filter, now));
             }

@@ -5,5 +5,6 @@ pub mod ban;
 pub(crate) mod kick;
 pub mod quiet;
 pub mod removed;
+pub mod reports;
 pub(crate) mod roles;
 pub mod transfer;

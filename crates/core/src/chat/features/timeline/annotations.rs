@@ -87,7 +87,7 @@ pub(crate) fn edit(
 }
 
 /// Checks that the requester wrote a message, or can moderate it.
-pub(super) fn authorize_deletion(
+pub(crate) fn authorize_deletion(
     message: Identity,
     context: &RequestContext<'_>,
 ) -> Result<(), Refusal> {

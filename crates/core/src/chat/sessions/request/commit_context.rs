@@ -11,8 +11,8 @@ use crate::bugs::bug;
 use crate::chat::features;
 use crate::chat::features::account::approval::Approvals;
 use crate::chat::features::admin::cluster_settings;
-use crate::chat::features::fixed_texts;
 use crate::chat::features::profiles::watchers::PeopleWatchers;
+use crate::chat::features::{Tell, fixed_texts};
 use crate::chat::registers::Audience;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::gateway::{GatewayContext, replay};
@@ -121,6 +121,20 @@ impl<What> CommitContext<'_, What> {
         let sessions = &mut self.chat.sessions;
         for (account, _) in sessions.index.all() {
             sessions.subscriptions.account_state_changed(account);
+        }
+    }
+
+    /// Sends an update now to the followers of the accounts that pass a test.
+    pub(crate) fn send_to_followers(
+        &mut self,
+        update: &impl Tell,
+        is_for: impl Fn(&Rooms, AccountId) -> bool,
+    ) {
+        let Chat { sessions, rooms, .. } = &*self.chat;
+        let followers =
+            Vec::from_iter(sessions.following().filter(|id| is_for(rooms, sessions.account(*id))));
+        if !followers.is_empty() {
+            self.chat.send_update(self.node, followers, update);
         }
     }
 

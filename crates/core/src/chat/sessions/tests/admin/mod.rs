@@ -11,6 +11,7 @@ pub(crate) mod cluster_roles;
 pub(crate) mod free_name;
 mod identities;
 pub(crate) mod owner;
+mod reports;
 pub(crate) mod revocation;
 pub(crate) mod suspension;
 mod cluster_settings;

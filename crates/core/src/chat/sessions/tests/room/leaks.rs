@@ -60,6 +60,9 @@ use crate::chat::features::members::user_groups::{ListUserGroups, RemoveUserGrou
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
+use crate::chat::features::moderation::reports::{
+    CloseReports, GetReportRecipients, ListReports, Recipients, ReportMessage,
+};
 use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::profiles;
 use crate::chat::features::room::add::{AddMember, FindMentionedOutsiders};
@@ -311,6 +314,10 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &ClosePoll::new(message)),
         numbered_request(n, &ListVoters::new(message)),
         numbered_request(n, &RemovePreview::new(message)),
+        numbered_request(n, &GetReportRecipients::new(message)),
+        numbered_request(n, &ReportMessage::new(message, Recipients::Administrators, "a".into())),
+        numbered_request(n, &ListReports::default()),
+        numbered_request(n, &CloseReports::new(message)),
         numbered_request(n, &SetUserGroup::new("crew".into(), None, None)),
         numbered_request(n, &RemoveUserGroup::new("crew".into())),
         numbered_request(n, &ListUserGroups::default()),

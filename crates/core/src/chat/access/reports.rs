@@ -1,0 +1,53 @@
+//! Who receives a report.
+
+use chatty_protocol::features::moderation::reports::Recipients;
+
+use super::{Permission, check_permission, is_public, is_removed};
+use crate::chat::rooms::Rooms;
+use crate::chat::rooms::reports::Route;
+use crate::types::event::Identity;
+use crate::types::id::{AccountId, RoomId};
+
+fn is_moderator(rooms: &Rooms, now_ms: u64, user: AccountId, room: RoomId) -> bool {
+    rooms.name(room).is_some()
+        && check_permission(rooms, now_ms, user, room, None, Permission::DeleteMessages).is_ok()
+}
+
+/// Whether a user receives a report now. `administers` is whether they act as an administrator.
+pub(crate) fn receives(
+    rooms: &Rooms,
+    now_ms: u64,
+    user: AccountId,
+    administers: bool,
+    route: Route,
+) -> bool {
+    let Route { room, author, recipients } = route;
+    let as_administrator = administers && recipients != Recipients::Moderators;
+    let as_moderator =
+        || recipients != Recipients::Administrators && is_moderator(rooms, now_ms, user, room);
+    !rooms.is_author(user, author) && (as_administrator || as_moderator())
+}
+
+/// Where a user can send a report, with the default first. Each choice reaches someone else.
+pub(crate) fn choices(
+    rooms: &Rooms,
+    now_ms: u64,
+    reporter: AccountId,
+    message: Identity,
+) -> Vec<Recipients> {
+    let Identity { room, account: author, .. } = message;
+    let is_other = |user: AccountId| {
+        user != reporter && !rooms.is_author(user, author) && !is_removed(rooms, now_ms, user)
+    };
+    let has_moderator =
+        rooms.members(room).any(|user| is_moderator(rooms, now_ms, user, room) && is_other(user));
+    match (has_moderator, rooms.administrators().any(is_other)) {
+        (true, true) if is_public(rooms, room) => {
+            vec![Recipients::Both, Recipients::Administrators]
+        }
+        (true, true) => vec![Recipients::Moderators, Recipients::Administrators],
+        (true, false) => vec![Recipients::Moderators],
+        (false, true) => vec![Recipients::Administrators],
+        (false, false) => Vec::new(),
+    }
+}

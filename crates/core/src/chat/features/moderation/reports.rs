@@ -1,0 +1,257 @@
+//! Filing, listing and closing reports. None of it leaves an audit entry, which the reported user might read.
+
+pub use chatty_protocol::features::moderation::reports::*;
+
+use super::kick::check_kickable;
+use crate::chat::access::reports::{choices, receives};
+use crate::chat::access::{Permission, is_removed};
+use crate::chat::features::timeline::annotations::{authorize_deletion, find};
+use crate::chat::features::{
+    CommitContext, FeatureHandler, Refusal, RequestContext, Tell as _, TextField, cost,
+};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::rooms::reports::{Evidence, OpenReport, Route};
+use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
+use crate::chat::sessions::request::context::MessageLookup;
+use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
+use crate::node::Node;
+use crate::text;
+use crate::types::event::{BODY_BYTES_MAX, Identity};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::Now;
+use crate::types::to_bytes;
+use crate::wire::session::{Item, Why};
+
+/// The most that a report's event holds besides its evidence: the reporter's name, the route and some IDs.
+const HEADER_BYTES_MAX: usize = 300;
+
+/// Where the requester can send a report. `None` means that the request runs again after a disk read.
+fn find_choices(
+    context: &mut RequestContext<'_>,
+    message: Identity,
+) -> Result<Option<Vec<Recipients>>, Refusal> {
+    if context.rooms().is_author(context.account(), message.account) {
+        return Err((
+            Why::Invalid,
+            text!("report-own-message", "you can't report your own message"),
+        ));
+    }
+    let found = find(context, message)?;
+    Ok(found.map(|_| choices(context.rooms(), context.clock_ms(), context.account(), message)))
+}
+
+impl FeatureHandler for GetReportRecipients {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::InConversation(Permission::Read, |request| request.message.room),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let Some(choices) = find_choices(context, self.message)? else { return Ok(()) };
+        context.answer(Item::Fact(ReportRecipients::new(self.message, choices).to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+/// The subkey of the register for the requester's next report, if the limits allow one.
+fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
+    let (rooms, reporter) = (context.rooms(), context.account());
+    if rooms.open_reports().count() >= REPORTS_MAX {
+        return Err((
+            Why::Full,
+            text!("limit-reports", "this chat has too many open reports; tell an administrator"),
+        ));
+    }
+    let own = rooms.open_reports().filter(|report| report.reporter == reporter).count();
+    let subkey = rooms.free_report_subkey(reporter, &context.node.members().me);
+    subkey.filter(|_| own < OWN_REPORTS_MAX).ok_or_else(|| {
+        let reason = text!(
+            "limit-own-reports",
+            "you have {max} open reports; wait until one has been handled",
+            max = OWN_REPORTS_MAX
+        );
+        (Why::Full, reason)
+    })
+}
+
+impl FeatureHandler for ReportMessage {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::InConversation(Permission::Read, |request| request.message.room),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField { what: "reason", text: &self.reason, max: REASON_BYTES_MAX }]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (Identity { room, account: author, mid }, reason) = (self.message, self.reason.trim());
+        if reason.is_empty() {
+            return Err((
+                Why::Invalid,
+                text!("report-needs-reason", "give a reason for the report"),
+            ));
+        }
+        let Some(choices) = find_choices(context, self.message)? else { return Ok(()) };
+        if !choices.contains(&self.recipients) {
+            let reason = text!(
+                "report-recipients-changed",
+                "the report can't go to those people; check who will receive it"
+            );
+            return Err((Why::Conflict, reason));
+        }
+        let register = registers::report(context.account(), free_subkey(context)?);
+        let MessageLookup::Found(event) = context.lookup.clone() else { return Ok(()) };
+        let mut evidence = Evidence { reason, text: "", access: event.access_dependencies() };
+        // Only the very longest texts lose their end.
+        let space = (BODY_BYTES_MAX - HEADER_BYTES_MAX).saturating_sub(to_bytes(&evidence).len());
+        let text = event.text().unwrap_or_default();
+        evidence.text = &text[..text.floor_char_boundary(space)];
+        let route = Route { room, author, recipients: self.recipients };
+        context.change(register, &(route, Some((mid, evidence))))?;
+        context.done();
+        Ok(())
+    }
+}
+
+const fn message_of(report: &OpenReport) -> Identity {
+    Identity { room: report.route.room, account: report.route.author, mid: report.message }
+}
+
+/// The requester's queue, oldest first.
+fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
+    let (rooms, now_ms, user) = (context.rooms(), context.clock_ms(), context.account());
+    let administers = context.chat_rank() >= ChatRank::Administrator;
+    let mut reports = Vec::from_iter(rooms.open_reports().filter(|report| {
+        !report.is_expired(now_ms) && receives(rooms, now_ms, user, administers, report.route)
+    }));
+    reports.sort_by_key(|report| report.at_ms);
+    reports
+}
+
+fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report> {
+    let (rooms, message) = (context.rooms(), message_of(report));
+    let Evidence { reason, text, access } = rooms.evidence(report)?;
+    // The message may be from after a removal of the requester that this server lacks.
+    if !context.chat.withheld.has_all(context.node, &access) {
+        return None;
+    }
+    let (room, author) =
+        (message.room, rooms.identity_holder(message.account).unwrap_or(message.account));
+    let mut powers = ReportContext::default();
+    powers.can_read = context.authorize_conversation(room, Permission::Read).is_ok();
+    powers.room_name =
+        context.name_of(room).ok().filter(|_| powers.can_read && !room.is_conversation());
+    powers.can_delete = authorize_deletion(message, context).is_ok();
+    powers.can_kick = rooms.is_member(room, author)
+        && context.authorize(room, Permission::Kick).is_ok()
+        && check_kickable(context, room, author).is_ok();
+    powers.can_suspend = context.chat_rank() >= ChatRank::Administrator
+        && context.require_authority_over(author, None).is_ok()
+        && rooms.nick(author).is_some()
+        && !is_removed(rooms, context.clock_ms(), author);
+    let named = |user| (user, context.nick_of(user));
+    Some(Report::new(
+        message,
+        named(author),
+        text.into(),
+        named(report.reporter),
+        reason.into(),
+        report.at_ms,
+        powers,
+    ))
+}
+
+impl FeatureHandler for ListReports {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let (queue, mut bytes) = (received(context), 0);
+        let page =
+            queue.iter().filter_map(|report| describe(context, report)).take_while(|report| {
+                bytes += to_bytes(report).len();
+                bytes <= PAGE_BYTES_MAX
+            });
+        let reports = Reports::new(page.collect());
+        context.answer(Item::Fact(reports.to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for CloseReports {
+    // It acts only on the requester's own queue.
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if !context.is_caught_up() {
+            // The requester may have seen a report on another server.
+            return Err((
+                Why::Busy,
+                text!(
+                    "syncing-messages",
+                    "this server is still syncing recent messages; try again"
+                ),
+            ));
+        }
+        // Without the request's ID, so that a retry closes what a crash has left open.
+        let by = Author::without_session(context.account());
+        for report in received(context).iter().filter(|report| message_of(report) == self.message) {
+            context.change_as(
+                by,
+                registers::report(report.reporter, report.subkey),
+                &(report.route, None),
+            )?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+/// Erases a closed report, and tells only its recipients that their queue has changed.
+pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    context.erase_superseded();
+    let register = registers::report_header(context.event.actor, context.change.about);
+    let Some((route, _)) = register.decode(&context.change.value) else { return };
+    let now_ms = context.clock_ms();
+    context.send_to_followers(&ReportsChanged::default(), |rooms, user| {
+        receives(rooms, now_ms, user, rooms.can_administer(user), route)
+    });
+}
+
+/// Closes the reports that nobody has handled in time.
+pub(crate) fn close_expired(chat: &mut Chat, node: &mut Node, now: Now) {
+    let now_ms = node.clock.client_time_ms(now);
+    let expired = Vec::from_iter(chat.rooms.open_reports().filter(|report| {
+        report.is_expired(now_ms) && chat.is_cutoff_setter(node, now, RoomId::own(report.reporter))
+    }));
+    let by = Author::without_session(AccountId::new(0));
+    for OpenReport { reporter, subkey, route, .. } in expired {
+        // After a failure, the next check tries again.
+        _ = chat.write_change(node, now, by, registers::report(reporter, subkey), &(route, None));
+    }
+}

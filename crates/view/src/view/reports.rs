@@ -1,0 +1,264 @@
+//! Files reports, and keeps the user's queue of them current.
+
+use std::collections::BTreeSet;
+
+use chatty_protocol::client::{Ask, Failure};
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::Tell;
+use chatty_protocol::features::admin::administrators::AdministratorStatus;
+use chatty_protocol::features::admin::suspend::{Suspend, Term};
+use chatty_protocol::features::moderation::reports::{
+    self, CloseReports, GetReportRecipients, ListReports, REPORTS_SINCE, Recipients, Report,
+    ReportMessage, ReportsChanged,
+};
+use chatty_protocol::features::timeline::annotations::DeleteMessage;
+use chatty_protocol::session::{Fact, by_id};
+
+use super::View;
+use crate::account::NO_CONVERSATION;
+use crate::messages::link;
+use crate::model::{
+    Author, ReportAction, ReportRecipients, ReportSummary, ReportedMessage, ReportsState,
+    RequestStatus,
+};
+use crate::requests::{ReportRequest, RequestPurpose};
+use crate::translation::translate;
+
+const RECIPIENTS: [(Recipients, ReportRecipients); 3] = [
+    (Recipients::Moderators, ReportRecipients::Moderators),
+    (Recipients::Administrators, ReportRecipients::Administrators),
+    (Recipients::Both, ReportRecipients::Both),
+];
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Reports {
+    is_wanted: bool,
+    /// `None` until a server has listed them.
+    received: Option<Vec<Report>>,
+    /// The queue's messages that the user has deleted. They need not be in the room to see that.
+    deleted: BTreeSet<Identity>,
+    is_loading: bool,
+    /// Whether they have changed since that request.
+    is_stale: bool,
+    is_administrator: bool,
+    /// Why the latest action on a message failed.
+    failure: Option<(Identity, String)>,
+    /// The message that the user is reporting.
+    prepared: Option<Identity>,
+    choices: Option<Vec<ReportRecipients>>,
+    filing: RequestStatus,
+}
+
+impl Reports {
+    pub(super) fn reset(&mut self) {
+        *self = Self { is_wanted: self.is_wanted, ..Self::default() };
+    }
+
+    /// How many messages are in the queue.
+    pub(super) fn count(&self) -> u32 {
+        let messages =
+            BTreeSet::from_iter(self.received.iter().flatten().map(|report| report.message));
+        u32::try_from(messages.len()).unwrap_or(0)
+    }
+}
+
+impl View {
+    /// Adds [reports](crate::Snapshot::reports). It needs [Activity](Self::with_activity).
+    #[must_use]
+    pub const fn with_reports(mut self) -> Self {
+        self.reports.is_wanted = true;
+        self
+    }
+
+    pub(super) fn load_reports(&mut self) {
+        let reports = &mut self.reports;
+        reports.is_stale = reports.is_loading;
+        if reports.is_wanted
+            && !reports.is_loading
+            && self.session.server_minor() >= Some(REPORTS_SINCE)
+        {
+            reports.is_loading = true;
+            let purpose = RequestPurpose::Report(ReportRequest::List);
+            self.session.request_feature(NO_CONVERSATION, purpose, &ListReports::default());
+        }
+    }
+
+    /// Handles an update if it is about reports, and returns whether it was.
+    pub(super) fn on_report_update(&mut self, update: &Fact) -> bool {
+        if let Some(list) = reports::Reports::read(update) {
+            self.reports
+                .deleted
+                .retain(|message| list.reports.iter().any(|report| report.message == *message));
+            self.reports.received = Some(list.reports);
+        } else if let Some(found) = reports::ReportRecipients::read(update) {
+            if self.reports.prepared == Some(found.message) {
+                let known = |choice| {
+                    RECIPIENTS.iter().find(|(sent, _)| sent == choice).map(|(_, shown)| *shown)
+                };
+                self.reports.choices = Some(found.choices.iter().filter_map(known).collect());
+            }
+        } else if ReportsChanged::read(update).is_some() {
+            self.load_reports();
+        } else {
+            if let Some(status) = AdministratorStatus::read(update)
+                && status.is_administrator != self.reports.is_administrator
+            {
+                self.reports.is_administrator = status.is_administrator;
+                self.load_reports();
+            }
+            return false;
+        }
+        true
+    }
+
+    pub(super) fn act_on_reports(&mut self, action: ReportAction) {
+        match action {
+            ReportAction::Prepare(link) => {
+                self.reports.prepared = link::parse(&link);
+                (self.reports.choices, self.reports.filing) = Default::default();
+                self.load_report_recipients();
+            }
+            ReportAction::File(choice, reason) => {
+                let recipients = RECIPIENTS.iter().find(|(_, shown)| *shown == choice);
+                let Some((message, (recipients, _))) = self.reports.prepared.zip(recipients) else {
+                    return;
+                };
+                self.reports.filing = RequestStatus::Pending;
+                let purpose = RequestPurpose::Report(ReportRequest::File(message));
+                self.session.request_feature(
+                    NO_CONVERSATION,
+                    purpose,
+                    &ReportMessage::new(message, *recipients, reason),
+                );
+            }
+            ReportAction::Delete(link) => {
+                let Some(Report { message, .. }) = self.start_handling(&link) else { return };
+                let purpose = RequestPurpose::Report(ReportRequest::Delete(message));
+                self.session.request_feature(
+                    NO_CONVERSATION,
+                    purpose,
+                    &DeleteMessage::new(message),
+                );
+            }
+            ReportAction::Kick(link) => {
+                let Some(Report { message, author: (_, nick), context, .. }) =
+                    self.start_handling(&link)
+                else {
+                    return;
+                };
+                let room = by_id(message.room, &context.room_name.unwrap_or_default());
+                let purpose = RequestPurpose::Report(ReportRequest::Handle(message));
+                self.session.request(
+                    NO_CONVERSATION,
+                    purpose,
+                    Ask::Kick { room, nick, reason: String::new() },
+                );
+            }
+            ReportAction::Suspend(link) => {
+                let Some(Report { message, author: (account, _), .. }) = self.start_handling(&link)
+                else {
+                    return;
+                };
+                let suspend = Suspend { account, term: Term::ForGood, reason: String::new() };
+                self.session.request_feature(
+                    NO_CONVERSATION,
+                    RequestPurpose::Report(ReportRequest::Handle(message)),
+                    &suspend,
+                );
+            }
+            ReportAction::Close(link) => {
+                let Some(Report { message, .. }) = self.start_handling(&link) else { return };
+                let purpose = RequestPurpose::Report(ReportRequest::Handle(message));
+                self.session.request_feature(NO_CONVERSATION, purpose, &CloseReports::new(message));
+            }
+        }
+    }
+
+    fn start_handling(&mut self, link: &str) -> Option<Report> {
+        self.reports.failure = None;
+        let message = link::parse(link)?;
+        self.reports.received.iter().flatten().find(|report| report.message == message).cloned()
+    }
+
+    fn load_report_recipients(&mut self) {
+        if let Some(message) = self.reports.prepared {
+            let purpose = RequestPurpose::Report(ReportRequest::Prepare(message));
+            self.session.request_feature(
+                NO_CONVERSATION,
+                purpose,
+                &GetReportRecipients::new(message),
+            );
+        }
+    }
+
+    pub(super) fn on_report_response(&mut self, request: ReportRequest, failure: Option<&Failure>) {
+        let status = failure
+            .map_or(RequestStatus::Done, |failure| RequestStatus::Failed(translate(failure)));
+        let is_prepared = |message| self.reports.prepared == Some(message);
+        match request {
+            ReportRequest::List => {
+                self.reports.is_loading = false;
+                if self.reports.is_stale {
+                    self.load_reports();
+                }
+            }
+            ReportRequest::Prepare(message) if failure.is_some() && is_prepared(message) => {
+                self.reports.filing = status;
+            }
+            ReportRequest::File(message) if is_prepared(message) => {
+                self.reports.filing = status;
+                if failure.is_some() {
+                    self.load_report_recipients();
+                }
+            }
+            ReportRequest::Prepare(_) | ReportRequest::File(_) => {}
+            ReportRequest::Delete(message) if failure.is_none() => {
+                _ = self.reports.deleted.insert(message)
+            }
+            ReportRequest::Delete(message) | ReportRequest::Handle(message) => {
+                self.reports.failure = failure.map(|failure| (message, translate(failure)));
+                self.load_reports();
+            }
+        }
+    }
+
+    pub(super) fn render_reports(&self) -> Option<ReportsState> {
+        let Reports { received, deleted, failure, choices, filing, .. } = &self.reports;
+        let user = |(account, nick): &(_, String)| {
+            Author::new(*account, nick, *account == self.session.me())
+        };
+        let mut queue: Vec<ReportedMessage> = Vec::new();
+        for Report { message, author, text, reporter, reason, at_ms, context, .. } in
+            received.as_ref()?
+        {
+            let link = link::format(*message);
+            let summary = ReportSummary {
+                reporter: user(reporter),
+                time_ms: *at_ms,
+                reason: reason.clone(),
+                text: text.clone(),
+            };
+            if let Some(earlier) = queue.iter_mut().find(|earlier| earlier.link == link) {
+                earlier.reports.push(summary);
+                continue;
+            }
+            let is_deleted = deleted.contains(message) || self.messages.deleted().contains(message);
+            queue.push(ReportedMessage {
+                link,
+                author: user(author),
+                room: context.room_name.clone(),
+                reports: vec![summary],
+                is_deleted,
+                can_open: context.can_read && !is_deleted,
+                can_delete: context.can_delete && !is_deleted,
+                can_kick: context.can_kick,
+                can_suspend: context.can_suspend,
+                failure: failure
+                    .clone()
+                    .filter(|(about, _)| about == message)
+                    .map(|(_, reason)| reason),
+            });
+        }
+        Some(ReportsState { queue, choices: choices.clone(), filing: filing.clone() })
+    }
+}

@@ -1,0 +1,101 @@
+// The reported messages, at the top of Activity.
+
+import { Fragment, type JSX } from "preact";
+import { t, tx } from "../../i18n";
+import type { ReportAction, ReportedMessage, ReportsState } from "../../types";
+import { AuthorName } from "../components/author-name";
+import { ConfirmButton } from "../components/confirm";
+import { useNavigation } from "../navigation";
+import { usePeople } from "../people/use-people";
+import { useAfterRender } from "../util/hooks";
+import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
+
+function ReportRow({ item, now }: { item: ReportedMessage; now: number }): JSX.Element {
+  const { act, go } = useNavigation();
+  const afterRender = useAfterRender();
+  const { link, room, reports } = item;
+  const nick = usePeople().name(item.author);
+  // The button is about to disappear, and the focus must not go with it.
+  const handle = (action: ReportAction) => () => {
+    afterRender(() => document.querySelector<HTMLElement>(".panel-body")?.focus({ preventScroll: true }));
+    act({ reports: action });
+  };
+  return (
+    <li class="item unread report">
+      <p>
+        <strong>{tx("report-heading", { author: <AuthorName author={item.author} /> })}</strong>{" "}
+        <small>
+          <bdi>{room === null ? t("report-private-place") : `#${room}`}</bdi>
+          {item.is_deleted && ` · ${t("report-deleted")}`}
+        </small>
+      </p>
+      {reports.map(({ reporter, time_ms: time, reason, text }, at) => (
+        <Fragment key={at}>
+          {text !== reports[at - 1]?.text && <blockquote dir="auto">{text}</blockquote>}
+          <p>
+            <small>
+              {tx("report-by", { reporter: <AuthorName author={reporter} /> })} ·{" "}
+              <time dateTime={formatIso(time)} title={formatDateTime(time)}>
+                {formatTimeOrDay(time, now)}
+              </time>
+            </small>{" "}
+            <bdi class="reason">{reason}</bdi>
+          </p>
+        </Fragment>
+      ))}
+      <div class="report-actions">
+        {item.can_open && (
+          <button class="secondary" onClick={() => go({ open_message: link })}>
+            {t("report-open")}
+          </button>
+        )}
+        {item.can_delete && (
+          <ConfirmButton
+            variant="secondary"
+            title={t("message-delete-title")}
+            action={t("message-delete")}
+            onConfirm={handle({ delete: link })}
+          >
+            {t("message-delete-effect")}
+          </ConfirmButton>
+        )}
+        {item.can_kick && (
+          <ConfirmButton
+            variant="secondary"
+            title={t("report-kick-question", { nick })}
+            action={t("report-kick")}
+            onConfirm={handle({ kick: link })}
+          >
+            {t("report-kick-effect")}
+          </ConfirmButton>
+        )}
+        {item.can_suspend && (
+          <ConfirmButton
+            variant="secondary"
+            title={t("admin-suspend-question", { nick })}
+            action={t("admin-suspend")}
+            onConfirm={handle({ suspend: link })}
+          >
+            {t("admin-suspend-effect")}
+          </ConfirmButton>
+        )}
+        <ConfirmButton
+          variant="secondary"
+          title={t("report-close-question")}
+          action={t("report-close")}
+          onConfirm={handle({ close: link })}
+        >
+          {t("report-close-effect")}
+        </ConfirmButton>
+      </div>
+      {item.failure !== null && (
+        <p class="warning" role="alert">
+          {item.failure}
+        </p>
+      )}
+    </li>
+  );
+}
+
+export const reportRows = (reports: ReportsState | null, now: number): JSX.Element[] =>
+  reports?.queue.map((item) => <ReportRow key={`report ${item.link}`} {...{ item, now }} />) ?? [];
