@@ -9,6 +9,7 @@
 //! - `perform.rs`: sending it, and collecting the credentials in its response
 //! - `external.rs`: comparing what an external member receives with and without what is hidden from them
 //! - `rules.rs` and `closing.rs`: the checks after each step, and at the end
+//! - `reports.rs`: who may read and close a report
 
 mod cast;
 mod closing;
@@ -18,6 +19,7 @@ mod draw;
 mod external;
 mod model;
 mod perform;
+mod reports;
 mod requests;
 mod rules;
 mod steps;

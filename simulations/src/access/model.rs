@@ -9,6 +9,7 @@ use std::fmt;
 use chatty_core::chat::features::account::api_tokens::ApiTokenId;
 use chatty_core::chat::features::admin::owner::owner;
 use chatty_core::chat::features::invite::InvitationId;
+use chatty_core::chat::features::moderation::reports::Recipients;
 use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules};
 use chatty_core::chat::rooms::Rooms;
 use chatty_core::event::{Identity, Rank};
@@ -35,6 +36,7 @@ pub(super) mod stored {
     pub const SIGN_ONS: u16 = 63;
     pub const APPS: u16 = 81;
     pub const USER_GROUPS: u16 = 84;
+    pub const REPORTS: u16 = 88;
 }
 
 pub(super) const FULL_MEMBER: u64 = 1;
@@ -181,9 +183,14 @@ pub(super) enum Canary {
     Unused,
     Message(Message),
     Scheduled(Identity, Place),
+    /// The reason for reporting a message.
+    Report(Identity, Recipients),
     Topic(RoomId),
     Key(RoomId),
-    Status { by: AccountId, expires_ms: u64 },
+    Status {
+        by: AccountId,
+        expires_ms: u64,
+    },
     Word(AccountId),
 }
 

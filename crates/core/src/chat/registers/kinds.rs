@@ -27,6 +27,7 @@ use crate::chat::rooms::modes::Posting;
 use crate::chat::rooms::ownership::Grant;
 use crate::chat::rooms::profiles::ProfileField;
 use crate::chat::rooms::read_state::ReadState;
+use crate::chat::rooms::reports::{Evidence, Route};
 use crate::chat::rooms::rules::{DELETED, FOUNDER, JOIN_POLICY, LISTING, WRITERS};
 use crate::chat::rooms::visitors::VisitorTrace;
 use crate::store::register::FeatureKey;
@@ -358,6 +359,13 @@ registers! {
     ADMITS_EXTERNAL = 87 since 6, revokes Nothing, notifies [] {
         /// The newcomers of this invitation, or of this imported identity's, become external members.
         admits_external(id: u128) at (cluster(), id) => (), First;
+    }
+    // See `rooms/reports.rs`.
+    REPORT = 88 since 6, revokes Nothing, notifies [] {
+        /// Its route, and the message's ID and the evidence unless it was closed.
+        report(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<(Mid, Evidence<'a>)>), Last;
+        /// The start of the same value, for reading.
+        report_header(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<Mid>), Last;
     }
 }
 
