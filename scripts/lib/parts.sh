@@ -116,6 +116,8 @@ need_python_packages() { # FOLDER REQUIREMENT…
   need pip3 python3-pip "installs $1" && pip3 install -q --target "$tools" "${@:2}"
 }
 
+need_aiosmtpd() { need openssl openssl 'tests of email' && need_python_packages aiosmtpd 'aiosmtpd==1.4.6'; }
+
 need_bolt() { need_python_packages bolt 'slack_bolt==1.31.2'; }
 
 # Reports a missing prerequisite. Tests that need it are skipped and count as passed.
