@@ -23,6 +23,7 @@ mod removals;
 mod restrictions;
 mod messages;
 mod annotations;
+mod email;
 mod export;
 mod files;
 mod lookup;

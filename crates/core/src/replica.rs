@@ -13,6 +13,7 @@ mod api;
 mod apps;
 mod audit;
 mod calls;
+mod email;
 mod erasure;
 mod export;
 mod files;

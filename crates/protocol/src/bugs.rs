@@ -357,6 +357,14 @@ mod chosen {
         PushUnranked = "push-unranked",
         /// Only the first-ranked server ever sends a push.
         PushOnlyFirst = "push-only-first",
+        /// Every server sends an email at once.
+        EmailUnranked = "email-unranked",
+        /// A server does not record an email.
+        EmailUnrecorded = "email-unrecorded",
+        /// A restarted server forgets the messages that it has yet to email.
+        EmailForgotten = "email-forgotten",
+        /// A server that is behind sends emails.
+        EmailWhileBehind = "email-while-behind",
         /// A server does not tell the others about its pushes.
         PushUntold = "push-untold",
         /// A new link is not told about earlier pushes.

@@ -36,6 +36,7 @@ pub mod system;
 #[doc(hidden)]
 pub mod logging;
 mod operator;
+mod email;
 mod monitoring;
 mod previews;
 mod purge;

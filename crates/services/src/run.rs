@@ -33,6 +33,7 @@ use crate::check::{self, CheckError};
 use crate::config::{self, Config};
 use crate::control::Socket;
 use crate::data_dir::{self, DataDir};
+use crate::email::Mailer;
 use crate::enrolment::Enrolments;
 use crate::enrolment::discovery::Peers;
 use crate::enrolment::former::Comparer;
@@ -411,6 +412,12 @@ impl RunningServer {
             counts,
             monitor.push_rejections.clone(),
         )?;
+        let mailer = Mailer {
+            token_key: credentials.token_key.clone(),
+            inbox: inbox_sender.clone(),
+            last_failure: monitor.email_failure.clone(),
+        };
+        let emails = mailer.clone();
         let store = data.with_rosters(disk(store));
         let (apps, mut previews) = (web.clone(), Previews::new(inbox_sender.clone()));
         let services = DriverServices {
@@ -418,6 +425,7 @@ impl RunningServer {
             attachments: files.clone(),
             send_requests: Box::new(move |replica| {
                 pushes.send_pending(replica);
+                emails.send_pending(replica);
                 previews.fetch_pending(replica);
                 replica
                     .poll_app_requests()
@@ -471,6 +479,7 @@ impl RunningServer {
             ownership,
             purge: PurgeCommand::new(purges, cluster.clone()),
             import,
+            mailer,
         };
         let enrolments = Enrolments::new(
             reloader.clone(),

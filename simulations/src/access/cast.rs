@@ -4,14 +4,15 @@
 //! |---|---|---|
 //! | olga | The owner, and founder of `galley` | App password, API token |
 //! | ada, abe | Administrators | Ada's app password |
-//! | mia | Founder of the public `deck` and the private `vault` | App password, certificate, API token |
-//! | max | Member of both, and founder of the imported private `hold` | Push subscription |
+//! | mia | Founder of the public `deck` and the private `vault` | App password, certificate, API token, unconfirmed email address |
+//! | max | Member of both, and founder of the imported private `hold` | Push subscription, email address, emailed reset link |
 //! | pat | Moderator of both, who uses single sign-on | App password, push subscription |
 //! | gus, vic | A guest who has blocked mia, and a visitor | |
 
 use chatty_core::chat::features::account::api_tokens::CreateApiToken;
 use chatty_core::chat::features::account::app_passwords::CreateAppPassword;
 use chatty_core::chat::features::account::certificate::AddCertificate;
+use chatty_core::chat::features::account::email::{ConfirmEmail, ForgotPassword, SetEmail};
 use chatty_core::chat::features::account::provider::ProviderLogin;
 use chatty_core::chat::features::account::push::SubscribePush;
 use chatty_core::chat::features::account::register::RegisterAccount;
@@ -31,7 +32,7 @@ use chatty_core::chat::features::timeline::files::{GetFileTickets, SendFile};
 use chatty_core::chat::features::{Feature, Role, Topic};
 use chatty_core::chat::room_import::{ImportedRoom, ImportedRoomKind, ImportedUser};
 use chatty_core::id::RoomId;
-use chatty_core::types::setting_table::{SSO_ADMIN_GROUP, SSO_ISSUER};
+use chatty_core::types::setting_table::{EMAIL_DELAY, EMAIL_HOST, SSO_ADMIN_GROUP, SSO_ISSUER};
 
 use super::cluster::{Cluster, SERVERS};
 use super::draw::{Dice, IMPORT_SOURCE, IMPORTED_USERS, ISSUER};
@@ -129,8 +130,26 @@ impl Explorer {
         self.each::<SendAsApp>(vault, &[app])?;
         self.each::<AddCertificate>(deck, &[mia])?;
         self.each::<CreateAppPassword>(deck, &[mia, pat, ada, olga])?;
+        self.add_emails(deck, max, mia)?;
         self.check_step();
         self.cluster.back_up(0);
+        Some(())
+    }
+
+    fn add_emails(&mut self, room: RoomId, confirmed: usize, unconfirmed: usize) -> Option<()> {
+        for (setting, value) in [(EMAIL_HOST, "smtp.example"), (EMAIL_DELAY, "1")] {
+            self.cluster.operate(0, |it, now| it.store_setting(now, setting, Some(value))).ok()?;
+        }
+        self.each::<SetEmail>(room, &[confirmed])?;
+        let user = self.credential(confirmed).holder.account;
+        for kind in
+            [RequestKind::numbered::<ConfirmEmail>(), RequestKind::numbered::<ForgotPassword>()]
+        {
+            self.pass(BETWEEN_STEPS);
+            self.perform(0, None, kind, room, user)?;
+        }
+        self.each::<SetEmail>(room, &[unconfirmed])?;
+        self.pass(BETWEEN_STEPS);
         Some(())
     }
 

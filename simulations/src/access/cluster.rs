@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use chatty_core::chat::email::{Email, EmailOutcome};
 use chatty_core::chat::features::Tell;
 use chatty_core::chat::features::account::login::LoggedIn;
 use chatty_core::chat::rooms::Rooms;
@@ -66,6 +67,7 @@ pub(super) struct Cluster {
     pub(super) isolated: Option<usize>,
     /// The pushes that each server has sent, until they are judged.
     pub(super) pushes: Vec<(usize, Push)>,
+    pub(super) emails: Vec<(usize, Email)>,
     backup: Disk,
     open: BTreeSet<(usize, SessionId)>,
     last_id: u64,
@@ -96,8 +98,9 @@ impl Cluster {
         let backup = Disk { roster: roster(Era::default()), ..Disk::default() };
         let mut servers = Servers::new((0..SERVERS).map(config).collect(), &backup);
         servers.rounds_max = 300;
-        let (pushes, open) = (Vec::new(), BTreeSet::new());
-        let mut cluster = Self { servers, isolated: None, pushes, backup, open, last_id: 0 };
+        let (pushes, emails, open) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let mut cluster =
+            Self { servers, isolated: None, pushes, emails, backup, open, last_id: 0 };
         (0..SERVERS).for_each(|n| cluster.configure(n));
         cluster.advance(WAIT);
         cluster
@@ -173,6 +176,12 @@ impl Cluster {
             {
                 replica.on_push_sent(*now, push.id, PushOutcome::Accepted);
                 self.pushes.push((n, push));
+            }
+            while let Some(replica) = replica
+                && let Some(email) = replica.poll_email()
+            {
+                replica.on_email_sent(*now, email.id, EmailOutcome::Accepted);
+                self.emails.push((n, email));
             }
         }
         let others = others.extract_if(.., |(_, output)| !matches!(output, Output::Close(..)));

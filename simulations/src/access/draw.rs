@@ -10,8 +10,8 @@ use chatty_core::rng::Rng;
 use chatty_core::session::Target;
 use chatty_core::types::secret::Secret;
 
-use super::Explorer;
 use super::model::{Canary, Holder, Knowledge, Message, Subject, canary_text};
+use super::{Explorer, Rule};
 
 pub(super) const ISSUER: &str = "https://id.example";
 pub(super) const PROVIDER_USERS: [&str; 2] = ["pat", "pia"];
@@ -129,6 +129,10 @@ pub(super) struct Intent {
     pub(super) adds: bool,
     pub(super) admits: bool,
     pub(super) changes_room: bool,
+    /// The rule that it breaks if it changes something.
+    pub(super) objection: Option<(Rule, String)>,
+    /// Whether it sets a password, but must not log in.
+    pub(super) needs_code: bool,
     /// The number of the requester's new password.
     pub(super) password: Option<u64>,
     pub(super) approval: Option<AwaitApproval>,

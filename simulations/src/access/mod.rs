@@ -6,6 +6,7 @@
 //! - `cast.rs`: the users, rooms and credentials that every story starts with
 //! - `steps.rs`: the steps of a story
 //! - `draw.rs` and `requests.rs`: drawing a request
+//! - `email.rs`: addresses, and the links in emails
 //! - `perform.rs`: sending it, and collecting the credentials in its response
 //! - `rules.rs` and `closing.rs`: the checks after each step, and at the end
 
@@ -14,6 +15,7 @@ mod closing;
 mod cluster;
 mod command;
 mod draw;
+mod email;
 mod model;
 mod perform;
 mod requests;

@@ -20,6 +20,7 @@ use chatty_core::types::secret::Secret;
 
 use super::cluster::SERVERS;
 use super::cluster::{Cluster, Session};
+use super::email::{Address, EmailLinks};
 
 /// The numbers of the registers whose stored bytes the model looks at.
 pub(super) mod stored {
@@ -43,6 +44,8 @@ pub(super) enum Subject {
     /// The number from which the password is made. So is that of a factor.
     Password(AccountId),
     Factor(AccountId),
+    /// The number from which the confirmed email address is made.
+    Address(AccountId),
     Linked(AccountId),
     SignedOnAt(AccountId),
     ProviderAdministrator(AccountId),
@@ -215,6 +218,8 @@ pub(super) struct Model {
     pub(super) apps: Pool<(AccountId, AccountId)>,
     pub(super) reset_links: Pool<Secret>,
     pub(super) personal_links: Pool<Secret>,
+    pub(super) addresses: BTreeMap<String, Address>,
+    pub(super) email_links: EmailLinks,
     pub(super) tickets: Vec<(FileTicket, Holder)>,
     /// The subscribers, by endpoint.
     pub(super) subscriptions: BTreeMap<String, Holder>,

@@ -37,9 +37,12 @@ use chatty_core::chat::features::timeline::plans::MessageScheduled;
 
 /// Whether an event is one that servers write by themselves or at a later time, and so may not be a request's.
 fn is_background(event: &Event) -> bool {
-    // A guest's last visit, an expired status, read markers, cursors, checkpoints and flags.
+    // A guest's last visit, an expired status, read markers, cursors, checkpoints, flags and sent emails.
     let is_bookkeeping = event.change().is_some_and(|change| {
-        matches!((change.feature, change.about), (8 | 51, 3) | (14 | 24 | 43 | 44 | 46..=48, _))
+        matches!(
+            (change.feature, change.about),
+            (8 | 51, 3) | (14 | 24 | 43 | 44 | 46..=48 | 91, _)
+        )
     });
     is_bookkeeping || event.actor == AccountId::new(0) || event.mid.is_scheduled()
 }
@@ -277,7 +280,12 @@ impl Explorer {
         let wrote = self.cluster.written_since(server, start).any(|event| !is_background(event));
         reply.refusal.iter().for_each(|reason| self.tell(|_| format!("    refused: {reason}")));
         // A request can end its own session.
-        let is_done = reply.is_ok() || (wrote && !self.cluster.is_open(session));
+        let is_done = reply.is_ok()
+            || (wrote && !self.cluster.is_open(session))
+            || (wrote && reply.is_refused_with("Your password was changed. Log in"));
+        if intent.needs_code && reply.is_ok() {
+            self.report(Rule::Scope, "an emailed reset link passed the second factor");
+        }
         let took_effect = is_done && (wrote || reused.is_none());
         if took_effect {
             self.findings.succeeded.insert(name);

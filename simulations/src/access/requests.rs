@@ -3,8 +3,8 @@
 
 use chatty_core::chat::features::account::{
     api_tokens::*, app_passwords::*, approval::*, certificate::*, check_name::*, delete::*,
-    devices::*, favourites::*, gateway::*, login::*, notifications::*, password::*, positions::*,
-    provider::*, push::*, register::*, reset::*, second_factor::*, settings::*,
+    devices::*, email::*, favourites::*, gateway::*, login::*, notifications::*, password::*,
+    positions::*, provider::*, push::*, register::*, reset::*, second_factor::*, settings::*,
 };
 use chatty_core::chat::features::admin::{
     account_list::*, administrators::*, appoint::*, audit::*, census::*, chat_name::*,
@@ -108,6 +108,9 @@ generators! { d;
     };
     Anonymous Nothing AwaitApproval => Self::new(seed_bytes(d.number()), d.device());
     Anonymous Nothing ResetPassword => {
+        if let Some(reset) = d.emailed_reset() {
+            return Some(reset);
+        }
         let Explorer { dice, model, .. } = &mut *d.explorer;
         let (secret, number) = (dice.pick(&model.reset_links)?.1.clone(), d.number());
         let account = ResetTarget::of(&secret)?.account;
@@ -180,6 +183,25 @@ generators! { d;
         d.is_audited();
         Self::new(account, d.flip())
     };
+
+    // Email.
+    Full Nothing SetEmail => d.address_change();
+    Stored Nothing SetEmailPreferences => Self::new(EmailPreferences::new(d.flip(), d.flip(), String::new()));
+    Anonymous Nothing ConfirmEmail => d.confirmation()?;
+    Anonymous Nothing UnsubscribeEmail => {
+        let Explorer { dice, model, .. } = &mut *d.explorer;
+        Self::new(dice.pick(&model.email_links.unsubscriptions)?.1.secret.clone())
+    };
+    Anonymous Nothing ForgotPassword => Self::new(d.nick());
+    Full Nothing EmailInvitation => {
+        let (_, link) = d.link()?;
+        if link.grant.by.account != d.me {
+            d.need = Need::Impossible;
+        }
+        Self::new(link.secret, vec!["newcomer@example.org".into()], String::new())
+    };
+    Full Owner EmailPersonalInvitations => Self::new(vec![d.imported_identity()], String::new());
+    Full Administrator GetEmailAddresses => Self::new(vec![d.user]);
 
     // An account's other state.
     Chat Nothing Nick => {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_core::chat::access::{Permission, authorize};
+use chatty_core::chat::email::EmailContent;
 use chatty_core::chat::features::invite::LinkPreview;
 use chatty_core::chat::features::room::entry::JoinRoom;
 use chatty_core::chat::features::room::webhooks::ListWebhooks;
@@ -178,7 +179,7 @@ impl Knowledge<'_> {
     }
 
     /// The rule that is broken if something works with a credential.
-    fn objection(self, holder: &Holder, what: &str) -> Option<(Rule, String)> {
+    pub(super) fn objection(self, holder: &Holder, what: &str) -> Option<(Rule, String)> {
         let kind = holder.kind;
         match self.pause(holder) {
             Some(state) => Some((Rule::Inactive, format!("{what} {kind}, in the state {state:?}"))),
@@ -226,6 +227,7 @@ impl Draw<'_> {
             }
             change_objections.extend(self.grant_objection(name));
         }
+        change_objections.extend(self.intent.objection.clone());
         let mut webhooks = known.model.webhooks.iter();
         let webhook = webhooks.find(|(id, _)| Some(*id) == self.intent.webhook);
         objections.extend(webhook.and_then(|(id, it)| known.webhook_objection(*id, it)));
@@ -363,7 +365,12 @@ impl Explorer {
             for (_, (room, _)) in self.model.rooms.iter().filter(|(_, it)| known.is_private(it.0)) {
                 snapshot.members.insert((server, *room), known.rooms().members(*room).collect());
             }
-            let subscribers = self.model.subscriptions.values().map(|holder| holder.account);
+            let subscribers = self
+                .model
+                .subscriptions
+                .values()
+                .chain(self.model.addresses.values().map(|it| &it.by));
+            let subscribers = subscribers.map(|holder| holder.account);
             let inactive = subscribers.filter(|account| known.inactivity(*account).is_some());
             snapshot.inactive.extend(inactive.map(|account| (server, account)));
         }
@@ -377,6 +384,7 @@ impl Explorer {
         self.store_tokens();
         self.cluster.servers.delivered.clear();
         self.cluster.pushes.clear();
+        self.collect_email_links();
         self.before = self.snapshot();
         self.model.scheduled.iter_mut().for_each(|(_, plan)| plan.is_barred = [false; SERVERS]);
     }
@@ -425,8 +433,24 @@ impl Explorer {
                 found.push((Rule::Inactive, format!("a push was sent in the state {state:?}")));
             }
         }
+        for (server, email) in &self.cluster.emails {
+            let EmailContent::Missed { messages, .. } = &email.content else { continue };
+            let Some(account) = self.model.addresses.get(&email.to).map(|it| it.by.account) else {
+                continue;
+            };
+            let text = String::from_iter(messages.iter().filter_map(|it| it.text.as_deref()));
+            if canaries_in(text.as_bytes()).any(|it| is_leaked(*server, account, it)) {
+                found.push((Rule::Privacy, "an outsider was emailed a private text".into()));
+            }
+            if self.before.inactive.contains(&(*server, account))
+                && let Some(state) = self.knowledge(*server).inactivity(account)
+            {
+                found.push((Rule::Inactive, format!("an email was sent in the state {state:?}")));
+            }
+        }
         self.cluster.servers.delivered.clear();
         self.cluster.pushes.clear();
+        self.collect_email_links();
         self.before = after;
         self.report_all(found);
     }

@@ -1,8 +1,9 @@
-//! Scripts on push notifications, scheduled messages, reminders and polls. Each has a world of its own, in which Ann writes and Bob has
+//! Scripts on push notifications, emails, scheduled messages, reminders and polls. Each has a world of its own, in which Ann writes and Bob has
 //! subscribed, and asserts exactly which pushes a simulated push service accepts.
 
 mod attention;
 mod delivery;
+mod email;
 mod plans;
 mod recipients;
 mod steps;
@@ -34,6 +35,11 @@ pub const SCRIPTS: &[Script] = &[
     script("behind", delivery::a_server_that_is_behind_waits)
         .with(|swarm| swarm.limits.attach_lag = 3),
     script("too-old", delivery::a_message_arrives_an_hour_late),
+    script("email-once", email::one_email_lists_what_is_left),
+    script("email-restart", email::all_servers_restart),
+    script("email-away", email::the_first_server_is_away),
+    script("email-outage", email::the_smtp_server_is_down),
+    script("email-refused", email::the_recipient_is_refused),
     script("urgent", attention::servers_are_killed_in_turn),
     script("quiet", attention::only_urgent_messages_disturb),
     script("threads", attention::threads_and_room_mentions_notify),

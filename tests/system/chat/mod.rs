@@ -5,6 +5,7 @@ mod accounts;
 mod activity;
 mod administration;
 mod calls;
+mod email;
 mod files;
 mod group_conversations;
 mod identities;

@@ -20,7 +20,7 @@ pub(crate) mod calls;
 pub(crate) mod import;
 
 pub use import::{messages as imported_messages, rooms as room_import};
-pub use notifications::push;
+pub use notifications::{email, push};
 
 use std::time::Duration;
 
@@ -85,6 +85,7 @@ pub(crate) struct Chat {
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) public_urls: Vec<String>,
     pub(crate) pushes: Pushes,
+    pub(crate) emails: email::Emails,
     pub(crate) calls: calls::Calls,
     /// The commands and clicks that the driver is to send to request URLs.
     pub(crate) app_requests: Vec<features::apps::AppRequest>,
@@ -105,6 +106,7 @@ impl Chat {
         Self {
             invitations: InvitationUses::of(&rooms),
             pushes: Pushes::load(&rooms, loaded, now.time),
+            emails: email::Emails::load(&rooms, now.time),
             retention: RetentionState::new(node, &rooms, now),
             scheduler: scheduler::Scheduler::new(&rooms, now.time),
             rooms,
@@ -149,6 +151,7 @@ impl Chat {
         activity::watchers::handle_timeout(self, node, now);
         scheduler::handle_timeout(self, node, now);
         push::handle_timeout(self, node, now);
+        email::handle_timeout(self, node, now);
         GatewayContext::new(self, node, now).poll();
     }
 
@@ -164,6 +167,7 @@ impl Chat {
             self.positions.next_deadline(),
             self.handover.next_deadline(),
             self.pushes.next_deadline(),
+            self.emails.next_deadline(),
             self.site_batch.next_deadline(),
             self.calls.next_deadline(),
             self.scheduler.next_deadline(),
@@ -234,6 +238,7 @@ impl Chat {
         self.show_withheld(node, now);
         activity::watchers::on_persisted(self, now, batch, committed);
         push::on_persisted(self, node, now, batch, committed);
+        email::missed::on_persisted(self, node, now, batch);
         scheduler::on_persisted(self, node, now, committed);
         self.calls.on_persisted(now.time, batch);
     }
@@ -244,6 +249,8 @@ impl Chat {
             self.retention_read(node, now, rows);
         } else if self.pushes.reminders.expects(token) {
             push::reminders::on_read(self, node, now, rows);
+        } else if self.emails.expects(token) {
+            email::missed::on_read(self, node, now, rows);
         } else if self.scheduler.expects(token) {
             scheduler::on_read(self, node, now, rows);
         } else if self.tails.expects(token) {
@@ -282,5 +289,6 @@ impl Chat {
         self.addresses.assert_invariants();
         self.login_cache.assert_invariants();
         self.pushes.assert_invariants();
+        self.emails.assert_invariants();
     }
 }

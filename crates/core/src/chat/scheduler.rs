@@ -13,6 +13,7 @@ use crate::chat::features::timeline::previews;
 use crate::chat::gate::check_credential;
 use crate::chat::notifications::{activity, push};
 use crate::chat::rooms::Rooms;
+use crate::chat::servers::readiness::Readiness;
 use crate::chat::sessions::messages::attention::Draft;
 use crate::chat::{Chat, registers};
 use crate::io::{Output, Severity};
@@ -25,8 +26,7 @@ use crate::types::id::ReadToken;
 use crate::types::message::Extras;
 use crate::types::push::Occasion;
 use crate::types::time::{Hlc, Key, Now, Time};
-use crate::types::vector::Vector;
-use crate::wire::session::{Line, ServerState, Why};
+use crate::wire::session::{Line, Why};
 
 /// How much longer each server waits than the one ranked before it.
 pub const TURN_MS: u64 = 2000;
@@ -49,10 +49,8 @@ pub(crate) struct Scheduler {
     alerted: Option<Key>,
     /// The first of those that arrived since the last read began.
     arrived: Option<Key>,
-    /// What the site's linked servers held at the last attempt. A busy server always lacks their newest events.
-    awaited: Option<Vector>,
-    /// How much of this server's log the next read must reflect.
-    written: u64,
+    /// A server that is behind may lack a confirmed cancellation.
+    readiness: Readiness,
     /// What was read for the request that is being executed.
     pub(crate) for_request: Option<Box<FoundPlans>>,
 }
@@ -73,28 +71,6 @@ impl Scheduler {
     fn check_by(&mut self, at: Time) {
         self.check_at = Some(self.check_at.map_or(at, |planned| planned.min(at)));
     }
-
-    /// Whether this server has every confirmed cancellation, and can write.
-    fn is_ready(&mut self, node: &Node) -> bool {
-        let broadcast = &node.broadcast;
-        let awaited = self.awaited.take();
-        let has_caught_up = if node.local_links().next().is_none() {
-            !broadcast.is_behind_site()
-        } else if node.local_links().all(|(link, _)| broadcast.has_announced(*link)) {
-            let claimed = broadcast.claimed_locally().without_imports();
-            let has_all = [&claimed]
-                .into_iter()
-                .chain(&awaited)
-                .any(|events| broadcast.durable().covers_all(events));
-            self.awaited = (!has_all).then_some(claimed);
-            has_all
-        } else {
-            false
-        };
-        ((has_caught_up && node.state() == ServerState::Ready) || bug!(ScheduledWhileBehind))
-            && node.writable().is_ok()
-            && broadcast.durable().upto(node.own_log()) >= self.written
-    }
 }
 
 pub(crate) fn on_persisted(chat: &mut Chat, node: &mut Node, now: Now, committed: &Committed) {
@@ -113,7 +89,8 @@ pub(crate) fn handle_timeout(chat: &mut Chat, node: &mut Node, now: Now) {
     if scheduler.next_deadline().is_none_or(|at| now.time < at) {
         return;
     }
-    scheduler.check_at = (!scheduler.is_ready(node)).then(|| now.time + RETRY);
+    let is_ready = scheduler.readiness.is_ready(node, bug!(ScheduledWhileBehind));
+    scheduler.check_at = (!is_ready).then(|| now.time + RETRY);
     if scheduler.check_at.is_some() {
         return;
     }
@@ -168,7 +145,7 @@ pub(crate) fn on_read(chat: &mut Chat, node: &mut Node, now: Now, rows: Rows) {
     }
     let (scheduler, (outgoing, alerted)) = (&mut chat.scheduler, found.last);
     if node.broadcast.next_seq() > first_seq {
-        scheduler.written = node.broadcast.next_seq() - 1;
+        scheduler.readiness.await_writes(node);
     }
     (scheduler.outgoing, scheduler.alerted) = (outgoing, alerted.or(scheduler.alerted));
     scheduler.revisit_ms = outgoing.and(revisit_ms);

@@ -115,6 +115,22 @@ settings! {
         "How many scheduled backups each server keeps.";
     BACKUP_WITH_KEYS = "backup.with_keys", Switch, "no", None,
         "Whether scheduled backups contain the cluster's keys.";
+    EMAIL_HOST = "email.host", Kind::Text, "", None,
+        "The SMTP server, as HOST or HOST:PORT. Without it, no email is sent.";
+    EMAIL_SECURITY = "email.security", Kind::Text, "", None,
+        "starttls, tls, or none for a relay on a private network. Without it, port 465 uses tls and all others starttls.";
+    EMAIL_FROM = "email.from", Kind::Text, "", None,
+        "The sender's address.";
+    EMAIL_USER = "email.user", Kind::Text, "", None,
+        "The user name at the SMTP server.";
+    EMAIL_PASSWORD = "email.password", Kind::Secret, "", None,
+        "Its password. Set it with `chatty-server email setup --password-file`.";
+    EMAIL_CA = "email.ca", Kind::Certificates, "", None,
+        "The SMTP server's private certificate authority. Set it with `chatty-server email setup --ca-file`.";
+    EMAIL_DELAY = "email.delay_seconds", Number(1, 86_400), "900", None,
+        "How long a mention or a direct message stays unread before it is emailed.";
+    EMAIL_INCLUDE_TEXT = "email.include_text", Switch, "yes", None,
+        "Whether emails can show messages, or only their authors and rooms.";
     SSO_ISSUER = "sso.issuer", Kind::Text, "", None,
         "The issuer URL of the OpenID Connect provider.";
     SSO_NAME = "sso.name", Kind::Text, "SSO", None,

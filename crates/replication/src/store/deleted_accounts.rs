@@ -20,11 +20,11 @@ pub const DELETED_ACCOUNT: u16 = 26;
 
 /// The features that store personal data in an account's own room: settings, the account, devices,
 /// the claims and records of password resets, push subscriptions, the rooms that always notify,
-/// API tokens, favourites, the cursors and read times of gateway clients, notification preferences, the profile and its photo.
+/// API tokens, favourites, the cursors and read times of gateway clients, notification preferences, email, the profile and its photo.
 /// An imported identity stores its profile and its email address there.
 #[doc(hidden)]
-pub const PERSONAL_FEATURES: [u16; 20] =
-    [2, 8, 9, 21, 22, 27, 28, 29, 32, 43, 44, 49, 51, 52, 58, 60, 61, 62, 63, 73];
+pub const PERSONAL_FEATURES: [u16; 22] =
+    [2, 8, 9, 21, 22, 27, 28, 29, 32, 43, 44, 49, 51, 52, 58, 60, 61, 62, 63, 73, 90, 91];
 
 /// The registers of which either one deletes an account.
 #[doc(hidden)]

@@ -24,7 +24,7 @@ use crate::cluster::{self, Address, adopt, home::NO_SERVER, members, recover, se
 use crate::commands::backups;
 use crate::commands::locate::{AnyServer, OneServer};
 use crate::commands::reset_clock;
-use crate::commands::{help, settings, sso_setup};
+use crate::commands::{email, help, settings, sso_setup};
 use crate::run::{self, RunError};
 use crate::up;
 
@@ -97,6 +97,9 @@ enum Command {
     /// Set up or check single sign-on with an OpenID Connect provider.
     #[command(subcommand)]
     Sso(sso_setup::SsoCommand),
+    /// Set up or test email for missed messages, invitations and forgotten passwords.
+    #[command(subcommand)]
+    Email(email::EmailCommand),
     /// Print a join link for one more server. It is valid for an hour.
     Invite {
         /// Make all join links invalid instead.
@@ -491,6 +494,7 @@ fn execute(command: Command) -> CommandResult {
         },
         Command::Config(command) => settings::run(command),
         Command::Sso(command) => sso_setup::run(command),
+        Command::Email(command) => email::run(command),
         Command::Init(args) => init(args),
         Command::Reissue { dir, name } => reissue(&dir, &name),
         Command::Renew { dir, validity, names } => renew(&dir, &names, validity.span()),

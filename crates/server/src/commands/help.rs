@@ -35,6 +35,7 @@ pub(super) const GROUPS: &[(&str, &[(&str, &str)])] = &[
             ("owner", "Print a link that makes someone the owner"),
             ("reset-password", "Print a link with which a user sets a new password"),
             ("sso", "Set up or check single sign-on"),
+            ("email", "Set up or test email"),
             ("import", "Add the history of another chat"),
             ("export", "Save all messages and files to a folder"),
             ("verify-backup", "Check a backup"),

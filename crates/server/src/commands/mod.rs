@@ -2,6 +2,7 @@
 
 pub mod cli;
 mod backups;
+mod email;
 mod help;
 mod locate;
 mod settings;

@@ -80,7 +80,10 @@ fn rows(server: &AnyServer) -> Outcome<Vec<SettingRow>> {
 fn change(target: Target, value: Option<String>) -> Outcome {
     let setting = Setting::named(&target.key)?;
     if value.is_some() && matches!(setting.kind, Kind::Secret | Kind::Certificates) {
-        return Err(format!("{}: use {}", setting.key, setting.kind.expected()).into());
+        let is_email = setting.key.starts_with("email.");
+        let command =
+            if is_email { "`chatty-server email setup`".into() } else { setting.kind.expected() };
+        return Err(format!("{}: use {command}", setting.key).into());
     }
     let unitless = value.as_ref().filter(|_| matches!(setting.kind, Kind::Size(_)));
     if let Some(warning) = unitless.and_then(|it| size_warning(setting.key, it)) {

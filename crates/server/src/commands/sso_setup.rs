@@ -114,22 +114,25 @@ impl SetupOptions {
         let changes = values
             .into_iter()
             .map(|(setting, value)| SettingChange { key: setting.key.into(), value });
-        let secret = read_file(self.secret_file, read_secret)?;
+        let secret = read_file(self.secret_file, |file| read_secret(file, "client secret"))?;
         Ok(SsoSetup { changes: changes.collect(), secret, is_forced: self.force })
     }
 }
 
 /// Reads an option's file, and names it in an error.
-fn read_file<T>(file: Option<PathBuf>, read: fn(&Path) -> Outcome<T>) -> Outcome<Option<T>> {
+pub(super) fn read_file<T>(
+    file: Option<PathBuf>,
+    read: fn(&Path) -> Outcome<T>,
+) -> Outcome<Option<T>> {
     Ok(file
         .map(|it| read(&it).map_err(|error| format!("{}: {error}", it.display())))
         .transpose()?)
 }
 
-fn read_secret(file: &Path) -> Outcome<Secret> {
+pub(super) fn read_secret(file: &Path, what: &str) -> Outcome<Secret> {
     let is_stdin = file == Path::new("-");
     if is_stdin && io::stdin().is_terminal() {
-        print_err("Paste the client secret, and press Enter:");
+        print_err(format!("Paste the {what}, and press Enter:"));
     }
     let input: Box<dyn Read> =
         if is_stdin { Box::new(io::stdin()) } else { Box::new(File::open(file)?) };
@@ -137,14 +140,14 @@ fn read_secret(file: &Path) -> Outcome<Secret> {
     BufReader::new(input.take(SECRET_BYTES_MAX as u64 + 1)).read_line(&mut line)?;
     if !(1..=SECRET_BYTES_MAX).contains(&line.trim().len()) {
         return Err(format!(
-            "its first line must be the client secret, of at most {SECRET_BYTES_MAX} bytes"
+            "its first line must be the {what}, of at most {SECRET_BYTES_MAX} bytes"
         )
         .into());
     }
     Ok(Secret::new(line.trim()))
 }
 
-fn read_certificates(file: &Path) -> Outcome<String> {
+pub(super) fn read_certificates(file: &Path) -> Outcome<String> {
     let mut encoded: Vec<String> = Vec::new();
     for certificate in CertificateDer::pem_file_iter(file)? {
         let certificate = certificate?;

@@ -194,6 +194,12 @@ pub fn sso(
     PendingCommand::send(&config.data, &Command::Sso { setup })?.finish(report)
 }
 
+/// Has a running server execute a command about email.
+#[doc(hidden)]
+pub fn email(config: &Config, command: super::EmailCommand) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::Email { command })?.finish(|_| {})
+}
+
 /// Checks that a running server accepts clients.
 #[doc(hidden)]
 pub fn ready(config: &Config) -> Result<(), ControlError> {

@@ -21,7 +21,7 @@ pub use client::{
     ControlError, backup, confirm_date, drain, live_link, owner_link, purge, reload, reset_link,
 };
 #[doc(hidden)]
-pub use client::{import, links, listen_address, ready, roster, settings, sso};
+pub use client::{email, import, links, listen_address, ready, roster, settings, sso};
 pub(crate) use socket::Socket;
 
 /// What precedes the browser's version of an owner link in a progress message.
@@ -86,6 +86,11 @@ pub(crate) enum Command {
     Sso {
         /// What to change if the check passes.
         setup: Option<SsoSetup>,
+    },
+    /// Set up, test or turn off email.
+    Email {
+        /// What to do.
+        command: EmailCommand,
     },
 }
 
@@ -174,6 +179,17 @@ pub struct SsoSetup {
     pub changes: Vec<SettingChange>,
     pub secret: Option<Secret>,
     pub is_forced: bool,
+}
+
+/// A command about email.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[doc(hidden)]
+#[non_exhaustive]
+pub enum EmailCommand {
+    Setup { changes: Vec<SettingChange>, password: Option<Secret>, is_forced: bool },
+    Test { to: String },
+    Off,
 }
 
 /// A setting's value on one server, and where it comes from.

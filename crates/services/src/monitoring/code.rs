@@ -106,6 +106,13 @@ codes! {
     /// A push service has rejected five notifications in a row.
     /// - What to do: Read the log, check the clock, and set `push.contact`.
     PushRejected = "push_rejected",
+    /// The last attempt to send an [email](../operate/email.md) failed, less than two hours ago. It is retried for a day.
+    /// - Reported after: 2 min
+    /// - What to do: Run `chatty-server email test ADDRESS` on that server.
+    EmailFailing = "email_failing",
+    /// The SMTP server permanently refused the last email, less than two hours ago.
+    /// - What to do: Read the log, and run `chatty-server email test ADDRESS` on that server.
+    EmailRejected = "email_rejected",
     /// Three connections for [calls](../operate/calls.md) have got no packet through, and none has worked for an hour.
     /// - What to do: Open the server's UDP port, or correct its address for clients. **Test my connection** shows the addresses.
     CallsUnreachable = "calls_unreachable",

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use chatty_core::chat::email::EmailOutcome;
 use chatty_core::id::Slot;
 use chatty_core::io::Standing;
 use chatty_core::node::clock::{Fence, HORIZON_MS};
@@ -65,6 +66,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.proxy(host);
     search.certificates(host);
     search.pushes(host);
+    search.emails(host);
     search.calls(host);
     search.single_sign_on(host);
     search.backups(host);
@@ -230,6 +232,21 @@ impl Search<'_> {
                 format!("A push service keeps rejecting the notifications of {}.", self.me);
             let action = "Its log has the reason. Check its clock, and set `push.contact` to a real email address.";
             self.add(Code::PushRejected, summary, action);
+        }
+    }
+
+    fn emails(&mut self, host: &Host) {
+        let me = self.me;
+        let action = "Its log has the reason. Run `chatty-server email test ADDRESS` there.";
+        if host.email_failure == Some(EmailOutcome::Rejected) {
+            self.add(
+                Code::EmailRejected,
+                format!("The SMTP server refused an email from {me}."),
+                action,
+            );
+        } else if host.email_failure.is_some() {
+            self.add(Code::EmailFailing, format!("{me} can't send email."), action).grace =
+                RECOVERY_GRACE;
         }
     }
 

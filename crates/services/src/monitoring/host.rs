@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::path::Path;
 use std::time::SystemTime;
 
+use chatty_core::chat::email::EmailOutcome;
 use chatty_core::id::Slot;
 use chatty_core::node::membership::Rival;
 use chatty_core::node::settings::Settings;
@@ -21,6 +22,7 @@ pub(super) struct Host {
     /// The number of events that the search index lacks, unless it is turned off.
     pub(super) search_index_lag: Option<u64>,
     pub(super) are_pushes_rejected: bool,
+    pub(super) email_failure: Option<EmailOutcome>,
     /// How many connections for calls have failed since one worked.
     pub(super) failed_calls: i64,
     pub(super) is_sso_failing: bool,

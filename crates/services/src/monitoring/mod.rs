@@ -24,6 +24,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::watch;
 
 use crate::config::Config;
+use crate::email::LastFailure;
 use crate::local_state::FormerServers;
 use crate::push::Rejections;
 use crate::search::SearchIndex;
@@ -48,6 +49,7 @@ pub(crate) struct Monitor {
     search: SearchIndex,
     measurements: Measurements,
     pub(crate) push_rejections: Rejections,
+    pub(crate) email_failure: LastFailure,
     pub(crate) is_sso_failing: watch::Sender<bool>,
     pub(crate) is_backup_overdue: watch::Sender<bool>,
     pub(crate) has_met_second_cluster: watch::Sender<bool>,
@@ -73,6 +75,7 @@ impl Monitor {
             search,
             measurements: Measurements::default(),
             push_rejections: Rejections::default(),
+            email_failure: LastFailure::default(),
             is_sso_failing: watch::Sender::default(),
             is_backup_overdue: watch::Sender::default(),
             has_met_second_cluster: watch::Sender::default(),
@@ -133,6 +136,7 @@ impl Monitor {
                 files_limit: stored.number(FILES).unwrap_or(FILES_MAX),
                 search_index_lag: self.search.lag(),
                 are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
+                email_failure: self.email_failure.get(),
                 failed_calls: self.measurements.calls.failures_in_a_row.get(),
                 is_sso_failing: *self.is_sso_failing.borrow(),
                 is_backup_overdue: *self.is_backup_overdue.borrow(),

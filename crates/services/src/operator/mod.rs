@@ -3,6 +3,7 @@
 
 mod confirm_date;
 mod drain;
+mod email;
 mod roster;
 mod settings;
 mod sso;
@@ -22,6 +23,7 @@ use tokio::task::JoinSet;
 
 use crate::backup;
 use crate::control::{BROWSER_LINK_NOTE, Command, Reply, Socket};
+use crate::email::Mailer;
 use crate::enrolment::changes::STOPPING;
 use crate::export;
 use crate::gateway::web;
@@ -49,6 +51,7 @@ pub(crate) struct OperatorContext {
     pub(crate) ownership: OwnerLinks,
     pub(crate) purge: PurgeCommand,
     pub(crate) import: ImportService,
+    pub(crate) mailer: Mailer,
 }
 
 impl OperatorContext {
@@ -177,6 +180,10 @@ async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std
         }
         Command::Sso { setup } => {
             let done = sso::execute(setup, context, &mut link.stream).await;
+            link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
+        }
+        Command::Email { command } => {
+            let done = email::execute(command, context).await;
             link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
         }
         Command::Owner => send_owner_link(link, context).await,

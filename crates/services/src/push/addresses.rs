@@ -37,7 +37,7 @@ pub(crate) fn allowed(
     resolved.filter(|address| is_listed || is_public(address.ip())).collect()
 }
 
-fn is_public(address: IpAddr) -> bool {
+pub(crate) fn is_public(address: IpAddr) -> bool {
     let address = address.to_canonical();
     let is_in = |network: &str| network.parse().is_ok_and(|it: IpNet| it.contains(&address));
     match address {

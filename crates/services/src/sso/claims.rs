@@ -29,10 +29,14 @@ impl Claims {
         }
     }
 
-    /// The domain of an email address that the same source calls verified.
+    /// An email address that the same source calls verified.
+    fn verified_email(&self) -> Option<&str> {
+        let verified = self.0.iter().filter(|it| it["email_verified"] == true);
+        verified.filter_map(|it| it["email"].as_str()).find(|it| it.contains('@'))
+    }
+
     pub(super) fn verified_domain(&self) -> Option<&str> {
-        let mut verified = self.0.iter().filter(|it| it["email_verified"] == true);
-        verified.find_map(|it| Some(it["email"].as_str()?.rsplit_once('@')?.1))
+        Some(self.verified_email()?.rsplit_once('@')?.1)
     }
 
     /// Whether Entra has left out the groups because there are too many.
@@ -49,6 +53,7 @@ impl Claims {
             .text("name")
             .map_or_else(|| texts(&["given_name", "family_name"]).join(" "), Into::into);
         identity.time_zone = self.text("zoneinfo").unwrap_or_default().into();
+        identity.email = self.verified_email().unwrap_or_default().into();
         identity
     }
 }

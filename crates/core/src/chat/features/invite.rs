@@ -13,9 +13,11 @@
 //! - `list.rs`, `revoke.rs`: who can list and revoke which
 //! - `preview.rs`: what a link shows before it is used
 //! - `personal.rs`, `claim.rs`: invitations that carry an imported identity
+//! - `email.rs`: mailing them
 
 pub(crate) mod uses;
 pub(crate) mod claim;
+pub(crate) mod email;
 pub(crate) mod list;
 pub(crate) mod personal;
 pub(crate) mod preview;

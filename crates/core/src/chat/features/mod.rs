@@ -135,6 +135,7 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::PROFILE | kinds::PHOTO | kinds::CUSTOM_EMOJI | kinds::NOTIFICATIONS => {
             profiles::changed(context)
         }
+        kinds::EMAIL => context.erase_superseded(),
         kinds::API_TOKEN => context.review_sessions(context.event.actor),
         _ => {}
     }
@@ -222,6 +223,8 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
     updates.extend(
         account::login::status::login_status_if_in_use(&chat.rooms, account).map(|it| it.to_fact()),
     );
+    updates
+        .extend(account::email::email_status(&chat.rooms, now_ms, account).map(|it| it.to_fact()));
     let warning = account::second_factor::wrong_codes(&chat.rooms, now_ms, account);
     updates.extend(warning.map(|it| it.to_fact()));
     updates.extend(admin::offline::offline_policy(&chat.rooms).map(|it| it.to_fact()));

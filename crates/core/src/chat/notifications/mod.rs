@@ -1,4 +1,5 @@
 //! Telling users about messages that concern them.
 
 pub(crate) mod activity;
+pub mod email;
 pub mod push;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use chatty_protocol::features::account::api_tokens::ApiTokenId;
+use chatty_protocol::features::account::email::EmailPreferences;
 use chatty_protocol::features::account::notifications::NotificationPreferences;
 use chatty_protocol::features::account::settings::{Setting, Switch};
 use chatty_protocol::features::admin::identities::{IdentityContact, IdentityProfile};
@@ -13,7 +14,8 @@ use chatty_protocol::features::room::policy::{Door, Listing, Writers};
 use chatty_protocol::features::timeline::pins::Place;
 
 use super::values::{
-    CodeUse, Invitation, Invitee, Position, StoredApiToken, StoredLink, StoredSubscription,
+    CodeUse, Invitation, Invitee, Position, SentEmails, StoredAddress, StoredApiToken, StoredLink,
+    StoredSubscription,
 };
 use super::{Audience, RegisterKind, Revokes, Trailing, TypedKey};
 use crate::chat::accounts::{GuestUsage, LAST_USED, NAME, PASSWORD, StoredDevice};
@@ -351,6 +353,15 @@ registers! {
     USER_GROUP_MEMBERS = 85 since 6, revokes Nothing, notifies [Everyone] {
         user_group_members(name: &str) at (cluster(), hash(&fold(name))) => Vec<AccountId>, Last;
     }
+    EMAIL = 90 since 6, revokes Nothing, notifies [Author] {
+        email_address(user: AccountId) at (own(user), 0) => Option<StoredAddress>, Last;
+        /// An address that awaits its confirmation, and the login that requested that.
+        pending_email(user: AccountId) at (own(user), 1) => Option<(StoredAddress, LoginClaims)>, Last;
+        email_preferences(user: AccountId) at (own(user), 2) => EmailPreferences, Last;
+    }
+    SENT_EMAILS = 91 since 6, revokes Nothing, notifies [] {
+        sent_emails(user: AccountId) at (own(user), 0) => SentEmails, Last;
+    }
 }
 
 /// The subkey of the status, which follows those of the [`ProfileField`]s.
@@ -412,7 +423,9 @@ const _: () = {
             CODE_USE,
             PROVIDER_LINK,
             PROVIDER_STATE,
-            IDENTITY_CONTACT
+            IDENTITY_CONTACT,
+            EMAIL,
+            SENT_EMAILS
         ]
     ));
 };

@@ -54,6 +54,23 @@ pub(crate) struct StoredLink {
     pub(crate) owners: usize,
 }
 
+/// An email address.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct StoredAddress {
+    pub(crate) address: String,
+    /// It keeps the links to an address dead if that is removed and added again.
+    pub(crate) requested_ms: u64,
+}
+
+/// The emails about missed messages that an account was sent.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SentEmails {
+    /// When the last one was sent.
+    pub(crate) at_ms: u64,
+    /// The newest of their messages in each log.
+    pub(crate) newest: Vec<Key>,
+}
+
 /// The value of a token's register, which holds `None` once the token is revoked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StoredApiToken {

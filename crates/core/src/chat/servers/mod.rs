@@ -5,4 +5,5 @@ pub(crate) mod ephemeral;
 pub(crate) mod handover;
 pub(crate) mod listeners;
 pub(crate) mod problems;
+pub(crate) mod readiness;
 pub(crate) mod site_batch;

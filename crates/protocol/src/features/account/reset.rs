@@ -61,7 +61,7 @@ pub struct PasswordResets {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct PasswordReset {
-    /// The current name of the owner who made the link, or `None` if it was made on a server.
+    /// The current name of the owner who made the link, the sender of an emailed one, or `None` if it was made on a server.
     pub by: Option<String>,
     /// When the link was used, in unix milliseconds.
     pub at_ms: u64,

@@ -126,6 +126,7 @@ actions! {
     ResetLinkRevoked = "reset-link-revoked", Accounts, "{actor} revoked the password reset link for {target}";
     PasswordReset = "password-reset", Accounts, "{actor} used a password reset link";
     PasswordSet = "password-set", Accounts, "{actor} set a new password";
+    EmailChanged = "email-changed", Accounts, "{actor} changed their email address";
     SecondFactorAdded = "second-factor-added", Accounts, "{actor} set up a second factor";
     SecondFactorRemoved = "second-factor-removed", Accounts, "{actor} removed their second factor";
     ProviderLinked = "provider-linked", Accounts, "{actor} started using single sign-on";

@@ -6,6 +6,7 @@ mod routes;
 mod api;
 mod client_certificate;
 mod deadline;
+mod email;
 mod files;
 mod file_limit;
 mod hooks;

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
+use chatty_core::node::setting_table::EMAIL_HOST;
 use chatty_core::session::ServerState;
 use hyper::body::Incoming;
 use hyper::header::{ACCESS_CONTROL_ALLOW_ORIGIN, CONNECTION, HeaderValue, LOCATION, VARY};
@@ -22,7 +23,7 @@ use super::deadline::Deadline;
 use super::files::{self, StreamedResponse};
 use super::monitoring::{self, Audience};
 use super::{
-    Caller, Exposure, HELLO_LIMIT, HTTP_CONNECTIONS_MAX, WebGateway, api, hooks, invitation,
+    Caller, Exposure, HELLO_LIMIT, HTTP_CONNECTIONS_MAX, WebGateway, api, email, hooks, invitation,
     listen, origin, root_page, sso, upgrade,
 };
 use crate::config::{GuestPolicy, Web};
@@ -54,6 +55,9 @@ struct Cluster<'a> {
     /// name.
     #[serde(skip_serializing_if = "Option::is_none")]
     guests: Option<&'static str>,
+    /// Whether the login screen offers "Forgot my password".
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    email: bool,
 }
 
 impl<'a> Cluster<'a> {
@@ -68,6 +72,7 @@ impl<'a> Cluster<'a> {
             pages: pages.filter(|page| is_here || !is_loopback_origin(page)).collect(),
             direct: &[],
             guests,
+            email: false,
         }
     }
 }
@@ -187,6 +192,12 @@ impl WebGateway {
         let forbidden = |reason: String| plain_text(StatusCode::FORBIDDEN, reason);
         let (origins, headers) = (&site.allowed, request.headers());
         let host = origins.host(headers, caller.local).map_err(forbidden)?;
+        let from = origin::client_address(caller.from, headers, &self.0.web.trusted_proxies);
+        if request.uri().path().starts_with(email::PREFIX) {
+            let page = origins.origin(headers, host).map_err(forbidden)?;
+            let page = page.and_then(|page| HeaderValue::from_str(page).ok());
+            return Ok(allow_origin(self.respond_to_email(request, from).await?, page));
+        }
         if request.uri().path().starts_with(sso::PREFIX) {
             // A provider's login form may leave its own origin on the redirect.
             let is_callback = request.uri().path() == CALLBACK_PATH;
@@ -196,7 +207,6 @@ impl WebGateway {
                 origins.origin(headers, host).map_err(forbidden)?
             };
             let page = page.and_then(|page| HeaderValue::from_str(page).ok());
-            let from = origin::client_address(caller.from, headers, &self.0.web.trusted_proxies);
             let host = host.to_owned();
             return Ok(allow_origin(
                 sso::respond(&self.0.sso, request, origins, &host, from).await?,
@@ -242,10 +252,12 @@ impl WebGateway {
                     self.0.sessions.guest_policy(|it| it.web),
                     host,
                 );
-                let chat = self.0.inbox.request(|replica, _| replica.chat_name());
-                let chat =
-                    tokio::time::timeout(CHAT_NAME_WAIT, chat).await.ok().flatten().flatten();
-                let cluster = Cluster { chat, direct: &site.direct_pages, ..cluster };
+                let stored = self.0.inbox.request(|replica, _| {
+                    (replica.chat_name(), replica.settings().stored.get(EMAIL_HOST).is_some())
+                });
+                let stored = tokio::time::timeout(CHAT_NAME_WAIT, stored).await;
+                let (chat, email) = stored.ok().flatten().unwrap_or_default();
+                let cluster = Cluster { chat, email, direct: &site.direct_pages, ..cluster };
                 json(serde_json::to_vec(&cluster).unwrap_or_default())
             }
             "/invitation.json" => {

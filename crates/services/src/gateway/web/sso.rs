@@ -69,7 +69,7 @@ pub(super) async fn respond(
     }
 }
 
-async fn read_json<T: DeserializeOwned>(
+pub(super) async fn read_json<T: DeserializeOwned>(
     request: &mut Request<Incoming>,
 ) -> Result<T, HttpResponse> {
     let body = Limited::new(request.body_mut(), BODY_BYTES_MAX).collect().await;

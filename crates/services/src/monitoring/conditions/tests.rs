@@ -143,6 +143,8 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     ),
     (|it, _| it.is_outdated = true, "upgrade_needed", "s1", 0),
     (|_, host| host.are_pushes_rejected = true, "push_rejected", "s1", 0),
+    (|_, host| host.email_failure = Some(EmailOutcome::Failed), "email_failing", "s1", 120),
+    (|_, host| host.email_failure = Some(EmailOutcome::Rejected), "email_rejected", "s1", 0),
     (|_, host| host.failed_calls = 3, "calls_unreachable", "s1", 0),
     (|_, host| host.is_sso_failing = true, "sso_failing", "s1", 120),
     (|_, host| host.is_backup_overdue = true, "backup_overdue", "s1", 0),

@@ -7,6 +7,7 @@ pub mod certificate;
 pub mod check_name;
 pub mod delete;
 pub mod devices;
+pub mod email;
 pub mod favourites;
 pub mod gateway;
 pub mod login;

@@ -12,11 +12,13 @@ pub use chatty_protocol::features::account::provider::{
 use serde::{Deserialize, Serialize};
 
 use self::accounts::{Resolution, check_linkable, confirm, link, resolve};
+use super::email::parse_address;
 use super::register::{check_device, device_text};
 use crate::chat::access::Credential;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
+use crate::chat::registers::Trailing;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::logins::Subject;
 use crate::node::setting_table::SSO_ISSUER;
@@ -47,6 +49,9 @@ pub struct ProviderIdentity {
     pub time_zone: String,
     /// Whether they are in the administrators' group.
     pub is_admin: bool,
+    /// Their verified email address, or nothing. It is the last field of a proof, where older servers ignore it.
+    #[serde(skip)]
+    pub email: String,
 }
 
 fn hash(value: &impl Serialize) -> u128 {
@@ -62,6 +67,7 @@ impl ProviderIdentity {
             full_name: String::new(),
             time_zone: String::new(),
             is_admin: false,
+            email: String::new(),
         }
     }
 
@@ -71,7 +77,8 @@ impl ProviderIdentity {
         for claim in [&mut identity.user_name, &mut identity.full_name, &mut identity.time_zone] {
             *claim = claim.chars().take(CLAIM_CHARS_MAX).collect();
         }
-        Secret::of(&key.encrypt(PROOF_CONTEXT, &to_bytes(&Proof { identity, issued_ms })))
+        let email = Trailing(parse_address(&self.email).ok());
+        Secret::of(&key.encrypt(PROOF_CONTEXT, &to_bytes(&Proof { identity, issued_ms, email })))
     }
 }
 
@@ -80,6 +87,7 @@ impl ProviderIdentity {
 pub(crate) struct Proof {
     pub(crate) identity: ProviderIdentity,
     issued_ms: u64,
+    email: Trailing<String>,
 }
 
 impl Proof {
@@ -149,6 +157,7 @@ impl FeatureHandler for ProviderLogin {
         Needs::Secret,
         Audit::Each(&[
             AuditAction::ProviderLinked,
+            AuditAction::EmailChanged,
             AuditAction::AdministratorGroupJoined,
             AuditAction::AdministratorGroupLeft,
         ]),

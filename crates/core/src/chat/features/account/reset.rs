@@ -11,6 +11,8 @@
 //!
 //! A link lets its maker take the account over. So every reset is recorded permanently, and reported both in the
 //! account's device list and to each device that it logs out.
+//!
+//! A link from "Forgot my password" (`email/forgot.rs`) has the account itself as its maker, and keeps the second factor.
 
 pub(crate) mod list;
 
@@ -20,6 +22,7 @@ pub use chatty_protocol::features::account::reset::{
     split_link,
 };
 
+use super::email::{self, forgot};
 use super::provider;
 use super::register::{check_device, device_text, password_text};
 use crate::bugs::bug;
@@ -34,6 +37,7 @@ use crate::chat::rooms::Rooms;
 use crate::chat::rooms::typed::Written;
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::io::PasswordWork;
+use crate::node::setting_table::EMAIL_FROM;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
@@ -285,6 +289,13 @@ fn valid_link(
     }
     let digest = digest(context.token_key(), &request.secret);
     let link = StoredLink::of(context.rooms(), account).filter(|link| link.digest == digest);
+    if link.is_none() && email::is_enabled(context.rooms()) {
+        let reason = text!(
+            "mail-reset-ended",
+            "This password reset link was already used, or no longer works. Ask for a new one."
+        );
+        return emailed_link(context, &request.secret).ok_or((Why::BadLink, reason));
+    }
     let link = link.ok_or_else(|| {
         ended(text!(
             "reset-link-unknown",
@@ -293,6 +304,20 @@ fn valid_link(
     })?;
     link.check(context.rooms(), context.clock_ms(), account)?;
     Ok(link)
+}
+
+fn emailed_link(context: &RequestContext<'_>, secret: &Secret) -> Option<StoredLink> {
+    let (rooms, key, target) = (context.rooms(), context.token_key(), ResetTarget::of(secret)?);
+    let valid =
+        forgot::reset_secret(rooms, key, context.clock_ms(), &target, forgot::minute_of(secret)?)?;
+    (digest(key, &valid) == digest(key, secret)).then(|| StoredLink {
+        digest: digest(key, secret),
+        name: target.name,
+        expires_ms: u64::MAX,
+        replaces: None,
+        by: Some(target.account),
+        owners: 0,
+    })
 }
 
 /// Writes the record first, so that no server has the new password without it.
@@ -310,8 +335,9 @@ fn write_reset(
     let name = rooms.wanted_nick(account).filter(|_| !rooms.has_registered(account));
     let name = name.filter(|name| rooms.is_free_for(account, name)).map(str::to_owned);
     let mut changes = rooms.credential_changes(account);
-    let removal =
-        rooms.has_second_factor(account).then(|| Mid::new(password.bits().rotate_left(1)));
+    let has_factor = rooms.has_second_factor(account);
+    let keeps_factor = has_factor && link.by == Some(account);
+    let removal = (has_factor && !keeps_factor).then(|| Mid::new(password.bits().rotate_left(1)));
     changes.password.id = password;
     changes.factor.id = removal.unwrap_or(changes.factor.id);
     context.require_writable(registers::password(account).raw())?;
@@ -324,11 +350,10 @@ fn write_reset(
         password: changes.generation().id,
         access: DeviceAccess::Open,
     };
-    context.write_own_of(
-        account,
-        registers::device(account, id),
-        &(device, Trailing::ABSENT, Trailing::ABSENT),
-    )?;
+    if !keeps_factor {
+        let value = (device, Trailing::ABSENT, Trailing::ABSENT);
+        context.write_own_of(account, registers::device(account, id), &value)?;
+    }
     context.write_own_of(account, registers::password(account), &(password, hash))?;
     // After the password, so that the old one never works alone.
     if let Some(id) = removal {
@@ -342,16 +367,27 @@ fn completed_login(
     request: &ResetPassword,
     context: &RequestContext<'_>,
     account: AccountId,
-) -> Option<LoginClaims> {
+) -> Result<Option<LoginClaims>, Refusal> {
     let rooms = context.rooms();
-    rooms.password(account).filter(|set| set.event == attempt_id(request, context))?;
-    // A repeated reset must not bypass a second factor that was set up since.
+    if rooms.password(account).is_none_or(|set| set.event != attempt_id(request, context)) {
+        return Ok(None);
+    }
+    // An emailed link keeps the second factor, and a repeated reset must not bypass one that was set up since.
     if rooms.has_second_factor(account) {
-        return None;
+        let maker = rooms.get(registers::reset_record(account, attempt_id(request, context)));
+        let reason = text!(
+            "reset-needs-code",
+            "Your password was changed. Log in with it and a code from your authenticator app."
+        );
+        return if maker.flatten() == Some(account) {
+            Err((Why::CodeRequired, reason))
+        } else {
+            Ok(None)
+        };
     }
     let mut devices = rooms.devices(account).into_iter();
-    let (device, ..) = devices.find(|(.., device)| device.name == request.device)?;
-    rooms.claims_of(account, device)
+    let found = devices.find(|(.., device)| device.name == request.device);
+    Ok(found.and_then(|(device, ..)| rooms.claims_of(account, device)))
 }
 
 impl FeatureHandler for ResetPassword {
@@ -380,7 +416,7 @@ impl FeatureHandler for ResetPassword {
             .check_new_with(context.node.config.limits.password_chars)
             .map_err(|reason| (Why::Invalid, reason))?;
         check_device(&self.device)?;
-        if let Some(given) = completed_login(self, context, account) {
+        if let Some(given) = completed_login(self, context, account)? {
             context.answer_logged_in(account, given, DeviceScope::Full);
             return Ok(());
         }
@@ -438,7 +474,8 @@ fn history(rooms: &Rooms, account: AccountId) -> Vec<(Hlc, PasswordReset)> {
         let Written { value: by, key, .. } =
             rooms.written(registers::reset_record(account, Mid::new(password)))?;
         let at = key.hlc;
-        let by = by.map(|owner| rooms.nick(owner).unwrap_or_else(|| owner.to_string()));
+        let sender = rooms.cluster_setting(EMAIL_FROM).filter(|_| by == Some(account));
+        let by = by.map(|it| sender.or_else(|| rooms.nick(it)).unwrap_or_else(|| it.to_string()));
         Some((at, PasswordReset::new(by, at.ms())))
     });
     let mut records: Vec<_> = records.collect();

@@ -6,7 +6,7 @@ pub use chatty_protocol::features::admin::cluster_settings::{
 };
 
 use crate::bugs::bug;
-use crate::chat::features::account::login;
+use crate::chat::features::account::{email, login};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
 };
@@ -27,6 +27,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.apply_settings();
     super::offline::setting_changed(context);
     login::setting_changed(context);
+    email::setting_changed(context);
 }
 
 /// Puts the registers into effect.

@@ -31,7 +31,7 @@ const PER_IDENTITY_MAX: usize = 100;
 const SECRET_CONTEXT: &str = "chatty 1 personal invitations";
 
 impl Invitee {
-    fn secret(&self, key: &TokenKey) -> Secret {
+    pub(super) fn secret(&self, key: &TokenKey) -> Secret {
         Secret::of(&key.sign(SECRET_CONTEXT, &to_bytes(&(self.identity, self.nonce))).to_be_bytes())
     }
 
@@ -43,7 +43,7 @@ impl Invitee {
 }
 
 impl Validator<'_> {
-    fn valid_for(&self, identity: AccountId) -> impl Iterator<Item = StoredInvitation> {
+    pub(super) fn valid_for(&self, identity: AccountId) -> impl Iterator<Item = StoredInvitation> {
         let ids = self.rooms.invitations_for(identity);
         ids.filter_map(|id| StoredInvitation::find(self.rooms, id)).filter(|stored| {
             stored.terms.until_ms > self.now_ms

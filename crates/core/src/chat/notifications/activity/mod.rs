@@ -63,7 +63,7 @@ pub(crate) fn begin_using(
 }
 
 /// The query for an account's Activity in one conversation or in all.
-fn query(
+pub(super) fn query(
     chat: &Chat,
     account: AccountId,
     room: Option<RoomId>,

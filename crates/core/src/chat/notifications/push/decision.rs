@@ -12,7 +12,7 @@ use crate::chat::Chat;
 use crate::chat::features::account::push::subscriptions;
 use crate::chat::features::profiles::profile::user_profile;
 use crate::node::Node;
-use crate::types::event::Body;
+use crate::types::event::{Body, Event};
 use crate::types::message_style::Manner;
 use crate::types::push::{Occasion, Push, PushId};
 
@@ -49,15 +49,7 @@ fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push
     }
     let mut all = subscriptions(&chat.rooms, recipient.account).map(|(_, it)| it);
     let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
-    let author = match event.body() {
-        Some(Body::Msg(message)) if event.actor.is_webhook() => message.nick,
-        _ => user_profile(chat, now_ms, event.actor).label(),
-    };
-    let (text, manner) = (event.text()?, event.besides().manner);
-    let text = match (manner, manner.unmarked(text).unwrap_or(text)) {
-        (Manner::Done, action) => format!("{author} {action}"),
-        (Manner::Said | Manner::Notice, text) => text.to_owned(),
-    };
+    let (author, text) = author_and_text(chat, now_ms, event)?;
     let occasion = recipient.plan.map(|(occasion, _)| occasion);
     Some(
         PushFields {
@@ -81,4 +73,22 @@ fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push
         }
         .build(),
     )
+}
+
+/// A message as a notification shows it.
+pub(in crate::chat::notifications) fn author_and_text(
+    chat: &Chat,
+    now_ms: u64,
+    event: &Event,
+) -> Option<(String, String)> {
+    let author = match event.body() {
+        Some(Body::Msg(message)) if event.actor.is_webhook() => message.nick,
+        _ => user_profile(chat, now_ms, event.actor).label(),
+    };
+    let (text, manner) = (event.text()?, event.besides().manner);
+    let text = match (manner, manner.unmarked(text).unwrap_or(text)) {
+        (Manner::Done, action) => format!("{author} {action}"),
+        (Manner::Said | Manner::Notice, text) => text.to_owned(),
+    };
+    Some((author, text))
 }

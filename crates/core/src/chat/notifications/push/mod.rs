@@ -51,6 +51,9 @@ use notices::{Notice, Notices};
 use reminders::Reminders;
 use rules::{Medium, Message, Recipient};
 
+pub(super) use decision::author_and_text;
+pub(super) use rules::is_missed;
+
 /// How long the first-ranked server waits.
 pub const FIRST_DELAY: Duration = Duration::from_secs(3);
 /// How much longer each server waits than the one ranked before it.
@@ -218,11 +221,15 @@ pub fn rank_score(account: AccountId, server: &Slot) -> [u8; 32] {
     hasher.update(&account.to_bytes()).update(server.as_str().as_bytes()).finalize().into()
 }
 
-/// How long this server leaves an account's pushes to the linked servers that rank before it.
-fn rank_delay(node: &Node, account: AccountId) -> Duration {
+/// How many linked servers rank before this one for an account.
+pub(super) fn rank(node: &Node, account: AccountId) -> u32 {
     let own = rank_score(account, &node.config.me.slot);
-    let before = node.links.values().filter(|peer| rank_score(account, &peer.slot) > own).count();
-    if bug!(PushUnranked) { Duration::ZERO } else { RANK_DELAY * before as u32 }
+    node.links.values().filter(|peer| rank_score(account, &peer.slot) > own).count() as u32
+}
+
+/// How long this server leaves an account's pushes to them.
+fn rank_delay(node: &Node, account: AccountId) -> Duration {
+    if bug!(PushUnranked) { Duration::ZERO } else { RANK_DELAY * rank(node, account) }
 }
 
 /// Notifies users of a batch's new messages, and applies its edits, deletions and reactions to those that wait.

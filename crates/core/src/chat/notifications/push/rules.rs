@@ -1,4 +1,4 @@
-//! Whether a message notifies a user, judged by the state at that moment. Pushes and alerts share this rule.
+//! Whether a message notifies a user, judged by the state at that moment. Pushes, alerts and emails share this rule.
 
 use super::reminders::LATE_MAX_MS;
 use super::{AGE_MAX_MS, alerts};
@@ -8,6 +8,7 @@ use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::features::account::push::notifies_all;
 use crate::chat::features::account::settings::{Setting, Settings, settings_of};
+use crate::chat::notifications::email::missed;
 use crate::chat::sessions::request::search::may_read;
 use crate::store::is_retained;
 use crate::types::attention::RoomMention;
@@ -22,6 +23,7 @@ use crate::wire::session::Line;
 pub(super) enum Medium {
     Push,
     Alert,
+    Email,
 }
 
 /// Why a message notifies a user.
@@ -93,6 +95,7 @@ impl<'a> Message<'a> {
             _ if is_urgent => LATE_MAX_MS,
             Medium::Push => AGE_MAX_MS,
             Medium::Alert => alerts::AGE_MAX_MS,
+            Medium::Email => missed::AGE_MAX_MS,
         };
         now_ms.saturating_sub(self.line.event.hlc.ms()) > max_ms && !bug!(PushOld)
     }
@@ -195,6 +198,22 @@ impl<'a> Message<'a> {
             || (is_in_room && is_read(chat, account, room, keys))
             || chat.activity.has_seen(account, self.line)
     }
+}
+
+/// Whether an email to a user may list a message.
+pub(in crate::chat::notifications) fn is_missed(
+    chat: &Chat,
+    now_ms: u64,
+    account: AccountId,
+    line: &Line,
+) -> bool {
+    let recipient = Recipient { account, follows_thread: false, round: None, plan: None };
+    line.identity().is_some()
+        && !line.origin.is_import()
+        && may_read(chat, now_ms, account, line.event.room)
+        && Message::new(line)
+            .notifies(chat, now_ms, Medium::Email, recipient, &[line.key()])
+            .is_some()
 }
 
 /// Whether the user's read marker covers any of these keys.

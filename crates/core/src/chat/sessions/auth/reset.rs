@@ -13,6 +13,7 @@ use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::types::id::{AccountId, EventId, Mid};
 use crate::types::time::Now;
+use crate::types::token::AddressHash;
 use crate::types::vector::Vector;
 use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Why};
 
@@ -26,6 +27,11 @@ impl RequestContext<'_> {
         let direct = Direct::Ignore;
         let attach = Attach { minor: CLIENT_MINOR, token, nick: None, cursor, rooms, direct };
         self.chat.check_admission(self.node, self.now, self.id, &attach).is_ok()
+    }
+
+    /// Where the requester connects from.
+    pub(crate) fn client_address(&self) -> AddressHash {
+        self.chat.sessions.all.get(&self.id).map(|it| it.client.admission.from).unwrap_or_default()
     }
 
     /// The addresses that go into links.

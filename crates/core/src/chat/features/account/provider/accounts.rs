@@ -6,6 +6,7 @@
 use super::{Proof, ProviderIdentity, hash};
 use crate::bugs::bug;
 use crate::chat::access::suspension;
+use crate::chat::features::account::email::adopt_verified;
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::profiles::imported_field;
 use crate::chat::features::{Refusal, RequestContext};
@@ -137,7 +138,7 @@ pub(super) fn confirm(
     account: AccountId,
     proof: &Proof,
 ) -> Result<(), Refusal> {
-    let Proof { identity, issued_ms } = proof;
+    let Proof { identity, issued_ms, email } = proof;
     for earlier in found.predecessors.iter().filter(|it| **it != account) {
         inherit_restrictions(context, *earlier, account)?;
     }
@@ -154,6 +155,7 @@ pub(super) fn confirm(
             context.write_own_of(account, registers::profile_text(account, field), value)?;
         }
     }
+    adopt_verified(context, account, email.0.as_deref().unwrap_or_default());
     let admin_group =
         context.rooms().cluster_setting(SSO_ADMIN_GROUP).filter(|_| identity.is_admin);
     let confirmation = Confirmation { at_ms: *issued_ms, admin_group, full_name };

@@ -275,6 +275,9 @@ fn describe_credential(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
         kinds::ACCOUNT if change.about == PASSWORD => draft(Action::PasswordSet)
             .occurrence(kinds::password(actor).decode(&change.value)?.0.bits()),
         kinds::RESET_RECORD => draft(Action::PasswordReset).occurrence(change.about),
+        kinds::EMAIL if change.about == kinds::email_address(actor).key.about => {
+            draft(Action::EmailChanged)
+        }
         kinds::API_TOKEN => {
             draft(either(change.merge == Merge::First, Action::TokenRevoked, Action::TokenCreated))
                 .detail(&ApiTokenId::of_subkey(change.about).to_string())

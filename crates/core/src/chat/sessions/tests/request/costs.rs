@@ -35,7 +35,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 52, 53, 57, 58, 59, 60,
         62, 64, 66, 70, 79, 82, 85, 96, 99, 101, 102, 103, 104, 107, 112, 118, 123, 127, 128, 132,
         133, 136, 137, 142, 143, 144, 146, 153, 156, 157, 160, 165, 177, 178, 182, 183, 184, 185,
-        195, 203, 204,
+        195, 203, 204, 221, 223, 225, 226,
     ];
     let expected = [
         (
@@ -52,11 +52,11 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
                 2, 3, 4, 14, 16, 24, 29, 30, 42, 44, 45, 46, 47, 49, 50, 51, 55, 61, 65, 69, 73,
                 77, 78, 80, 81, 83, 84, 86, 94, 97, 105, 106, 108, 111, 113, 114, 116, 117, 119,
                 120, 121, 122, 130, 131, 135, 145, 150, 154, 155, 161, 162, 170, 174, 179, 181,
-                186, 187, 188, 190, 196, 197, 198, 199, 200, 201, 202, 205,
+                186, 187, 188, 190, 196, 197, 198, 199, 200, 201, 202, 205, 224, 227,
             ]),
         ),
         (20, BTreeSet::from(changes)),
-        (40, BTreeSet::from([7, 10, 15, 140])),
+        (40, BTreeSet::from([7, 10, 15, 140, 220, 222])),
         (80, BTreeSet::from([13, 22, 41, 152, 163, 175])),
         (100, BTreeSet::from([98, 115])),
     ];
@@ -114,7 +114,11 @@ fn every_text_field_has_a_length_limit() {
         ("name, URL", BTreeSet::from([182])),
         ("command, text", BTreeSet::from([187])),
         ("state", BTreeSet::from([193, 194])),
-        ("link", BTreeSet::from([18, 20, 31, 164, 165])),
+        ("link", BTreeSet::from([18, 20, 31, 164, 165, 222, 223])),
+        ("address", BTreeSet::from([224])),
+        ("address, password, language", BTreeSet::from([220])),
+        ("language", BTreeSet::from([221, 226])),
+        ("link, language, address", BTreeSet::from([225])),
         ("link, text", BTreeSet::from([67, 129])),
         ("link, password, device name", BTreeSet::from([41])),
         (

@@ -11,6 +11,7 @@ use crate::chat::features::account::certificate::{AddCertificate, Fingerprint};
 use crate::chat::features::account::check_name::CheckName;
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
+use crate::chat::features::account::email;
 use crate::chat::features::account::favourites::SetFavourite;
 use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
 use crate::chat::features::account::login::Login;
@@ -247,6 +248,14 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
             &ResetPassword { secret: password(), password: password(), device: name() },
         ),
         numbered_request(n, &CheckName { name: name() }),
+        numbered_request(n, &email::SetEmail::new(None, password(), String::new())),
+        numbered_request(n, &email::SetEmailPreferences::new(Default::default())),
+        numbered_request(n, &email::ConfirmEmail::new(password())),
+        numbered_request(n, &email::UnsubscribeEmail::new(password())),
+        numbered_request(n, &email::ForgotPassword::new(name())),
+        numbered_request(n, &email::EmailInvitation::new(password(), vec![name()], String::new())),
+        numbered_request(n, &email::EmailPersonalInvitations::new(Vec::new(), String::new())),
+        numbered_request(n, &email::GetEmailAddresses::new(vec![secret.author])),
         numbered_request(n, &EditMessage::new(message, "mine".into())),
         numbered_request(n, &EditMessage::new(own, "mine".into())),
         numbered_request(n, &DeleteMessage::new(message)),

@@ -1,6 +1,7 @@
 //! Logins with more than a password, in a cluster of three servers.
 
 mod devices;
+mod email;
 mod provider;
 mod second_factor;
 

@@ -40,7 +40,7 @@ impl Cluster {
         result
     }
 
-    fn configure(&mut self, setting: Setting, value: Option<&str>) {
+    pub(super) fn configure(&mut self, setting: Setting, value: Option<&str>) {
         self.on_server(0, |it, now| it.store_setting(now, setting, value)).unwrap();
     }
 

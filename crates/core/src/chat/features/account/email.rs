@@ -1,0 +1,349 @@
+//! An account's email address and preferences.
+//!
+//! The secret of a confirmation or unsubscribing link is the account and a keyed hash of the stored address, so it ends
+//! when that is replaced. A pending address also ends with the login that requested it.
+
+pub(crate) mod forgot;
+
+pub use chatty_protocol::features::account::email::{
+    ADDRESS_BYTES_MAX, ConfirmEmail, EmailAddresses, EmailInvitation, EmailPersonalInvitations,
+    EmailPreferences, EmailStatus, ForgotPassword, GetEmailAddresses, InvitationsEmailed,
+    RECIPIENTS_MAX, SetEmail, SetEmailPreferences, UnsubscribeEmail,
+};
+use chatty_protocol::features::account::email::{EmailStatusFields, LANGUAGE_BYTES_MAX};
+use chatty_protocol::features::admin::account_list::ACCOUNTS_PER_PAGE;
+
+use super::register::password_text;
+use crate::chat::access::{Scope, check_active};
+use crate::chat::features::{
+    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::notifications::email::letters::Letter;
+use crate::chat::notifications::email::limits::Limit;
+use crate::chat::registers;
+use crate::chat::registers::values::StoredAddress;
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::auth::credentials::PasswordCheck;
+use crate::io::PasswordWork;
+use crate::node::setting_table::EMAIL_HOST;
+use crate::text;
+use crate::types::audit::AuditAction;
+use crate::types::id::AccountId;
+use crate::types::secret::Secret;
+use crate::types::secret_link::SECRET_BYTES_MAX;
+use crate::types::setting_kind::public_name;
+use crate::types::to_bytes;
+use crate::types::token::TokenKey;
+use crate::wire::session::{Item, Why};
+
+/// How long a link in an email works.
+const VALID_MS: u64 = 86_400_000;
+/// The maximum length of the part before the `@` (RFC 5321).
+const USER_BYTES_MAX: usize = 64;
+/// The key derivation contexts of the links' secrets.
+pub(crate) const CONFIRMATIONS: &str = "chatty 1 email confirmations";
+pub(crate) const UNSUBSCRIPTIONS: &str = "chatty 1 email unsubscriptions";
+
+impl StoredAddress {
+    pub(crate) fn secret(&self, key: &TokenKey, purpose: &str, account: AccountId) -> Secret {
+        let proof = key.sign(purpose, &to_bytes(&(account, self)));
+        Secret::of(&[account.to_bytes(), proof.to_be_bytes()].concat())
+    }
+}
+
+/// The contents of a link's secret.
+struct Link {
+    account: AccountId,
+    proof: u128,
+}
+
+impl Link {
+    fn parse(secret: &Secret) -> Option<Self> {
+        let bytes = secret.bytes()?;
+        let (account, proof) = bytes.split_first_chunk()?;
+        let proof = u128::from_be_bytes(proof.try_into().ok()?);
+        Some(Self { account: AccountId::from_bytes(*account), proof })
+    }
+
+    fn is_for(&self, key: &TokenKey, purpose: &str, stored: &StoredAddress) -> bool {
+        Self::parse(&stored.secret(key, purpose, self.account))
+            .is_some_and(|it| it.proof == self.proof)
+    }
+}
+
+pub(crate) fn is_enabled(rooms: &Rooms) -> bool {
+    rooms.cluster_setting(EMAIL_HOST).is_some()
+}
+
+pub(crate) fn require_email(context: &RequestContext<'_>) -> Result<(), Refusal> {
+    if is_enabled(context.rooms()) && context.chat.listeners.main_web_address().is_some() {
+        return Ok(());
+    }
+    Err((Why::Forbidden, text!("mail-not-set-up", "this chat doesn't send email")))
+}
+
+/// Accepts only plain ASCII addresses, which can't extend a header or an SMTP command, or name a route.
+pub(crate) fn parse_address(text: &str) -> Result<String, Refusal> {
+    let is_atom = |atom: &str| {
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "#$&'*+-/=^_`{|}~".contains(c);
+        !atom.is_empty() && atom.chars().all(is_allowed)
+    };
+    let address = text.trim().split_once('@').and_then(|(user, domain)| {
+        let domain = public_name(domain).ok().filter(|it| it.contains('.'))?;
+        let is_user = user.len() <= USER_BYTES_MAX && user.split('.').all(is_atom);
+        is_user.then(|| format!("{user}@{domain}"))
+    });
+    address.filter(|it| it.len() <= ADDRESS_BYTES_MAX).ok_or_else(|| {
+        let reason =
+            text!("mail-address-invalid", "{address:?} is not an email address", address = text);
+        (Why::Invalid, reason)
+    })
+}
+
+pub(crate) fn confirmed_address(rooms: &Rooms, account: AccountId) -> Option<StoredAddress> {
+    rooms.get(registers::email_address(account))?
+}
+
+/// The address whose confirmation link works.
+pub(crate) fn pending_address(
+    rooms: &Rooms,
+    now_ms: u64,
+    account: AccountId,
+) -> Option<StoredAddress> {
+    let (pending, login) = rooms.get(registers::pending_email(account))??;
+    let is_valid = now_ms < pending.requested_ms.saturating_add(VALID_MS)
+        && rooms.accepts_token(account, Some(&login)).is_ok()
+        && check_active(rooms, now_ms, account, Scope::Login).is_ok();
+    is_valid.then_some(pending)
+}
+
+pub(crate) fn email_preferences(rooms: &Rooms, account: AccountId) -> EmailPreferences {
+    rooms.get(registers::email_preferences(account)).unwrap_or_default()
+}
+
+/// Returns `None` if email was never set up.
+pub(crate) fn email_status(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<EmailStatus> {
+    if !is_enabled(rooms) {
+        return rooms.was_ever_set(EMAIL_HOST).then(EmailStatus::default);
+    }
+    let status = EmailStatusFields {
+        is_enabled: true,
+        address: confirmed_address(rooms, account).map(|it| it.address),
+        pending: pending_address(rooms, now_ms, account).map(|it| it.address),
+        is_from_provider: rooms.is_provider_managed(account),
+        preferences: email_preferences(rooms, account),
+    };
+    Some(status.build())
+}
+
+pub(crate) fn setting_changed(context: &mut CommitContext<'_>) {
+    if context.change.about == registers::cluster_setting(EMAIL_HOST).key.about {
+        context.changed_for_all_devices();
+    }
+}
+
+/// Sets or removes the confirmed address, and notifies the previous one.
+fn replace_address(
+    context: &mut RequestContext<'_>,
+    account: AccountId,
+    new: Option<StoredAddress>,
+) -> Result<(), Refusal> {
+    let old = confirmed_address(context.rooms(), account);
+    context.write_own_of(account, registers::email_address(account), &new)?;
+    if let Some(old) = old.filter(|old| new.is_none_or(|new| new.address != old.address)) {
+        context.queue_email(Letter::AddressChanged { account, old });
+    }
+    Ok(())
+}
+
+/// Adopts the address that the sign-on provider has verified. The owner, who keeps a password, also keeps their address.
+pub(super) fn adopt_verified(context: &mut RequestContext<'_>, account: AccountId, claim: &str) {
+    let (rooms, requested_ms) = (context.rooms(), context.clock_ms());
+    let Ok(address) = parse_address(claim) else { return };
+    let is_kept = |old: StoredAddress| old.address == address || rooms.owner == Some(account);
+    if is_enabled(rooms) && !confirmed_address(rooms, account).is_some_and(is_kept) {
+        // The login goes on even if an older server prevents this.
+        _ = replace_address(context, account, Some(StoredAddress { address, requested_ms }));
+    }
+}
+
+pub(crate) const fn address_text(text: &str) -> TextField<'_> {
+    TextField { what: "address", text, max: ADDRESS_BYTES_MAX }
+}
+
+pub(crate) const fn language_text(text: &str) -> TextField<'_> {
+    TextField { what: "language", text, max: LANGUAGE_BYTES_MAX }
+}
+
+pub(crate) fn link_text(secret: &Secret) -> TextField<'_> {
+    TextField { what: "link", text: secret.reveal(), max: SECRET_BYTES_MAX }
+}
+
+fn link_ended() -> Refusal {
+    (Why::BadLink, text!("mail-link-ended", "This link is incomplete, or no longer works."))
+}
+
+impl FeatureHandler for SetEmail {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::LOGIN, Needs::Secret, Audit::One(&[AuditAction::EmailChanged]));
+
+    fn cost(&self) -> u64 {
+        2 * cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let address = address_text(self.address.as_deref().unwrap_or_default());
+        vec![address, password_text(&self.password), language_text(&self.language)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        require_email(context)?;
+        context.require_own_password()?;
+        let (account, login) = (context.account(), context.require_login()?);
+        let address = self.address.as_deref().map(parse_address).transpose()?;
+        let hashes =
+            Vec::from_iter(context.rooms().password(account).map(|it| it.hash.to_string()));
+        let work = PasswordWork::Check { given: self.password.clone(), hashes };
+        if context.check_password(work)? != PasswordCheck::Correct {
+            return Ok(());
+        }
+        let requested_ms = context.clock_ms();
+        let pending = address.map(|address| StoredAddress { address, requested_ms });
+        if pending.is_some() {
+            context.pay_emails(&[Limit::Confirmations(account), Limit::Strangers], 1)?;
+        } else if confirmed_address(context.rooms(), account).is_some() {
+            replace_address(context, account, None)?;
+        }
+        let mut preferences = email_preferences(context.rooms(), account);
+        preferences.language.clone_from(&self.language);
+        context.store_own(registers::email_preferences(account), &preferences)?;
+        context
+            .change(registers::pending_email(account), &pending.clone().map(|it| (it, login)))?;
+        if let Some(pending) = pending {
+            context.queue_email(Letter::Confirmation { account, pending });
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for SetEmailPreferences {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![language_text(&self.preferences.language)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        require_email(context)?;
+        context.change(registers::email_preferences(context.account()), &self.preferences)?;
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for ConfirmEmail {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::One(&[AuditAction::EmailChanged]));
+
+    fn cost(&self) -> u64 {
+        2 * cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![link_text(&self.secret)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        require_email(context)?;
+        let link = Link::parse(&self.secret).ok_or_else(link_ended)?;
+        if !context.has_caught_up() {
+            return Ok(());
+        }
+        let (rooms, account) = (context.rooms(), link.account);
+        let is_its = |it: &StoredAddress| link.is_for(context.token_key(), CONFIRMATIONS, it);
+        if confirmed_address(rooms, account).filter(is_its).is_none() {
+            let pending = pending_address(rooms, context.clock_ms(), account).filter(is_its);
+            replace_address(context, account, Some(pending.ok_or_else(link_ended)?))?;
+            context.write_own_of(account, registers::pending_email(account), &None)?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for UnsubscribeEmail {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![link_text(&self.secret)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        require_email(context)?;
+        let link = Link::parse(&self.secret).ok_or_else(link_ended)?;
+        let (rooms, account) = (context.rooms(), link.account);
+        let is_its = |it: &StoredAddress| link.is_for(context.token_key(), UNSUBSCRIPTIONS, it);
+        confirmed_address(rooms, account).filter(is_its).ok_or_else(link_ended)?;
+        let mut preferences = email_preferences(rooms, account);
+        if std::mem::take(&mut preferences.sends_missed) {
+            context.write_own_of(account, registers::email_preferences(account), &preferences)?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for GetEmailAddresses {
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        require_email(context)?;
+        let accounts = self.accounts.iter().take(ACCOUNTS_PER_PAGE);
+        let addresses =
+            accounts.filter_map(|it| Some((*it, confirmed_address(context.rooms(), *it)?.address)));
+        context.answer(Item::Fact(EmailAddresses::new(addresses.collect()).to_fact()));
+        context.done();
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_plain_addresses_are_accepted() {
+        assert_eq!(
+            parse_address(" Ann.O'Neil+tea@Example.ORG ").unwrap(),
+            "Ann.O'Neil+tea@example.org"
+        );
+        for text in [
+            "ann",
+            "ann@localhost",
+            "ann@example.org\r\nBcc: bob@example.org",
+            "ann@example.org, bob@example.org",
+            "Ann <ann@example.org>",
+            "ann%other.example@example.org",
+            "ann..b@example.org",
+            "änn@example.org",
+            "@example.org",
+        ] {
+            assert!(parse_address(text).is_err(), "{text}");
+        }
+    }
+}

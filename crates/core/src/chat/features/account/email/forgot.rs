@@ -1,0 +1,85 @@
+//! "Forgot my password": reset links that are mailed to their account.
+//!
+//! Anyone can ask for one, so nothing is stored: a stranger could otherwise fill the disks, end the owner's link, or tell
+//! from the response's delay that an account exists. The secret holds the minute of its creation and a keyed hash of the
+//! account's credentials and address, so it ends when one of those changes. `reset.rs` has the rest.
+
+use std::collections::BTreeSet;
+
+use super::{ForgotPassword, VALID_MS, address_text, confirmed_address, is_enabled, require_email};
+use crate::chat::access::is_removed;
+use crate::chat::features::account::reset::ResetTarget;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::notifications::email::letters::Letter;
+use crate::chat::notifications::email::limits::Limit;
+use crate::chat::registers::EMAIL;
+use crate::chat::rooms::Rooms;
+use crate::types::id::AccountId;
+use crate::types::secret::Secret;
+use crate::types::to_bytes;
+use crate::types::token::TokenKey;
+
+const MINUTE_MS: u64 = 60_000;
+const SECRET_CONTEXT: &str = "chatty 1 emailed password reset links";
+
+/// The secret of the link that was requested in this Unix minute, as long as it works.
+pub(crate) fn reset_secret(
+    rooms: &Rooms,
+    key: &TokenKey,
+    now_ms: u64,
+    target: &ResetTarget,
+    minute: u32,
+) -> Option<Secret> {
+    let account = target.account;
+    let is_valid = is_enabled(rooms)
+        && now_ms < u64::from(minute) * MINUTE_MS + VALID_MS
+        && rooms.password(account).is_some()
+        && rooms.owner != Some(account)
+        && !rooms.is_provider_managed(account)
+        && !is_removed(rooms, now_ms, account);
+    let address = confirmed_address(rooms, account)?;
+    let state = (account, &target.name, minute, rooms.generation(account)?.id, address);
+    let proof = key.sign(SECRET_CONTEXT, &to_bytes(&state)).to_be_bytes();
+    is_valid.then(|| target.secret(&[&minute.to_be_bytes(), &proof[..12]].concat()))
+}
+
+/// The minute in a secret from [`reset_secret`].
+pub(crate) fn minute_of(secret: &Secret) -> Option<u32> {
+    let [a, b, c, d, ..] = *secret.bytes()?.last_chunk::<16>()?;
+    Some(u32::from_be_bytes([a, b, c, d]))
+}
+
+fn accounts_matching(rooms: &Rooms, name: &str) -> BTreeSet<AccountId> {
+    let has_address = |account: &AccountId| {
+        confirmed_address(rooms, *account).is_some_and(|it| it.address.eq_ignore_ascii_case(name))
+    };
+    let by_address = rooms.features_everywhere(EMAIL).map(|(.., by)| by).filter(has_address);
+    by_address.chain(rooms.login_candidates(name)).collect()
+}
+
+impl FeatureHandler for ForgotPassword {
+    const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![address_text(&self.name)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        require_email(context)?;
+        context.pay_emails(&[Limit::Forgotten(context.client_address())], 1)?;
+        let minute = u32::try_from(context.clock_ms() / MINUTE_MS).unwrap_or(u32::MAX);
+        for account in accounts_matching(context.rooms(), self.name.trim()) {
+            // A refusal would reveal the account.
+            if context.pay_emails(&[Limit::Resets(account)], 1).is_ok() {
+                context.queue_email(Letter::Reset { account, minute });
+            }
+        }
+        context.done();
+        Ok(())
+    }
+}

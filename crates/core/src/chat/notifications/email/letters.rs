@@ -1,0 +1,84 @@
+//! The emails that a request causes. They wait in the memory of the server that handled it, and a user whose email is lost
+//! with that server asks again.
+
+use serde::Serialize;
+
+use super::{Draft, EmailContent, Job};
+use crate::chat::Chat;
+use crate::chat::features::RequestContext;
+use crate::chat::features::account::email::forgot::reset_secret;
+use crate::chat::features::account::email::{
+    CONFIRMATIONS, confirmed_address, email_preferences, pending_address,
+};
+use crate::chat::features::account::reset::ResetTarget;
+use crate::chat::features::invite::email::inviter;
+use crate::chat::features::profiles::profile::user_profile;
+use crate::chat::registers::values::StoredAddress;
+use crate::types::id::{AccountId, Mid};
+use crate::types::secret::Secret;
+use crate::types::to_bytes;
+use crate::types::token::TokenKey;
+
+/// The maximum number of letters that wait.
+pub(super) const LETTERS_MAX: usize = 10_000;
+
+/// What an email is built from for each attempt. Equal letters get the same `Message-ID`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub(crate) enum Letter {
+    Confirmation { account: AccountId, pending: StoredAddress },
+    AddressChanged { account: AccountId, old: StoredAddress },
+    Reset { account: AccountId, minute: u32 },
+    Invitation { to: String, secret: Secret, language: String, request: Mid },
+}
+
+impl RequestContext<'_> {
+    /// Sends an email once the request's writes are on disk.
+    pub(crate) fn queue_email(&mut self, letter: Letter) {
+        let emails = &mut self.chat.emails;
+        emails.readiness.await_writes(self.node);
+        emails.last_id += 1;
+        if emails.letters.len() < LETTERS_MAX {
+            emails.letters.insert((self.now.time, emails.last_id), (letter, 0));
+        }
+    }
+}
+
+impl Letter {
+    /// Returns `None` if there is no longer a reason for it.
+    pub(super) fn draft(self, chat: &Chat, key: &TokenKey, now_ms: u64) -> Option<(Job, Draft)> {
+        let rooms = &chat.rooms;
+        let language_of = |account: &AccountId| email_preferences(rooms, *account).language;
+        let name_of = |account: &AccountId| {
+            let name =
+                rooms.registered_name(*account).map(str::to_owned).or_else(|| rooms.nick(*account));
+            name.filter(|_| !rooms.is_account_deleted(*account))
+        };
+        let (to, language, content) = match &self {
+            Self::Confirmation { account, pending } => {
+                pending_address(rooms, now_ms, *account).filter(|it| it == pending)?;
+                let (name, secret) =
+                    (name_of(account)?, pending.secret(key, CONFIRMATIONS, *account));
+                let content = EmailContent::Confirmation { name, secret };
+                (pending.address.clone(), language_of(account), content)
+            }
+            Self::AddressChanged { account, old } => {
+                let content = EmailContent::AddressChanged { name: name_of(account)? };
+                (old.address.clone(), language_of(account), content)
+            }
+            Self::Reset { account, minute } => {
+                let target = ResetTarget { name: name_of(account)?, account: *account };
+                let secret = reset_secret(rooms, key, now_ms, &target, *minute)?;
+                let content = EmailContent::Reset { name: target.name, secret };
+                (confirmed_address(rooms, *account)?.address, language_of(account), content)
+            }
+            Self::Invitation { to, secret, language, .. } => {
+                let creator = inviter(chat, key, now_ms, secret).ok()?;
+                let inviter = user_profile(chat, now_ms, creator).label();
+                let content = EmailContent::Invitation { inviter, secret: secret.clone() };
+                (to.clone(), language.clone(), content)
+            }
+        };
+        let draft = Draft { to, language, content, identity: to_bytes(&self) };
+        Some((Job::Letter(self), draft))
+    }
+}

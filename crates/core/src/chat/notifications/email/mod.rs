@@ -1,0 +1,216 @@
+//! Decides which emails are sent, when, and by which server. The driver renders and delivers them.
+//!
+//! - `letters.rs`: the emails that requests cause
+//! - `missed.rs`: those about missed messages
+//! - `limits.rs`: how many users can cause
+
+pub(crate) mod letters;
+pub(crate) mod limits;
+pub(crate) mod missed;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::admin::chat_name;
+use crate::chat::rooms::Rooms;
+use crate::chat::servers::readiness::Readiness;
+use crate::node::Node;
+use crate::node::setting_table::EMAIL_HOST;
+use crate::types::event::Identity;
+use crate::types::id::{AccountId, ReadToken};
+use crate::types::secret::Secret;
+use crate::types::time::{Key, Now, Time};
+
+use letters::{LETTERS_MAX, Letter};
+use missed::Missed;
+
+/// The delay after a first failure. It doubles with each further one.
+const RETRY_DELAY: Duration = Duration::from_secs(30);
+const RETRY_DELAY_MAX: Duration = Duration::from_hours(1);
+/// This many take a day.
+const RETRIES_MAX: u32 = 30;
+/// How soon a server that is behind tries again.
+const RECHECK_DELAY: Duration = Duration::from_millis(250);
+/// The maximum number of emails being sent. Others wait, so that they are built just before sending.
+const IN_FLIGHT_MAX: usize = 4;
+const MESSAGE_ID_CONTEXT: &str = "chatty 1 email message ids";
+
+/// An email for the driver to send.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct Email {
+    /// Identifies this attempt.
+    pub id: u64,
+    /// The same on every server and in every attempt, while the email is about the same things.
+    pub message_id: u128,
+    /// The recipient's address.
+    pub to: String,
+    /// Their language tag, which may be empty or unknown.
+    pub language: String,
+    /// The chat's name, if it has one.
+    pub chat_name: Option<String>,
+    /// The web app's address, for links.
+    pub web_address: String,
+    /// What it says.
+    pub content: EmailContent,
+}
+
+/// What an email says. A `name` is that of the recipient's account, and a `secret` that of the link.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+#[allow(missing_docs)]
+pub enum EmailContent {
+    Confirmation { name: String, secret: Secret },
+    AddressChanged { name: String },
+    Reset { name: String, secret: Secret },
+    Invitation { inviter: String, secret: Secret },
+    Missed { messages: Vec<MissedMessage>, unlisted: usize, unsubscribe: Secret },
+}
+
+/// A message in an email.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct MissedMessage {
+    /// Its ID, for the link.
+    pub message: Identity,
+    /// The name of its room, or `None` for a direct message.
+    pub room: Option<String>,
+    /// Its author's name.
+    pub author: String,
+    /// Its text, unless a setting leaves that out.
+    pub text: Option<String>,
+}
+
+/// The result of an attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum EmailOutcome {
+    /// The SMTP server has accepted the email.
+    Accepted,
+    /// Another attempt may succeed.
+    Failed,
+    /// The SMTP server has refused it permanently.
+    Rejected,
+}
+
+/// The parts of an [`Email`] that depend on its kind.
+struct Draft {
+    to: String,
+    language: String,
+    content: EmailContent,
+    /// What its `Message-ID` is derived from.
+    identity: Vec<u8>,
+}
+
+/// What an attempt is for.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum Job {
+    Letter(Letter),
+    /// An account, and the keys of the messages that it has missed.
+    Missed(AccountId, Vec<Key>),
+}
+
+/// A server's state for email. Each `u32` counts earlier failures.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Emails {
+    letters: BTreeMap<(Time, u64), (Letter, u32)>,
+    missed: Missed,
+    buckets: limits::Buckets,
+    in_flight: BTreeMap<u64, (Job, u32)>,
+    /// Those in flight that the driver has not taken yet.
+    pub(crate) outbox: VecDeque<Email>,
+    last_id: u64,
+    readiness: Readiness,
+    /// Nothing is started before this time.
+    held_until: Time,
+}
+
+impl Emails {
+    pub(crate) fn load(rooms: &Rooms, now: Time) -> Self {
+        Self { missed: Missed::load(rooms, now), ..Self::default() }
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Time> {
+        let first = self.next_letter().into_iter().chain(self.missed.next_deadline()).min()?;
+        (self.in_flight.len() < IN_FLIGHT_MAX).then(|| self.held_until.max(first))
+    }
+
+    fn next_letter(&self) -> Option<Time> {
+        self.letters.first_key_value().map(|((due, _), _)| *due)
+    }
+
+    pub(crate) fn expects(&self, token: ReadToken) -> bool {
+        self.missed.expects(token)
+    }
+
+    fn is_sending_missed(&self, account: AccountId) -> bool {
+        self.in_flight.values().any(|(job, _)| matches!(job, Job::Missed(to, _) if *to == account))
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        // A read that has begun may add one.
+        assert!(self.in_flight.len() <= IN_FLIGHT_MAX + 1, "too many emails are being sent");
+        assert!(self.letters.len() <= LETTERS_MAX, "too many emails are waiting");
+    }
+}
+
+fn retry_delay(failures: u32) -> Option<Duration> {
+    (failures < RETRIES_MAX).then(|| (RETRY_DELAY * 2_u32.pow(failures)).min(RETRY_DELAY_MAX))
+}
+
+pub(crate) fn handle_timeout(chat: &mut Chat, node: &mut Node, now: Now) {
+    let is_due = |at: Option<Time>| at.is_some_and(|at| at <= now.time);
+    if !is_due(chat.emails.next_deadline()) {
+        return;
+    }
+    // It may still lack deletions, read markers, and the record of another server's email.
+    if !chat.emails.readiness.is_ready(node, bug!(EmailWhileBehind)) {
+        chat.emails.held_until = now.time + RECHECK_DELAY;
+        return;
+    }
+    while is_due(chat.emails.next_deadline()) {
+        if !is_due(chat.emails.next_letter()) {
+            missed::check_next(chat, node, now);
+        } else if let Some((_, (letter, failures))) = chat.emails.letters.pop_first()
+            && let Some((job, draft)) =
+                letter.draft(chat, &node.config.token_key, node.clock.client_time_ms(now))
+        {
+            send(chat, node, job, failures, draft);
+        }
+    }
+}
+
+fn send(chat: &mut Chat, node: &Node, job: Job, failures: u32, draft: Draft) {
+    let is_enabled = node.settings.stored.get(EMAIL_HOST).is_some();
+    let Some(web_address) = chat.listeners.main_web_address().filter(|_| is_enabled) else {
+        return;
+    };
+    let (emails, Draft { to, language, content, identity }) = (&mut chat.emails, draft);
+    emails.last_id += 1;
+    emails.in_flight.insert(emails.last_id, (job, failures));
+    emails.outbox.push_back(Email {
+        id: emails.last_id,
+        message_id: node.config.token_key.sign(MESSAGE_ID_CONTEXT, &identity),
+        to,
+        language,
+        chat_name: chat_name::name(&chat.rooms),
+        web_address: web_address.to_owned(),
+        content,
+    });
+}
+
+pub(crate) fn on_sent(chat: &mut Chat, node: &mut Node, now: Now, id: u64, outcome: EmailOutcome) {
+    let emails = &mut chat.emails;
+    let Some((job, failures)) = emails.in_flight.remove(&id) else { return };
+    let retry = retry_delay(failures).filter(|_| outcome == EmailOutcome::Failed);
+    match (job, retry.map(|delay| now.time + delay)) {
+        (Job::Letter(letter), Some(due)) if emails.letters.len() < LETTERS_MAX => {
+            emails.letters.insert((due, id), (letter, failures + 1));
+        }
+        (Job::Letter(_), _) => {}
+        (Job::Missed(account, _), Some(due)) => emails.missed.plan(account, due, failures + 1),
+        (Job::Missed(account, keys), None) => missed::record(chat, node, now, account, &keys),
+    }
+}

@@ -1,0 +1,18 @@
+//! Connects the driver's SMTP client to [`crate::chat::email`].
+
+use super::Replica;
+use crate::chat::email::{self, Email, EmailOutcome};
+use crate::types::time::Now;
+
+impl Replica {
+    /// Returns the next email to send. Its result must be reported to [`Self::on_email_sent`], which bounds how many are sent at once.
+    pub fn poll_email(&mut self) -> Option<Email> {
+        self.chat.emails.outbox.pop_front()
+    }
+
+    /// Handles the result of sending an email.
+    pub fn on_email_sent(&mut self, now: Now, id: u64, outcome: EmailOutcome) {
+        let now = self.node.tick(now);
+        email::on_sent(&mut self.chat, &mut self.node, now, id, outcome);
+    }
+}

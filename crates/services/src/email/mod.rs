@@ -1,0 +1,79 @@
+//! Sends email. The core decides what to send and when to retry, and bounds how many are in flight.
+//!
+//! - `smtp`: the `email.*` cluster settings, and delivery
+//! - `compose`: what each email says
+//! - `page`: its plain and HTML parts
+//! - `texts`: the translations
+
+mod compose;
+mod page;
+pub(crate) mod smtp;
+mod texts;
+
+use std::time::{Duration, Instant};
+
+use chatty_core::chat::email::EmailOutcome;
+use chatty_core::node::setting_table::EMAIL_HOST;
+use chatty_core::replica::Replica;
+use chatty_core::token::TokenKey;
+use chatty_runtime::inbox::InboxSender;
+use tokio::sync::watch;
+
+pub(crate) use compose::test_message;
+use smtp::Smtp;
+
+/// How long a failure is reported. It exceeds the longest time between retries.
+const FAILURE_MEMORY: Duration = Duration::from_hours(2);
+
+/// The outcome of this server's last attempt, if that failed.
+#[derive(Clone, Default)]
+pub(crate) struct LastFailure(watch::Sender<Option<(EmailOutcome, Instant)>>);
+
+impl LastFailure {
+    pub(crate) fn record(&self, outcome: EmailOutcome) {
+        self.0.send_replace((outcome != EmailOutcome::Accepted).then(|| (outcome, Instant::now())));
+    }
+
+    pub(crate) fn get(&self) -> Option<EmailOutcome> {
+        self.0.borrow().filter(|(_, at)| at.elapsed() < FAILURE_MEMORY).map(|(outcome, _)| outcome)
+    }
+}
+
+/// Sends a server's emails.
+#[derive(Clone)]
+pub(crate) struct Mailer {
+    pub(crate) token_key: TokenKey,
+    pub(crate) inbox: InboxSender,
+    pub(crate) last_failure: LastFailure,
+}
+
+impl Mailer {
+    /// Starts sending the replica's new emails.
+    pub(crate) fn send_pending(&self, replica: &mut Replica) {
+        if self.last_failure.get().is_some() && replica.settings().stored.get(EMAIL_HOST).is_none()
+        {
+            self.last_failure.0.send_replace(None);
+        }
+        while let Some(email) = replica.poll_email() {
+            let smtp = Smtp::read(&replica.settings().stored, &self.token_key);
+            let (mailer, id) = (self.clone(), email.id);
+            tokio::spawn(async move {
+                let attempt = async {
+                    let smtp = smtp?;
+                    smtp.send(Some(&compose::message(&email, &smtp.from)?)).await
+                };
+                let outcome = attempt.await.map_or_else(
+                    |error| {
+                        // SMTP servers repeat the address, which must be erased with its account.
+                        let reason = error.to_string().replace(&email.to, "ADDRESS");
+                        tracing::warn!("could not send an email: {reason}");
+                        error.outcome()
+                    },
+                    |()| EmailOutcome::Accepted,
+                );
+                mailer.last_failure.record(outcome);
+                mailer.inbox.submit(move |replica, now| replica.on_email_sent(now, id, outcome));
+            });
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! The plain and HTML parts of an email. Every text is escaped here, and only here.
+
+use chatty_core::types::text::plain;
+
+pub(super) enum Block {
+    Paragraph(String),
+    /// Its heading, its text, and its link.
+    Message(String, Option<String>, String),
+    /// A label and a link.
+    Button(String, String),
+    /// Small print, which may be the label of a link.
+    Footer(String, Option<String>),
+}
+
+/// A name or a subject, without line breaks and control characters.
+pub(super) fn one_line(text: &str) -> String {
+    Vec::from_iter(plain(text).split_whitespace()).join(" ")
+}
+
+fn escape(text: &str) -> String {
+    let text = plain(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    text.replace('"', "&quot;").replace('\n', "<br>")
+}
+
+impl Block {
+    fn to_plain(&self) -> String {
+        match self {
+            Self::Paragraph(text) | Self::Footer(text, None) => one_line(text),
+            Self::Message(heading, text, link) => {
+                let text = plain(text.as_deref().unwrap_or_default());
+                let quoted = String::from_iter(text.lines().map(|line| format!("> {line}\n")));
+                format!("{}\n{quoted}{link}", one_line(heading))
+            }
+            Self::Button(label, link) | Self::Footer(label, Some(link)) => {
+                format!("{}\n{link}", one_line(label))
+            }
+        }
+    }
+
+    fn to_html(&self) -> String {
+        let anchor = |label: &str, link: &str, style: &str| {
+            format!(r#"<a href="{}" style="{style}">{}</a>"#, escape(link), escape(label))
+        };
+        match self {
+            Self::Paragraph(text) => format!("<p>{}</p>", escape(text)),
+            Self::Message(heading, text, link) => format!(
+                r#"<p style="border-left:3px solid #c9ced6;padding-left:12px">{}<br>{}</p>"#,
+                anchor(heading, link, "color:#1f5fc4;font-weight:600;text-decoration:none"),
+                escape(text.as_deref().unwrap_or_default()),
+            ),
+            Self::Button(label, link) => {
+                let style = "display:inline-block;padding:10px 18px;border-radius:6px;background:#1f5fc4;color:#fff;\
+                             font-weight:600;text-decoration:none";
+                format!(r#"<p style="margin:24px 0">{}</p>"#, anchor(label, link, style))
+            }
+            Self::Footer(text, link) => {
+                let content = link
+                    .as_ref()
+                    .map_or_else(|| escape(text), |it| anchor(text, it, "color:inherit"));
+                format!(r#"<p style="font-size:13px;color:#5f6672">{content}</p>"#)
+            }
+        }
+    }
+}
+
+pub(super) fn to_plain(blocks: &[Block]) -> String {
+    Vec::from_iter(blocks.iter().map(Block::to_plain)).join("\n\n") + "\n"
+}
+
+pub(super) fn to_html(language: &str, title: &str, blocks: &[Block]) -> String {
+    let (title, body) =
+        (escape(title), Vec::from_iter(blocks.iter().map(Block::to_html)).join("\n"));
+    format!(
+        r#"<!doctype html>
+<html lang="{language}">
+<head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>{title}</title></head>
+<body><div style="max-width:560px;margin:auto;padding:16px;font:16px/1.5 system-ui,sans-serif;overflow-wrap:anywhere">
+<h1 style="font-size:20px">{title}</h1>
+{body}
+</div></body>
+</html>
+"#
+    )
+}

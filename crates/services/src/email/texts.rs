@@ -1,0 +1,59 @@
+//! The texts of emails, from the web app's translations. They can use only arguments, and no other syntax of Fluent.
+
+macro_rules! catalogs {
+    ($($language:literal),*) => {
+        [$(($language, include_str!(concat!("../../../../web/locales/", $language, "/mail.ftl")))),*]
+    };
+}
+const CATALOGS: [(&str, &str); 5] = catalogs!("en", "de", "es", "fr", "ja");
+
+#[derive(Clone, Copy)]
+pub(super) struct Texts {
+    pub(super) language: &'static str,
+    catalog: &'static str,
+}
+
+impl Texts {
+    /// The texts for a tag such as `de-CH`, or else the English ones.
+    pub(super) fn of(tag: &str) -> Self {
+        let found =
+            CATALOGS.into_iter().find(|(language, _)| tag.split('-').next() == Some(language));
+        let (language, catalog) = found.unwrap_or(CATALOGS[0]);
+        Self { language, catalog }
+    }
+
+    pub(super) fn get(self, id: &str, args: &[(&str, &str)]) -> String {
+        let mut lines = self.catalog.lines();
+        let pattern =
+            lines.find_map(|line| line.strip_prefix(id)?.strip_prefix(" = ")).unwrap_or(id);
+        let fill = |part: &str| match part.split_once(" }") {
+            Some((name, rest)) => {
+                let value = args.iter().find(|(known, _)| *known == name).map_or("", |arg| arg.1);
+                format!("{value}{rest}")
+            }
+            None => part.to_owned(),
+        };
+        pattern.split("{ $").map(fill).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_language_of_the_web_app_has_a_catalog() {
+        let locales = concat!(env!("CARGO_MANIFEST_DIR"), "/../../web/locales");
+        for entry in std::fs::read_dir(locales).unwrap() {
+            let language = entry.unwrap().file_name().into_string().unwrap();
+            assert_eq!(Texts::of(&format!("{language}-XX")).language, language);
+        }
+    }
+
+    #[test]
+    fn an_argument_is_not_expanded_again() {
+        let text = Texts::of("tlh")
+            .get("mail-invitation-subject", &[("inviter", "{ $chat }"), ("chat", "Crew")]);
+        assert_eq!(text, "{ $chat } invites you to Crew");
+    }
+}

@@ -1,0 +1,83 @@
+//! `POST /email/…`: "Forgot my password", and the links in emails. None needs a login.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use chatty_core::chat::features::Feature;
+use chatty_core::chat::features::account::email::{ConfirmEmail, ForgotPassword, UnsubscribeEmail};
+use chatty_core::id::Mid;
+use chatty_core::session::Why;
+use chatty_core::types::secret::Secret;
+use chatty_runtime::gateway::local::{LocalSession, Rejection};
+use hyper::body::Incoming;
+use hyper::header::{HeaderValue, LOCATION};
+use hyper::{Method, Request, StatusCode};
+use serde::Deserialize;
+use serde_json::json;
+use tokio::time::timeout;
+
+use super::WebGateway;
+use super::assets::{HttpResponse, empty, plain_text, response};
+use super::sso::read_json;
+
+pub(super) const PREFIX: &str = "/email/";
+const RESPONSE_LIMIT: Duration = Duration::from_secs(10);
+
+#[derive(Deserialize)]
+struct Forgot {
+    name: String,
+}
+
+impl WebGateway {
+    /// Responds to a request whose host and origin have been checked.
+    pub(super) async fn respond_to_email(
+        &self,
+        request: &mut Request<Incoming>,
+        from: IpAddr,
+    ) -> Result<HttpResponse, HttpResponse> {
+        let path = request.uri().path().strip_prefix(PREFIX).unwrap_or_default().to_owned();
+        Ok(match (request.method(), path.split_once('/').unwrap_or((&path, ""))) {
+            (&Method::POST, ("forgot", "")) => {
+                let Forgot { name } = read_json(request).await?;
+                self.call_anonymously(from, ForgotPassword::new(name)).await
+            }
+            (&Method::POST, ("confirm", secret)) => {
+                self.call_anonymously(from, ConfirmEmail::new(Secret::new(secret))).await
+            }
+            (&Method::POST, ("unsubscribe", secret)) => {
+                self.call_anonymously(from, UnsubscribeEmail::new(Secret::new(secret))).await
+            }
+            // A mail program without one-click unsubscribing opens the header's URL in a browser.
+            (&Method::GET, ("unsubscribe", _)) => {
+                let app = HeaderValue::try_from(format!("/#{path}"));
+                let mut redirect = empty(StatusCode::SEE_OTHER);
+                redirect
+                    .headers_mut()
+                    .insert(LOCATION, app.map_err(|_| empty(StatusCode::BAD_REQUEST))?);
+                redirect
+            }
+            _ => plain_text(StatusCode::NOT_FOUND, "not found"),
+        })
+    }
+
+    async fn call_anonymously(&self, from: IpAddr, request: impl Feature) -> HttpResponse {
+        let call = async {
+            let mut session = LocalSession::open(&self.0.sessions, from).await?;
+            session.call_feature(Mid::default(), &request).await
+        };
+        let late = |_| Err(Rejection::unavailable("this server is not responding; try again"));
+        let Err(Rejection { cause, reason, .. }) =
+            timeout(RESPONSE_LIMIT, call).await.unwrap_or_else(late)
+        else {
+            return response(StatusCode::OK, "application/json", "{}");
+        };
+        let general = format!("why-{}", cause.word());
+        let (status, code) = match cause {
+            Why::BadLink => (StatusCode::FORBIDDEN, "mail-link-ended"),
+            Why::Forbidden | Why::Invalid => (StatusCode::FORBIDDEN, &*general),
+            Why::Full => (StatusCode::TOO_MANY_REQUESTS, "mail-throttled"),
+            _ => (StatusCode::SERVICE_UNAVAILABLE, &*general),
+        };
+        response(status, "application/json", json!({"error": code, "message": reason}).to_string())
+    }
+}

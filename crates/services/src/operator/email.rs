@@ -1,0 +1,67 @@
+//! The server's side of `chatty-server email`.
+
+use chatty_core::chat::email::EmailOutcome;
+use chatty_core::node::setting_table::{
+    EMAIL_CA, EMAIL_FROM, EMAIL_HOST, EMAIL_PASSWORD, EMAIL_SECURITY, EMAIL_USER, Setting,
+    SettingValues,
+};
+use chatty_runtime::system::random;
+
+use super::OperatorContext;
+use super::settings::store;
+use crate::control::{EmailCommand, SettingChange};
+use crate::email::smtp::{Smtp, SmtpError};
+use crate::email::test_message;
+use crate::enrolment::changes::STOPPING;
+
+/// What a setup replaces. The host is last, because it turns email on.
+const CONNECTION: [Setting; 6] =
+    [EMAIL_SECURITY, EMAIL_FROM, EMAIL_USER, EMAIL_PASSWORD, EMAIL_CA, EMAIL_HOST];
+
+/// Executes a command, and returns its final reply.
+pub(super) async fn execute(
+    command: EmailCommand,
+    context: &OperatorContext,
+) -> Result<String, String> {
+    let read = context
+        .inbox
+        .request(|it, _| (it.settings().stored.clone(), it.web_address().map(str::to_owned)));
+    let ((old, web_address), key) = (read.await.ok_or(STOPPING)?, &context.mailer.token_key);
+    let (mut new, mut notes) = (SettingValues::default(), Vec::new());
+    match command {
+        EmailCommand::Test { to } => {
+            let id = random::bits128().map_err(|error| error.to_string())?;
+            let attempt = async {
+                let smtp = Smtp::read(&old, key)?;
+                smtp.send(Some(&test_message(&smtp.from, &to, id)?)).await
+            };
+            attempt.await.map_err(|error| error.to_string())?;
+            context.mailer.last_failure.record(EmailOutcome::Accepted);
+            return Ok(format!("The SMTP server accepted an email to {to}."));
+        }
+        EmailCommand::Off => notes.push("Email is off for all servers.".to_owned()),
+        EmailCommand::Setup { changes, password, is_forced } => {
+            let web_address =
+                web_address.ok_or("emails link to the web app, which no server has")?;
+            for SettingChange { key, value } in changes {
+                let setting = Setting::named(&key)?;
+                new.set(setting, value.map(|it| setting.parse(&it)).transpose()?);
+            }
+            new.set(EMAIL_PASSWORD, password.map(|it| EMAIL_PASSWORD.encrypt(key, &it)));
+            let unchanged = |error: SmtpError| format!("{error}\nNothing was changed.");
+            match Smtp::read(&new, key).map_err(unchanged)?.send(None).await {
+                Ok(()) => {}
+                Err(error) if is_forced => notes.push(format!("warning: {error}")),
+                Err(error) => return Err(unchanged(error)),
+            }
+            notes.push(format!(
+                "Saved for all servers. Links in emails lead to {web_address}.\nTry it with `chatty-server email test ADDRESS`."
+            ));
+        }
+    }
+    let changed = CONNECTION.into_iter().filter(|it| new.get(*it) != old.get(*it));
+    notes.extend(
+        store(changed.map(|it| (it, new.get(it).map(str::to_owned))).collect(), context).await?,
+    );
+    Ok(notes.join("\n"))
+}
