@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use chatty_core::chat::access::{Permission, authorize};
 use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::email::EmailContent;
 use chatty_core::chat::features::invite::LinkPreview;
 use chatty_core::chat::features::moderation::reports::Reports;
 use chatty_core::chat::features::room::entry::JoinRoom;
@@ -189,7 +190,7 @@ impl Knowledge<'_> {
     }
 
     /// The rule that is broken if something works with a credential.
-    fn objection(self, holder: &Holder, what: &str) -> Option<(Rule, String)> {
+    pub(super) fn objection(self, holder: &Holder, what: &str) -> Option<(Rule, String)> {
         let kind = holder.kind;
         match self.pause(holder) {
             Some(state) => Some((Rule::Inactive, format!("{what} {kind}, in the state {state:?}"))),
@@ -237,6 +238,7 @@ impl Draw<'_> {
             }
             change_objections.extend(self.grant_objection(name));
         }
+        change_objections.extend(self.intent.objection.clone());
         let mut webhooks = known.model.webhooks.iter();
         let webhook = webhooks.find(|(id, _)| Some(*id) == self.intent.webhook);
         objections.extend(webhook.and_then(|(id, it)| known.webhook_objection(*id, it)));
@@ -382,7 +384,13 @@ impl Explorer {
             }
             let external = self.model.users.iter().filter(|(_, user)| known.is_external(user.0));
             snapshot.external.extend(external.map(|(_, user)| (server, user.0)));
-            let subscribers = self.model.subscriptions.values().map(|holder| holder.account);
+            
+            let subscribers = self
+                .model
+                .subscriptions
+                .values()
+                .chain(self.model.addresses.values().map(|it| &it.by));
+            let subscribers = subscribers.map(|holder| holder.account);
             let inactive = subscribers.filter(|account| known.inactivity(*account).is_some());
             snapshot.inactive.extend(inactive.map(|account| (server, account)));
         }
@@ -396,6 +404,7 @@ impl Explorer {
         self.store_tokens();
         self.cluster.servers.delivered.clear();
         self.cluster.pushes.clear();
+        self.collect_email_links();
         self.before = self.snapshot();
         self.model.scheduled.iter_mut().for_each(|(_, plan)| plan.is_barred = [false; SERVERS]);
     }
@@ -449,8 +458,24 @@ impl Explorer {
                 found.push((Rule::Inactive, format!("a push was sent in the state {state:?}")));
             }
         }
+        for (server, email) in &self.cluster.emails {
+            let EmailContent::Missed { messages, .. } = &email.content else { continue };
+            let Some(account) = self.model.addresses.get(&email.to).map(|it| it.by.account) else {
+                continue;
+            };
+            let text = String::from_iter(messages.iter().filter_map(|it| it.text.as_deref()));
+            if canaries_in(text.as_bytes()).any(|it| is_leaked(*server, account, it)) {
+                found.push((Rule::Privacy, "an outsider was emailed a private text".into()));
+            }
+            if self.before.inactive.contains(&(*server, account))
+                && let Some(state) = self.knowledge(*server).inactivity(account)
+            {
+                found.push((Rule::Inactive, format!("an email was sent in the state {state:?}")));
+            }
+        }
         self.cluster.servers.delivered.clear();
         self.cluster.pushes.clear();
+        self.collect_email_links();
         self.before = after;
         self.report_all(found);
     }
