@@ -278,6 +278,8 @@ impl Origin {
 /// The last four bytes of a guest account whose name can expire, which spell `free`. Older accounts
 /// have random bytes there, so one in four billion is mistaken for a newer one.
 const GUEST_TAG: u32 = 0x6672_6565;
+/// The last six bytes of an account that was created as an external member, which spell `extern`.
+const EXTERNAL_TAG: u128 = 0x6578_7465_726e;
 
 impl AccountId {
     /// A new account, as the first release made it.
@@ -289,6 +291,16 @@ impl AccountId {
     pub const fn of_guest(unix_ms: u64, random: u128) -> Self {
         let last = u32::MAX as u128;
         Self((uuid_v7(unix_ms, random) & !last) | GUEST_TAG as u128)
+    }
+
+    /// A new external member. Every server can tell from the ID, even one that has not heard of the account.
+    pub const fn of_external(unix_ms: u64, random: u128) -> Self {
+        Self((uuid_v7(unix_ms, random) & !(u64::MAX as u128 >> 16)) | EXTERNAL_TAG)
+    }
+
+    /// Whether it was made by [`Self::of_external`].
+    pub const fn is_of_external(self) -> bool {
+        self.0 & (u64::MAX as u128 >> 16) == EXTERNAL_TAG
     }
 
     /// Whether it was made by [`Self::of_guest`].

@@ -4,6 +4,7 @@ use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
 use super::UserProfile;
+use super::profile::{external_among, mark_external};
 use crate::types::id::AccountId;
 
 /// A position in the directory. It is valid on every server, also after its user has gone.
@@ -35,6 +36,7 @@ pub struct SearchPeople {
 /// The response to [`SearchPeople`].
 #[update(82)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[serde(from = "EncodedPage", into = "EncodedPage")]
 #[non_exhaustive]
 pub struct PeoplePage {
     /// The request.
@@ -43,4 +45,25 @@ pub struct PeoplePage {
     pub profiles: Vec<UserProfile>,
     /// Where the next page starts, if there is one.
     pub next: Option<DirectoryPosition>,
+}
+
+/// A page, followed by the external members in it.
+#[derive(Serialize, Deserialize)]
+struct EncodedPage {
+    fields: (SearchPeople, Vec<UserProfile>, Option<DirectoryPosition>),
+    #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Vec::is_empty")]
+    external: Vec<AccountId>,
+}
+
+impl From<PeoplePage> for EncodedPage {
+    fn from(PeoplePage { search, profiles, next }: PeoplePage) -> Self {
+        Self { external: external_among(&profiles), fields: (search, profiles, next) }
+    }
+}
+
+impl From<EncodedPage> for PeoplePage {
+    fn from(EncodedPage { fields: (search, mut profiles, next), external }: EncodedPage) -> Self {
+        mark_external(&mut profiles, &external);
+        Self { search, profiles, next }
+    }
 }

@@ -37,6 +37,9 @@ pub struct UserProfile {
     /// has it.
     #[serde(skip)]
     pub pause_ms: Option<(u64, u64)>,
+    /// Whether they are an external member. Only a [`ProfileList`] and a page of people have it.
+    #[serde(skip)]
+    pub is_external: bool,
 }
 
 /// A short note beside a user's name.
@@ -99,22 +102,37 @@ pub struct ProfileList {
     pub profiles: Vec<UserProfile>,
 }
 
-/// The profiles, followed by the pause of each.
+/// The profiles, followed by the pause of each, and by the external members among them.
 #[derive(Serialize, Deserialize)]
 struct EncodedList {
     profiles: Vec<UserProfile>,
     #[serde(deserialize_with = "crate::types::trailing")]
     pauses: Vec<Option<(u64, u64)>>,
+    #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Vec::is_empty")]
+    external: Vec<AccountId>,
+}
+
+pub(super) fn external_among(profiles: &[UserProfile]) -> Vec<AccountId> {
+    profiles.iter().filter(|it| it.is_external).map(|it| it.account).collect()
+}
+
+pub(super) fn mark_external(profiles: &mut [UserProfile], external: &[AccountId]) {
+    profiles.iter_mut().for_each(|it| it.is_external = external.contains(&it.account));
 }
 
 impl From<ProfileList> for EncodedList {
     fn from(ProfileList { profiles }: ProfileList) -> Self {
-        Self { pauses: profiles.iter().map(|it| it.pause_ms).collect(), profiles }
+        Self {
+            pauses: profiles.iter().map(|it| it.pause_ms).collect(),
+            external: external_among(&profiles),
+            profiles,
+        }
     }
 }
 
 impl From<EncodedList> for ProfileList {
-    fn from(EncodedList { mut profiles, pauses }: EncodedList) -> Self {
+    fn from(EncodedList { mut profiles, pauses, external }: EncodedList) -> Self {
+        mark_external(&mut profiles, &external);
         profiles.iter_mut().zip(pauses).for_each(|(profile, pause)| profile.pause_ms = pause);
         Self { profiles }
     }

@@ -117,6 +117,8 @@ actions! {
     BanMaskRemoved = "ban-mask-removed", Moderation, "{actor} removed a ban mask from {room}";
     ReadOnlySet = "read-only-set", Moderation, "{actor} made {target} read-only in {room}";
     ReadOnlyLifted = "read-only-lifted", Moderation, "{actor} let {target} post in {room} again";
+    MadeExternal = "made-external", Roles, "{actor} made {target} an external member, or changed their end date";
+    MadeFullMember = "made-full-member", Roles, "{actor} made {target} a full member";
     UserSuspended = "user-suspended", Moderation, "{actor} suspended {target}";
     SuspensionLifted = "suspension-lifted", Moderation, "{actor} lifted the suspension of {target}";
     MessageDeleted = "message-deleted", Moderation, "{actor} deleted a message by {target} in {room}";
@@ -140,6 +142,7 @@ actions! {
     NameReleased = "name-released", Accounts, "{actor} released the name of {target}";
     InvitationCreated = "invitation-created", Invitations, "{actor} created an invitation";
     RoomInvitationCreated = "room-invitation-created", Invitations, "{actor} created an invitation to {room}";
+    ExternalInvitationCreated = "external-invitation-created", Invitations, "{actor} created an invitation to {room} for external members";
     PersonalInvitationCreated = "personal-invitation-created", Invitations, "{actor} created a personal invitation for the imported identity {target}";
     InvitationUsed = "invitation-used", Invitations, "{actor} accepted an invitation from {target}";
     InvitationRevoked = "invitation-revoked", Invitations, "{actor} revoked an invitation from {target}";
